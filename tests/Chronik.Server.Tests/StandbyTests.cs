@@ -54,6 +54,9 @@ public sealed class StandbyTests
         Assert.Equal(0, TakeOverCommand.Run([.. options, "--yes"], said));
 
         ChronikHost heir = await cluster.BeginAsync(Standby.Value, 1);
+        await TestCluster.UntilAsync(() => heir.Node!.Metadata.Brokers.Count > 0);
+        Assert.Equal([Standby], heir.Node!.Metadata.Brokers.Keys); // Already the first metadata that clients can see.
+        Assert.Empty(heir.Node.Metadata.Standbys);
         await heir.Ready.WaitAsync(TestCluster.Patience);
         foreach ((string? topic, int count) in new[] { ("before", 5), ("after", 7) })
         {
@@ -66,8 +69,6 @@ public sealed class StandbyTests
             Assert.Equal((0, count + (long)TakeOver.OffsetsLeftOut), (written.ErrorCode, written.BaseOffset));
         }
 
-        Assert.Equal([Standby], heir.Node!.Metadata.Brokers.Keys);
-        Assert.Empty(heir.Node.Metadata.Standbys);
         Assert.Equal(4, await CommittedAsync(heir));
 
         // A returning node of the old cluster learns of the take-over, and accepts nothing more.

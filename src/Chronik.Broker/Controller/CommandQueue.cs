@@ -101,6 +101,7 @@ internal sealed class CommandQueue(
     /// </summary>
     private bool Begin()
     {
+        NodeIdentity identity = setup.Node.Storage.Identity;
         List<MetadataRecord> first = [];
         IReadOnlyList<ScramChanged> users = [];
         if (metadata.Image.ClusterId.Length == 0)
@@ -115,13 +116,11 @@ internal sealed class CommandQueue(
                 return false;
             }
 
-            NodeIdentity identity = setup.Node.Storage.Identity;
             first.Add(new ClusterFormed(identity.ClusterId));
             first.AddRange(BrokerConfigs.AtFounding(identity.MetadataVoters.Count));
         }
 
-        if (setup.Node.Storage.Identity is { Predecessor: { } predecessor } heir && metadata.Image.ClusterId == predecessor)
-            first.AddRange(TakenOver.Records(metadata.Image, heir.NodeId, heir.ClusterId));
+        if (metadata.IsOfPredecessor) first.AddRange(TakenOver.Records(metadata.Image, identity.NodeId, identity.ClusterId));
         // The cluster was created at this level.
         if (metadata.Image.Level < setup.Node.Level) first.Add(new LevelChanged(setup.Node.Level));
         first.AddRange(users);

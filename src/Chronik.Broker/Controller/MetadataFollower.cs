@@ -28,6 +28,12 @@ internal sealed class MetadataFollower(
     /// <summary>True when the image contains everything that was committed before this process started.</summary>
     public bool IsLoaded { get; private set; }
 
+    /// <summary>
+    /// True while the image is still that of the cluster that this node has taken over. The node must not serve by that image: its
+    /// brokers are lost, and its producer ids may be in use.
+    /// </summary>
+    public bool IsOfPredecessor => Image.ClusterId == setup.Node.Storage.Identity.Predecessor;
+
     /// <summary>True while this node leads the log, and so is the controller.</summary>
     public bool Leads { get; private set; }
 
@@ -96,7 +102,7 @@ internal sealed class MetadataFollower(
     /// </summary>
     public void ShowWhatIsKnown()
     {
-        if (IsLoaded || Image.ClusterId.Length == 0 || ReferenceEquals(setup.Published.Image, Image)) return;
+        if (IsLoaded || IsOfPredecessor || Image.ClusterId.Length == 0 || ReferenceEquals(setup.Published.Image, Image)) return;
         long now = setup.Node.Time.GetTimestamp();
         if (_waitsSince == 0) _waitsSince = now;
         if (setup.Node.Time.GetElapsedTime(_waitsSince, now) < setup.FenceAfter) return;
@@ -154,7 +160,7 @@ internal sealed class MetadataFollower(
         if (!IsLoaded)
         {
             // Complete on the leader, which has every committed record, and once the log contains this process's registration.
-            IsLoaded = view.IsLeader || registration.IsOwnIn(Image);
+            IsLoaded = !IsOfPredecessor && (view.IsLeader || registration.IsOwnIn(Image));
             if (!IsLoaded) return;
             logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             local.FollowAll(before, Image);
