@@ -260,14 +260,11 @@ public sealed class ChronikNode : IBrokerNode
     public long Elections => _parts.Node.Meters.Elections;
 
     /// <summary>Number of replicas on this node, and of partitions that it leads, without the metadata.</summary>
-    public (int All, int Led) Replicas
-    {
-        get
-        {
-            Partition[] all = [.. _parts.Partitions.All.Where(partition => partition.Id != PartitionId.Metadata)];
-            return (all.Length, all.Count(partition => partition.View.IsLeader));
-        }
-    }
+    public (int All, int Led) Replicas =>
+    (
+        _parts.Partitions.Count - (_parts.Partitions.Find(PartitionId.Metadata) is null ? 0 : 1),
+        _parts.Node.Peers.Announcements.LedCount
+    );
 
     /// <summary>Bytes and records that were committed on this node as leader since it started.</summary>
     public (long Bytes, long Records) Committed => _parts.Node.Meters.CommittedSoFar;

@@ -18,6 +18,7 @@ internal sealed class NodeReadiness(
     private HashSet<PartitionId>? _missing; // Replicas that readiness waits for; null until the metadata is known.
     private bool _awaitsFounders = !storage.Identity.IsFormed; // True in a new cluster, until its first nodes have registered.
     private bool _isTimed; // The time limit for that has started.
+    private long _allLedAt = -1; // The number of changes when each replica's leader was last found in the leader table.
 
     public Task Ready => _ready.Task;
 
@@ -27,7 +28,11 @@ internal sealed class NodeReadiness(
     {
         get
         {
+            // Other nodes ask every few seconds, so an idle node must not look at thousands of replicas each time.
+            long changes = partitions.Additions + peers.Leaders.Removals;
+            if (changes == Volatile.Read(ref _allLedAt) && partitions.Count is var count) return (count, count);
             ICollection<Partition> all = partitions.All;
+            if (all.All(partition => peers.Leaders.Locate(partition.Id) is not null)) Volatile.Write(ref _allLedAt, changes);
             return (all.Count(partition => IsLed(partition.Id)), all.Count);
         }
     }

@@ -18,6 +18,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     private readonly Dictionary<PartitionId, (NodeId To, long At)> _readySince = [];
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
     private int _returning;
+    private (long Metadata, long Announcements)? _settled; // The versions at which this node led only where it is preferred.
 
     public void Seen(NodeId node, bool isAlive) => _backoff.Seen(node, isAlive);
 
@@ -66,13 +67,16 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     {
         Dictionary<PartitionId, NodeId> wanted = [];
         MetadataImage image = setup.Published.Image;
+        (long, long) versions = (image.Version, setup.Node.Peers.Announcements.LastChange);
+        if (versions == _settled) return wanted;
+        _settled = versions;
         foreach (Partition partition in setup.Partitions.All)
         {
+            if (setup.Node.Peers.Leaders.Locate(partition.Id)?.Leader != setup.Node.Self) continue;
+            if (image.Find(partition.Id)?.Replicas[0] is not { } preferred || preferred == setup.Node.Self) continue;
+            _settled = null;
             PartitionView view = partition.Published;
-            if (!view.IsLeader || view.Replicas.Count < 2) continue;
-            if (image.Find(partition.Id) is not { } known) continue;
-            NodeId preferred = known.Replicas[0];
-            if (preferred == setup.Node.Self || !view.Replicas.Contains(preferred) || !view.Isr.Contains(preferred)) continue;
+            if (!view.IsLeader || !view.Replicas.Contains(preferred) || !view.Isr.Contains(preferred)) continue;
             // The replica is damaged, has no disk space, or has not reported yet.
             if (partition.EndOf(preferred) == KafkaOffset.Unknown) continue;
             if (MayLead(preferred)) wanted.Add(partition.Id, preferred);

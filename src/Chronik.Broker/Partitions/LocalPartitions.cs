@@ -7,8 +7,15 @@ internal sealed class LocalPartitions
 {
     private readonly ConcurrentDictionary<PartitionId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<PartitionId, bool> _failed = new();
+    private long _additions;
 
+    /// <summary>A copy of the list. With thousands of replicas it costs too much for work that an idle node repeats.</summary>
     public ICollection<Partition> All => _partitions.Values;
+
+    public int Count => _partitions.Count;
+
+    /// <summary>How often a replica has started here.</summary>
+    public long Additions => Volatile.Read(ref _additions);
 
     public Partition? Find(PartitionId group) => _partitions.GetValueOrDefault(group);
 
@@ -18,6 +25,7 @@ internal sealed class LocalPartitions
     public void Add(Partition partition)
     {
         _partitions[partition.Id] = partition;
+        Interlocked.Increment(ref _additions);
         Added?.Invoke(partition);
     }
 

@@ -19,6 +19,16 @@ internal sealed class Announcements
         get { lock (_lock) return _change; }
     }
 
+    /// <summary>The number of partitions that this node leads, without the metadata.</summary>
+    public int LedCount
+    {
+        get
+        {
+            lock (_lock)
+                return _current.Count - _renounced - (_current.GetValueOrDefault(PartitionId.Metadata)?.Location is null ? 0 : 1);
+        }
+    }
+
     /// <summary>Records that this node leads a group, or with null, that it no longer does. False when nothing changed.</summary>
     public bool Set(PartitionId group, LeaderLocation? location)
     {

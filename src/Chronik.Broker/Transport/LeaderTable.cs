@@ -15,9 +15,13 @@ internal sealed record LeaderLocation(NodeId Leader, LeaderEpoch Epoch, Immutabl
 internal sealed class LeaderTable
 {
     private readonly ConcurrentDictionary<PartitionId, LeaderLocation> _leaders = new();
+    private long _removals;
 
     /// <summary>Raised on any thread when a partition's leader, epoch or in-sync replicas change.</summary>
     public event Action<PartitionId>? Changed;
+
+    /// <summary>How often a partition has lost its leader. While this number stays the same, every known leader stays known.</summary>
+    public long Removals => Volatile.Read(ref _removals);
 
     public LeaderLocation? Locate(PartitionId group) => _leaders.GetValueOrDefault(group);
 
@@ -44,6 +48,7 @@ internal sealed class LeaderTable
         while (_leaders.TryGetValue(group, out LeaderLocation? known) && known.Leader == leader)
         {
             if (!_leaders.TryRemove(KeyValuePair.Create(group, known))) continue;
+            Interlocked.Increment(ref _removals);
             Changed?.Invoke(group);
             return;
         }
