@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// <summary>The replica writes this after each step, without a lock or an allocation; any thread may read it.</summary>
 internal sealed class ReplicaStatistics
 {
-    private readonly ConcurrentDictionary<NodeId, long> _ends = new();
+    private readonly ConcurrentDictionary<NodeId, long> _ends = new(concurrencyLevel: 1, capacity: 3);
     private volatile FollowerStatistics[] _followers = [];
     private long _term;
     private long _commit;

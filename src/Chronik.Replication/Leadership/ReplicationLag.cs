@@ -12,7 +12,7 @@ internal sealed class ReplicationLag(IReplicaMeters meters, TimeProvider time)
     private const int StepsRemembered = 1024;
 
     private readonly Dictionary<NodeId, long> _confirmed = []; // Per follower: the number of the first step that it has not confirmed.
-    private readonly (LogIndex Last, long TakenAt)[] _steps = new (LogIndex, long)[StepsRemembered];
+    private (LogIndex Last, long TakenAt)[] _steps = []; // Grows with the steps: at full size it is half of an idle replica's memory.
     private long _next;
 
     public void Begin()
@@ -22,7 +22,11 @@ internal sealed class ReplicationLag(IReplicaMeters meters, TimeProvider time)
     }
 
     /// <summary>Notes when the entries up to this one were taken, as a timestamp of the clock.</summary>
-    public void Proposed(LogIndex last, long takenAt) => _steps[_next++ % StepsRemembered] = (last, takenAt);
+    public void Proposed(LogIndex last, long takenAt)
+    {
+        if (_next == _steps.Length && _next < StepsRemembered) Array.Resize(ref _steps, Math.Max(4, 4 * _steps.Length));
+        _steps[_next++ % StepsRemembered] = (last, takenAt);
+    }
 
     public void Confirmed(RaftCore core, NodeId follower)
     {
