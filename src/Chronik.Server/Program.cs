@@ -15,6 +15,7 @@ try
 {
     if (args is [LocalCommand.Name, .. var local]) return await LocalCommand.RunAsync(local, Console.Out);
     if (args is [TakeOverCommand.Name, .. var options]) return TakeOverCommand.Run(options, Console.Out);
+    using StartProfile? profile = StartProfile.Begin();
     AkkaWarmUp.Begin();
     if (CommandLine.Parse(args, out string? text) is not { } parsed)
     {
@@ -37,6 +38,7 @@ try
     {
         await host.Ready;
         Console.WriteLine(host.ReadyLine);
+        profile?.Keep();
     }
 
     await await Task.WhenAny(stop.Task, host.Ended);

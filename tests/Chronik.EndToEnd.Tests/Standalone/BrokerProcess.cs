@@ -11,6 +11,9 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
 
     public string Data { get; } = Path.Combine(Directory.CreateTempSubdirectory("chronik-test-").FullName, "data");
 
+    /// <summary>The cache folder of the process.</summary>
+    public string Cache => Path.Combine(Path.GetDirectoryName(Data)!, "cache");
+
     public int KafkaPort { get; } = LoopbackPort.Hold();
 
     public int HttpPort { get; } = LoopbackPort.Hold();
@@ -25,7 +28,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>Starts the process, and returns its ready line.</summary>
     public async Task<string> StartAsync()
     {
-        _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments]);
+        _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache);
         Task<string> errors = _process.StandardError.ReadToEndAsync();
         using CancellationTokenSource patience = new(Patience);
         while (await _process.StandardOutput.ReadLineAsync(patience.Token) is { } line)
@@ -43,7 +46,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>Runs the executable to its end, for options that it refuses.</summary>
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments)
     {
-        using Process process = Launch(Shell.Chronik, arguments);
+        using Process process = Launch(Shell.Chronik, arguments, cache: "/dev/null");
         using CancellationTokenSource patience = new(Patience);
         Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
         Task<string> error = process.StandardError.ReadToEndAsync(patience.Token);
@@ -91,9 +94,12 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static Process Launch(string file, IEnumerable<string> arguments) =>
-        Process.Start(new ProcessStartInfo(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })
-        ?? throw new InvalidOperationException($"{file} did not start");
+    private static Process Launch(string file, IEnumerable<string> arguments, string cache)
+    {
+        ProcessStartInfo start = new(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment["XDG_CACHE_HOME"] = cache;
+        return Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
+    }
 
     [GeneratedRegex(@"^chronik ready: kafka \S+, http http://\S+, data \S+ \(\d+\.\d s\)$")]
     private static partial Regex Ready();

@@ -36,6 +36,22 @@ public sealed class ProcessTests
     }
 
     [Fact]
+    public async Task A_damaged_start_profile_does_no_harm_and_is_not_kept()
+    {
+        await using BrokerProcess broker = new();
+        string folder = Directory.CreateDirectory(Path.Combine(broker.Cache, "chronik")).FullName;
+        string profile = Path.Combine(folder, "start.profile");
+        await File.WriteAllTextAsync(profile, "damaged");
+        await broker.StartAsync();
+        Assert.Equal(0, (await broker.SignalAsync("TERM")).ExitCode);
+
+        // With one processor .NET records nothing.
+        string[] expected = Environment.ProcessorCount > 1 ? [profile] : [];
+        Assert.Equal(expected, Directory.GetFiles(folder));
+        Assert.All(expected, file => Assert.True(new FileInfo(file).Length > 1000));
+    }
+
+    [Fact]
     public async Task Help_and_version_are_printed()
     {
         (int exitCode, string? help, string _) = await BrokerProcess.RunAsync("--help");
