@@ -48,8 +48,9 @@ public sealed class SendQueueTests
 
         while (Deliver(received)) { }
 
-        Assert.Equal(envelopes, _envelopes);
-        Assert.Equal(frames, _frames);
+        // As text: xunit compares arrays in a list byte by byte, which takes a minute.
+        Assert.Equal(envelopes.Select(Convert.ToBase64String), _envelopes.Select(Convert.ToBase64String));
+        Assert.Equal(frames.Select(Convert.ToBase64String), _frames.Select(Convert.ToBase64String));
     }
 
     [Fact]

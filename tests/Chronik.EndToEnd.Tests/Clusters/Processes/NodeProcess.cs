@@ -58,8 +58,9 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
             .. clusterArguments(),
         ];
         ProcessStartInfo start = new(command[0], command.Skip(1)) { RedirectStandardOutput = true, RedirectStandardError = true };
-        // Nodes run for seconds only, so little code is worth a second compilation.
-        start.Environment["DOTNET_TC_CallCountThreshold"] = "300";
+        // Nodes run for seconds only, so no code is worth a second compilation.
+        start.Environment["DOTNET_TC_CallCounting"] = "0";
+        start.Environment["XDG_CACHE_HOME"] = folder;
         if (IsOld) start.Environment["CHRONIK_TEST_MAX_LEVEL"] = $"{FeatureLevel.Oldest}";
         _lines.Enqueue("--- started");
         Process process = Process.Start(start) ?? throw new InvalidOperationException($"{command[0]} did not start");
