@@ -85,7 +85,7 @@ internal sealed class NodeParts : IDisposable
         NodeCalls calls = new(Node, _others);
         Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
         Shares = new ShareRouter(Node, Locator, Partitions, calls);
-        Coordinators = new CoordinatorClient(
+        Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
         Questions = new NodeQuestions(identity.NodeId, peers, _others, Published);
@@ -125,7 +125,7 @@ internal sealed class NodeParts : IDisposable
 
     public ShareRouter Shares { get; }
 
-    public CoordinatorClient Coordinators { get; }
+    public CoordinatorRouter Coordinators { get; }
 
     public NodeQuestions Questions { get; }
 

@@ -20,7 +20,7 @@ namespace Chronik.Broker;
 ///   operators, balancers --- IOperatingMessage ---------> rpc -- the same --------> controller -- the same --> balancer, which answers
 ///   another node's gateway - JoinTransaction -----------> rpc -- TransactionRequest --> coordinator of the transaction, which answers
 ///   another node's coordinator - WriteMarkers ----------> rpc -- appended to partitions that are led here
-///   another node's coordinator - OrderPartitionShares --> rpc -- OrderShares ------> replicas that lead here, which answer
+///   another node's coordinator - OrderPartitionShares --> rpc -- CoordinatorOrder -> replicas that lead here, which answer
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>

@@ -77,7 +77,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
         {
             if (from is { } offset) Later(_random.Between(0, 2_000), () => Read(offset));
             if (error != KafkaError.UnknownTopicOrPartition) return;
-            Later(0, () => Send(new OrderShares(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { })));
+            Later(0, () => Send(new CoordinatorOrder(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { })));
         }
 
         private void Read(KafkaOffset from)

@@ -71,7 +71,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
             KafkaOffset begin = StartOf(one, partition.View);
-            partition.Share(new OrderShares(order.GroupId, order.Kind, new LeaderEpoch(order.Epoch), begin, answer.SetResult));
+            partition.Share(new CoordinatorOrder(order.GroupId, order.Kind, new LeaderEpoch(order.Epoch), begin, answer.SetResult));
             error = await answer.Task.ConfigureAwait(false);
         }
 

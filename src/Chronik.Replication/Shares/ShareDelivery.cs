@@ -31,7 +31,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
-        if (input is OrderShares order)
+        if (input is CoordinatorOrder order)
         {
             Order(order);
             return;
@@ -186,7 +186,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         ExpireAt(now + records.Locks.Terms.LockMs, now);
     }
 
-    private void Order(OrderShares order)
+    private void Order(CoordinatorOrder order)
     {
         GroupDelivery? known = _groups.GetValueOrDefault(order.GroupId);
         KafkaError error = WhyNot(order, known);
@@ -228,7 +228,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         AnswerLater(order.Answer);
     }
 
-    private KafkaError WhyNot(OrderShares order, GroupDelivery? known)
+    private KafkaError WhyNot(CoordinatorOrder order, GroupDelivery? known)
     {
         if (group.Node.Level() < FeatureLevel.Secured) return KafkaError.UnsupportedVersion;
         if (known is not null && order.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;

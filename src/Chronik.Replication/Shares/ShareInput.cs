@@ -64,7 +64,7 @@ public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareIn
 /// <summary>An order of the group's coordinator. Answered once the change is committed.</summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
 /// <param name="Start">Where the group begins; unknown for the end of the log.</param>
-public sealed record OrderShares(
+public sealed record CoordinatorOrder(
     string GroupId, ShareOrderKind Kind, LeaderEpoch Epoch, KafkaOffset Start, Action<KafkaError> Answer) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error) => Answer(error);

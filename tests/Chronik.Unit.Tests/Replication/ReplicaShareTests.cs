@@ -50,7 +50,7 @@ public sealed class ReplicaShareTests : ReplicaRig
         LeadAlone();
         for (int i = 0; i < Changes; i++)
         {
-            _replica.Share(new OrderShares("g", ShareOrderKind.Reset, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
+            _replica.Share(new CoordinatorOrder("g", ShareOrderKind.Reset, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
             if (i % 50 != 0) continue;
             RunTasks();
             CompleteWrites();
@@ -83,7 +83,7 @@ public sealed class ReplicaShareTests : ReplicaRig
     private List<KafkaError> Order(ShareOrderKind kind, int epoch)
     {
         List<KafkaError> answers = [];
-        _replica.Share(new OrderShares("g", kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add));
+        _replica.Share(new CoordinatorOrder("g", kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add));
         RunTasks();
         CompleteWrites();
         return answers;

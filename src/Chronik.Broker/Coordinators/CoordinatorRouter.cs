@@ -9,7 +9,7 @@ using Chronik.Protocol;
 namespace Chronik.Broker.Coordinators;
 
 /// <summary>Finds the coordinators of groups and transactions, and passes requests to those on this node. Thread-safe.</summary>
-internal sealed class CoordinatorClient(
+internal sealed class CoordinatorRouter(
     NodeContext node, BrokerSettings settings, CommandRouter commands, LocalPartitions partitions, PartitionLocator locator,
     LocalCoordinators groupCoordinators, LocalCoordinators transactionCoordinators, TransactionRouter transactions, int expectedNodes)
 {
