@@ -128,7 +128,8 @@ public sealed class GroupCoordinator : Coordinator
     /// <summary>Takes the result of a search that the coordinator has asked for.</summary>
     public void Found(TopicSearch search) => Step(() =>
     {
-        if (_table.TryFind(search.GroupId, out ConsumerMembership? membership) && !membership.Group.IsDead) membership.Take(search);
+        if (_table.TryFind(search.GroupId, out ConsumerMembership? membership) && !membership.Group.IsDead)
+            membership.Take(new GroupInput(null, null, default, search));
     });
 
     /// <summary>Deletes the offsets of a deleted topic. Offsets that belong to another topic of that name stay.</summary>
@@ -202,10 +203,7 @@ public sealed class GroupCoordinator : Coordinator
 
             if (!_table.Groups.TryGetValue(key.GroupId, out Group? group) || group.IsDead) continue;
             if (group.Membership is ClassicMembership classic) _rebalances.Expire(classic, key);
-            else if (group.Membership is ConsumerMembership consumer) consumer.Take(new GroupInput(key));
-            else if (group.Membership is ShareMembership shared && key.Kind == GroupTimerKind.Begin) shared.Begin();
-            else if (group.Membership is ShareMembership other) other.Take(new GroupInput(key));
-            else if (group.Membership is StreamsMembership streams) streams.Take(new GroupInput(key));
+            else ((IImageMembership)group.Membership).Take(new GroupInput(key));
             _table.DropIfVestigial(group);
         }
     }

@@ -10,20 +10,21 @@ namespace Chronik.Groups;
 public static class GroupResponses
 {
     /// <summary>The response to <paramref name="request"/> with <paramref name="error"/> in every error field.</summary>
+    /// <param name="message">The reason, for heartbeats and for changes of a share group's offsets.</param>
     /// <exception cref="ArgumentException">The request is not one of the group APIs.</exception>
-    public static IResponseMessage Error(IRequestMessage request, short version, KafkaError error) => request switch
+    public static IResponseMessage Error(IRequestMessage request, short version, KafkaError error, string? message = null) => request switch
     {
         JoinGroupRequest join => JoinError(join.MemberId, version, error),
         SyncGroupRequest => new SyncGroupResponse { ErrorCode = (short)error },
         HeartbeatRequest => new HeartbeatResponse { ErrorCode = (short)error },
         LeaveGroupRequest => new LeaveGroupResponse { ErrorCode = (short)error },
-        ConsumerGroupHeartbeatRequest => new ConsumerGroupHeartbeatResponse { ErrorCode = (short)error },
+        ConsumerGroupHeartbeatRequest => new ConsumerGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message },
         ConsumerGroupDescribeRequest describe => new ConsumerGroupDescribeResponse
         {
             Groups = describe.GroupIds.ConvertAll(groupId =>
                 new ConsumerGroupDescribeResponse.DescribedGroup { GroupId = groupId, ErrorCode = (short)error }),
         },
-        ShareGroupHeartbeatRequest => new ShareGroupHeartbeatResponse { ErrorCode = (short)error },
+        ShareGroupHeartbeatRequest => new ShareGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message },
         ShareGroupDescribeRequest describe => new ShareGroupDescribeResponse
         {
             Groups = describe.GroupIds.ConvertAll(groupId =>
@@ -37,9 +38,9 @@ public static class GroupResponses
                 ErrorCode = (short)error,
             }),
         },
-        AlterShareGroupOffsetsRequest => new AlterShareGroupOffsetsResponse { ErrorCode = (short)error },
-        DeleteShareGroupOffsetsRequest => new DeleteShareGroupOffsetsResponse { ErrorCode = (short)error },
-        StreamsGroupHeartbeatRequest => new StreamsGroupHeartbeatResponse { ErrorCode = (short)error, Status = [] },
+        AlterShareGroupOffsetsRequest => new AlterShareGroupOffsetsResponse { ErrorCode = (short)error, ErrorMessage = message },
+        DeleteShareGroupOffsetsRequest => new DeleteShareGroupOffsetsResponse { ErrorCode = (short)error, ErrorMessage = message },
+        StreamsGroupHeartbeatRequest => new StreamsGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message, Status = [] },
         StreamsGroupDescribeRequest describe => new StreamsGroupDescribeResponse
         {
             Groups = describe.GroupIds.ConvertAll(groupId =>
@@ -50,8 +51,16 @@ public static class GroupResponses
         OffsetFetchRequest fetch => FetchError(fetch, version, error),
         OffsetDeleteRequest => new OffsetDeleteResponse { ErrorCode = (short)error },
         ListGroupsRequest => new ListGroupsResponse { ErrorCode = (short)error },
-        DescribeGroupsRequest describe => DescribeError(describe, error),
-        DeleteGroupsRequest delete => DeleteError(delete, error),
+        DescribeGroupsRequest describe => new DescribeGroupsResponse
+        {
+            Groups = describe.Groups.ConvertAll(groupId =>
+                new DescribeGroupsResponse.DescribedGroup { GroupId = groupId, ErrorCode = (short)error }),
+        },
+        DeleteGroupsRequest delete => new DeleteGroupsResponse
+        {
+            Results = delete.GroupsNames.ConvertAll(groupId =>
+                new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = (short)error }),
+        },
         _ => throw new ArgumentException($"{request.ApiKey} is not a group API", nameof(request)),
     };
 
@@ -127,22 +136,6 @@ public static class GroupResponses
             response.Topics.Add(refused);
         }
 
-        return response;
-    }
-
-    private static DescribeGroupsResponse DescribeError(DescribeGroupsRequest request, KafkaError error)
-    {
-        DescribeGroupsResponse response = new();
-        foreach (string groupId in request.Groups)
-            response.Groups.Add(new DescribeGroupsResponse.DescribedGroup { GroupId = groupId, ErrorCode = (short)error });
-        return response;
-    }
-
-    private static DeleteGroupsResponse DeleteError(DeleteGroupsRequest request, KafkaError error)
-    {
-        DeleteGroupsResponse response = new();
-        foreach (string groupId in request.GroupsNames)
-            response.Results.Add(new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = (short)error });
         return response;
     }
 }

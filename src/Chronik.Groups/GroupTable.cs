@@ -10,6 +10,8 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     /// <summary>Larger changes are split into writes of about this size.</summary>
     public const int LargeBytes = 256 * 1024;
 
+    public const string TopicsAreUnknown = "The coordinator does not know the topics yet.";
+
     private ShareOrders? _shares;
 
     public override GroupEffects Effects { get; } = new();
@@ -17,6 +19,10 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     public override long? NextDueMs => Timers.NextDueMs;
 
     public bool WritesAreFull => WritesInFlight >= limits.WritesInFlightMax;
+
+    /// <summary>Null unless <see cref="WritesAreFull"/>.</summary>
+    public string? WhyWritesAreFull =>
+        WritesAreFull ? $"groups.max-writes-in-flight = {limits.WritesInFlightMax} writes are not committed yet" : null;
 
     public GroupLimits Limits => limits;
 
@@ -47,6 +53,17 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     {
         membership = Groups.TryGetValue(groupId, out Group? group) ? group.Membership as T : null;
         return membership is not null;
+    }
+
+    /// <summary>Finds a group for a request that also needs <see cref="Topics"/>. Returns null with an error and its reason.</summary>
+    public T? Find<T>(string groupId, string typeName, out KafkaError error, out string? message)
+        where T : Membership
+    {
+        T? membership = null;
+        (error, message) = Topics is null ? (KafkaError.CoordinatorLoadInProgress, TopicsAreUnknown)
+            : TryFind(groupId, out membership) ? (KafkaError.None, null)
+            : (KafkaError.GroupIdNotFound, $"There is no {typeName} group {groupId}.");
+        return membership;
     }
 
     /// <summary>Returns null, with the reason, when there are too many groups.</summary>

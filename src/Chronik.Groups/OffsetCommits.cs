@@ -15,8 +15,7 @@ internal sealed class OffsetCommits(GroupTable table)
         object token = call.Token;
         if (table.WritesAreFull)
         {
-            table.Reply(token, GroupResponses.CommitError(request, KafkaError.CoordinatorNotAvailable),
-                $"groups.max-writes-in-flight = {table.Limits.WritesInFlightMax} writes are not committed yet");
+            table.Reply(token, GroupResponses.CommitError(request, KafkaError.CoordinatorNotAvailable), table.WhyWritesAreFull);
             return;
         }
 

@@ -16,13 +16,9 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
     {
         object token = call.Token;
         KafkaError error = KafkaError.None;
-        string? refusal = null;
+        string? refusal = table.WhyWritesAreFull;
         Group? group = null;
-        if (table.WritesAreFull)
-        {
-            refusal = $"groups.max-writes-in-flight = {table.Limits.WritesInFlightMax} writes are not committed yet";
-            error = KafkaError.CoordinatorNotAvailable;
-        }
+        if (refusal is not null) error = KafkaError.CoordinatorNotAvailable;
         else if (request.GroupId.Length == 0) error = KafkaError.InvalidGroupId;
         else if (table.TryFind(request.GroupId, out group))
             error = group.IsDead ? KafkaError.CoordinatorNotAvailable : group.Membership.AdmitCommit(request);

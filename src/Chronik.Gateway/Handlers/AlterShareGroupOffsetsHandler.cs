@@ -8,7 +8,8 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>AlterShareGroupOffsets: lets a share group without members begin elsewhere.</summary>
 internal sealed class AlterShareGroupOffsetsHandler(GatewayServices services)
-    : GroupHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(services, ApiKey.AlterShareGroupOffsets)
+    : GroupHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(
+        services, ApiKey.AlterShareGroupOffsets, FeatureLevel.Secured)
 {
     protected override void Authorize(AlterShareGroupOffsetsRequest body, RequestAccess<AlterShareGroupOffsetsResponse> access)
     {

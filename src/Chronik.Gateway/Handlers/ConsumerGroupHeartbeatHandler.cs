@@ -11,7 +11,8 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>ConsumerGroupHeartbeat: everything that a member of the consumer protocol says and hears (KIP-848).</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(GatewayServices services)
-    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(services, ApiKey.ConsumerGroupHeartbeat)
+    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+        services, ApiKey.ConsumerGroupHeartbeat, FeatureLevel.Secured)
 {
     protected override void Authorize(ConsumerGroupHeartbeatRequest body, RequestAccess<ConsumerGroupHeartbeatResponse> access)
     {
@@ -32,8 +33,5 @@ internal sealed class ConsumerGroupHeartbeatHandler(GatewayServices services)
         };
     }
 
-    protected override ValueTask<ConsumerGroupHeartbeatResponse> HandleAsync(ConsumerGroupHeartbeatRequest body, Request request) =>
-        Services.Node.Metadata.Level >= FeatureLevel.Secured
-            ? AskAsync(body.GroupId, body, request)
-            : new(Failure(body, request, KafkaError.UnsupportedVersion));
+    protected override string GroupIdOf(ConsumerGroupHeartbeatRequest body) => body.GroupId;
 }

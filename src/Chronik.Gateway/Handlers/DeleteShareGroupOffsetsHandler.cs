@@ -8,7 +8,8 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>DeleteShareGroupOffsets: makes a share group without members forget topics.</summary>
 internal sealed class DeleteShareGroupOffsetsHandler(GatewayServices services)
-    : GroupHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(services, ApiKey.DeleteShareGroupOffsets)
+    : GroupHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(
+        services, ApiKey.DeleteShareGroupOffsets, FeatureLevel.Secured)
 {
     protected override void Authorize(DeleteShareGroupOffsetsRequest body, RequestAccess<DeleteShareGroupOffsetsResponse> access)
     {

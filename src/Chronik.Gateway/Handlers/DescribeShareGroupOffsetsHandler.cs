@@ -1,6 +1,7 @@
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
+using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
@@ -8,7 +9,8 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>DescribeShareGroupOffsets: where share groups begin in each partition, and how many records are left.</summary>
 internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
-    : GroupHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(services, ApiKey.DescribeShareGroupOffsets)
+    : GroupHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(
+        services, ApiKey.DescribeShareGroupOffsets, FeatureLevel.Secured)
 {
     protected override void Authorize(
         DescribeShareGroupOffsetsRequest body, RequestAccess<DescribeShareGroupOffsetsResponse> access)

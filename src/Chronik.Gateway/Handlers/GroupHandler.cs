@@ -6,7 +6,8 @@ using Chronik.Protocol;
 namespace Chronik.Gateway.Handlers;
 
 /// <summary>Serves an API that a group's coordinator answers (<see cref="GroupCoordinator.Ask"/>).</summary>
-internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices services, ApiKey key)
+/// <param name="level">The level that the cluster needs: an older coordinator would delete records that it does not know.</param>
+internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices services, ApiKey key, int level = FeatureLevel.Oldest)
     : ApiHandler<TRequest, TResponse>(services, key)
     where TRequest : class, IRequestMessage<TResponse>, IMessage<TRequest>
     where TResponse : class, IResponseMessage
@@ -22,6 +23,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(GatewayServices servic
     /// <summary>Returns NOT_COORDINATOR when the coordinator is not on this node.</summary>
     protected async ValueTask<TResponse> AskAsync(string groupId, TRequest body, Request request)
     {
+        if (Services.Node.Metadata.Level < level) return Failure(body, request, KafkaError.UnsupportedVersion);
         IResponseMessage? response =
             await Services.Node.AskGroupCoordinatorAsync(groupId, body, request.Version, OriginOf(request)).ConfigureAwait(false);
         return (TResponse)(response ?? GroupResponses.Error(body, request.Version, KafkaError.NotCoordinator));

@@ -1,45 +1,32 @@
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using DescribedGroup = Chronik.Protocol.Messages.ShareGroupDescribeResponse.DescribedGroup;
 
 namespace Chronik.Gateway.Handlers;
 
 /// <summary>ShareGroupDescribe: members and assignments of share groups, from their coordinators.</summary>
 internal sealed class ShareGroupDescribeHandler(GatewayServices services)
-    : GroupHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(services, ApiKey.ShareGroupDescribe)
+    : GroupDescribeHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse, DescribedGroup>(
+        services, ApiKey.ShareGroupDescribe, FeatureLevel.Secured)
 {
-    protected override void Authorize(ShareGroupDescribeRequest body, RequestAccess<ShareGroupDescribeResponse> access)
-    {
-        access.Filter(
-            body.GroupIds, AclOperation.Describe, group => AclResource.Group(group),
-            (answer, group, error) => answer.Groups.Add(new() { GroupId = group, ErrorCode = (short)error }));
-        access.Change(answer =>
-        {
-            foreach (ShareGroupDescribeResponse.DescribedGroup group in answer.Groups)
-            {
-                if (TopicsOf(group).All(topic => access.Allows(AclOperation.Describe, topic, isAudited: false))) continue;
-                group.ErrorCode = (short)KafkaError.TopicAuthorizationFailed;
-                group.ErrorMessage = "The group has topics that this client may not describe.";
-                group.Members.Clear();
-            }
-        });
-    }
+    protected override List<string> GroupIdsOf(ShareGroupDescribeRequest body) => body.GroupIds;
 
-    protected override async ValueTask<ShareGroupDescribeResponse> HandleAsync(ShareGroupDescribeRequest body, Request request)
-    {
-        ShareGroupDescribeResponse response = new();
-        foreach (string group in body.GroupIds)
-            response.Groups.AddRange((await AskAsync(group, new() { GroupIds = [group] }, request).ConfigureAwait(false)).Groups);
-        if (body.IncludeAuthorizedOperations)
-            foreach (ShareGroupDescribeResponse.DescribedGroup group in response.Groups)
-                if (group.ErrorCode == 0) group.AuthorizedOperations = OperationsOf(request, AclResource.Group(group.GroupId));
-        return response;
-    }
+    protected override ShareGroupDescribeRequest RequestFor(string groupId) => new() { GroupIds = [groupId] };
 
-    private static IEnumerable<AclResource> TopicsOf(ShareGroupDescribeResponse.DescribedGroup group) =>
-        group.Members.SelectMany(member => member.Assignment.TopicPartitions).Select(topic => topic.TopicName)
-            .Where(topic => topic.Length > 0).Distinct().Select(AclResource.Topic);
+    protected override List<DescribedGroup> GroupsOf(ShareGroupDescribeResponse response) => response.Groups;
+
+    protected override DescribedGroup Refused(string groupId, KafkaError error, string? message) =>
+        new() { GroupId = groupId, ErrorCode = (short)error, ErrorMessage = message };
+
+    protected override IEnumerable<string> TopicsOf(DescribedGroup group) =>
+        group.Members.SelectMany(member => member.Assignment.TopicPartitions).Select(topic => topic.TopicName);
+
+    protected override void AddOperations(ShareGroupDescribeRequest body, Request request, DescribedGroup group)
+    {
+        if (body.IncludeAuthorizedOperations && group.ErrorCode == 0)
+            group.AuthorizedOperations = OperationsOf(request, AclResource.Group(group.GroupId));
+    }
 }

@@ -1,5 +1,4 @@
 using Chronik.Gateway.Access;
-using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -9,7 +8,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>ShareGroupHeartbeat: everything that a member of a share group says to the coordinator, and hears from it (KIP-932).</summary>
 internal sealed class ShareGroupHeartbeatHandler(GatewayServices services)
-    : GroupHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(services, ApiKey.ShareGroupHeartbeat)
+    : GroupHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(services, ApiKey.ShareGroupHeartbeat, FeatureLevel.Secured)
 {
     protected override void Authorize(ShareGroupHeartbeatRequest body, RequestAccess<ShareGroupHeartbeatResponse> access)
     {
@@ -18,8 +17,5 @@ internal sealed class ShareGroupHeartbeatHandler(GatewayServices services)
             if (!access.Require(AclOperation.Describe, AclResource.Topic(topic))) return;
     }
 
-    protected override ValueTask<ShareGroupHeartbeatResponse> HandleAsync(ShareGroupHeartbeatRequest body, Request request) =>
-        Services.Node.Metadata.Level >= FeatureLevel.Secured
-            ? AskAsync(body.GroupId, body, request)
-            : new(Failure(body, request, KafkaError.UnsupportedVersion));
+    protected override string GroupIdOf(ShareGroupHeartbeatRequest body) => body.GroupId;
 }

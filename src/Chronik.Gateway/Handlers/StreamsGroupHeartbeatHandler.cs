@@ -13,7 +13,8 @@ namespace Chronik.Gateway.Handlers;
 /// misses, if the client may do that.
 /// </summary>
 internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
-    : GroupHandler<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse>(services, ApiKey.StreamsGroupHeartbeat)
+    : GroupHandler<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse>(
+        services, ApiKey.StreamsGroupHeartbeat, FeatureLevel.Secured)
 {
     private const sbyte MissingInternalTopics = 3;
 
@@ -29,7 +30,6 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
-        if (Services.Node.Metadata.Level < FeatureLevel.Secured) return Failure(body, request, KafkaError.UnsupportedVersion);
         StreamsGroupHeartbeatResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
         if (response.Status?.Find(one => one.StatusCode == MissingInternalTopics) is not { } status
             || !_creating.TryAdd(body.GroupId, true)) return response;

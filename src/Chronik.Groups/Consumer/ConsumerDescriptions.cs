@@ -12,17 +12,10 @@ internal sealed class ConsumerDescriptions(GroupTable table)
     public void Describe(GroupCall call, ConsumerGroupDescribeRequest request) =>
         table.Reply(call.Token, new ConsumerGroupDescribeResponse { Groups = request.GroupIds.ConvertAll(Describe) });
 
-    private ConsumerGroupDescribeResponse.DescribedGroup Describe(string groupId)
-    {
-        if (table.Topics is null) return new() { GroupId = groupId, ErrorCode = (short)KafkaError.CoordinatorLoadInProgress };
-        if (table.TryFind(groupId, out ConsumerMembership? membership)) return Describe(membership, table.Topics);
-        return new ConsumerGroupDescribeResponse.DescribedGroup
-        {
-            GroupId = groupId,
-            ErrorCode = (short)KafkaError.GroupIdNotFound,
-            ErrorMessage = $"There is no consumer group {groupId}.",
-        };
-    }
+    private ConsumerGroupDescribeResponse.DescribedGroup Describe(string groupId) =>
+        table.Find<ConsumerMembership>(groupId, "consumer", out KafkaError error, out string? message) is { } membership
+            ? Describe(membership, table.Topics!)
+            : new() { GroupId = groupId, ErrorCode = (short)error, ErrorMessage = message };
 
     private static ConsumerGroupDescribeResponse.DescribedGroup Describe(ConsumerMembership membership, ITopicCatalogue topics) => new()
     {

@@ -3,28 +3,9 @@ using Chronik.Model;
 
 namespace Chronik.Groups;
 
-/// <summary>
-/// The state of a consumer group (KIP-848), as the log has it. The group epoch rises when members or topics change; the assignment epoch
-/// follows when the partitions are assigned again, and each member's epoch when that member has its part.
-/// </summary>
-internal sealed record ConsumerGroup
+/// <summary>The state of a consumer group (KIP-848).</summary>
+internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
 {
-    public static readonly ConsumerGroup None = new();
-
-    /// <summary>0 for a group that was never written.</summary>
-    public int Epoch { get; init; }
-
-    /// <summary>Tells whether the subscribed topics have changed.</summary>
-    public long TopicsHash { get; init; }
-
-    public int AssignmentEpoch { get; init; }
-
-    public long AssignedAtMs { get; init; }
-
-    /// <summary>By member id.</summary>
-    public ImmutableSortedDictionary<string, ConsumerMember> Members { get; init; } =
-        ImmutableSortedDictionary.Create<string, ConsumerMember>(StringComparer.Ordinal);
-
     /// <summary>The member ids of static members, by instance id.</summary>
     public ImmutableDictionary<string, string> StaticMembers { get; init; } =
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
@@ -32,19 +13,6 @@ internal sealed record ConsumerGroup
     /// <summary>The topics that match the members' expressions. An expression that is missing has not been searched for.</summary>
     public ImmutableSortedDictionary<string, FoundTopics> Expressions { get; init; } =
         ImmutableSortedDictionary.Create<string, FoundTopics>(StringComparer.Ordinal);
-
-    /// <summary>The catalogue that <see cref="TopicsHash"/> was last compared with. Not in the log.</summary>
-    public ITopicCatalogue? ComparedWith { get; init; }
-
-    public string StateName
-    {
-        get
-        {
-            if (Members.IsEmpty) return "Empty";
-            if (Epoch > AssignmentEpoch) return "Assigning";
-            return Members.Values.All(member => member.IsReconciled && member.Epoch == AssignmentEpoch) ? "Stable" : "Reconciling";
-        }
-    }
 
     /// <summary>The assignor that most members ask for.</summary>
     public string AssignorName => Members.Values
@@ -72,48 +40,29 @@ internal sealed record ConsumerGroup
         return Members.GetValueOrDefault(memberId)?.Classic is null ? KafkaError.UnknownMemberId : KafkaError.None;
     }
 
-    public ConsumerGroup With(ConsumerMember member) => this with
-    {
-        Members = Members.SetItem(member.Id, member),
-        StaticMembers = member.InstanceId is null ? StaticMembers : StaticMembers.SetItem(member.InstanceId, member.Id),
-    };
+    public override ConsumerGroup With(ConsumerMember member) => member.InstanceId is null
+        ? base.With(member)
+        : base.With(member) with { StaticMembers = StaticMembers.SetItem(member.InstanceId, member.Id) };
 
-    public ConsumerGroup Without(string memberId)
-    {
-        if (!Members.TryGetValue(memberId, out ConsumerMember? member)) return this;
-        bool isCurrent = member.InstanceId is not null && StaticMembers.GetValueOrDefault(member.InstanceId) == memberId;
-        return this with
-        {
-            Members = Members.Remove(memberId),
-            StaticMembers = isCurrent ? StaticMembers.Remove(member.InstanceId!) : StaticMembers,
-        };
-    }
+    public override ConsumerGroup Without(string memberId) =>
+        Members.GetValueOrDefault(memberId)?.InstanceId is { } instanceId && StaticMembers.GetValueOrDefault(instanceId) == memberId
+            ? base.Without(memberId) with { StaticMembers = StaticMembers.Remove(instanceId) }
+            : base.Without(memberId);
 }
 
 /// <summary>The topics that an expression matched.</summary>
 internal sealed record FoundTopics(NameList Topics, long AtMs);
 
 /// <summary>A member of a <see cref="ConsumerGroup"/>.</summary>
-internal sealed record ConsumerMember
+internal sealed record ConsumerMember : ImageMember
 {
     /// <summary>The epoch of a static member that has left for a while, and keeps its partitions.</summary>
     public const int AwayEpoch = -2;
 
     private const int Overhead = 768;
 
-    public required string Id { get; init; }
-
     /// <summary>The group.instance.id of a static member, or null.</summary>
     public string? InstanceId { get; init; }
-
-    public string? RackId { get; init; }
-
-    public string ClientId { get; init; } = "";
-
-    public string ClientHost { get; init; } = "";
-
-    /// <summary>How long the member may take to give partitions back.</summary>
-    public int RebalanceTimeoutMs { get; init; }
 
     /// <summary>Subscribed names, sorted and without repetitions.</summary>
     public NameList Topics { get; init; } = NameList.Empty;
@@ -127,11 +76,6 @@ internal sealed record ConsumerMember
     /// <summary>Null for a member that uses the consumer protocol.</summary>
     public ClassicClient? Classic { get; init; }
 
-    public int Epoch { get; init; }
-
-    /// <summary>The epoch before <see cref="Epoch"/>. The member uses it again when it has missed a response.</summary>
-    public int PreviousEpoch { get; init; }
-
     /// <summary>What the member may read.</summary>
     public PartitionSet Assigned { get; init; } = PartitionSet.Empty;
 
@@ -143,11 +87,11 @@ internal sealed record ConsumerMember
 
     public bool IsAway => Epoch == AwayEpoch;
 
-    public bool IsReconciled => Revoked.Count == 0 && Assigned.HasSamePartitions(Target);
+    public override object? Revocation => Revoked.Count > 0 ? Revoked : null;
 
-    /// <summary>Approximate memory.</summary>
-    public long Bytes => Overhead + Topics.Bytes + (Classic?.Bytes ?? 0)
-        + (sizeof(char) * (2L * Id.Length + 2L * (InstanceId?.Length ?? 0) + (RackId?.Length ?? 0) + (Expression?.Length ?? 0)
-            + ClientId.Length + ClientHost.Length))
+    public override bool IsReconciled => Revoked.Count == 0 && Assigned.HasSamePartitions(Target);
+
+    public override long Bytes => Overhead + Topics.Bytes + (Classic?.Bytes ?? 0)
+        + (sizeof(char) * (IdsLength + (2L * (InstanceId?.Length ?? 0)) + (Expression?.Length ?? 0)))
         + (24L * (Assigned.Count + Revoked.Count + Target.Count));
 }

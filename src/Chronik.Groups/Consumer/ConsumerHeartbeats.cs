@@ -5,6 +5,7 @@ namespace Chronik.Groups;
 
 /// <summary>ConsumerGroupHeartbeat: checks a request, and passes it to its group.</summary>
 internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Func<Guid> newId)
+    : ImageHeartbeats<ConsumerGroupHeartbeatRequest>(table)
 {
     /// <summary>Since this version, clients make their own member ids.</summary>
     private const short OwnIdSince = 1;
@@ -12,36 +13,17 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     public void Heartbeat(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (call.Version < OwnIdSince && request is { MemberEpoch: 0, MemberId: "" }) request.MemberId = newId().ToString("D");
-        if (WhatIsWrong(request) is { } problem)
+        if (WhatIsWrong(request) is { } problem) Refuse(call, request, KafkaError.InvalidRequest, problem);
+        else if (request.ServerAssignor is { } assignor and not UniformAssignor.Name and not RangeAssignor.Name)
         {
-            Refuse(call, KafkaError.InvalidRequest, problem);
-            return;
-        }
-
-        if (request.ServerAssignor is { } assignor and not UniformAssignor.Name and not RangeAssignor.Name)
-        {
-            Refuse(call, KafkaError.UnsupportedAssignor,
+            Refuse(call, request, KafkaError.UnsupportedAssignor,
                 $"There is no assignor {assignor}, only {UniformAssignor.Name} and {RangeAssignor.Name}.");
-            return;
         }
-
-        if (request.SubscribedTopicRegex is { Length: > 0 } text && TopicExpression.Parse(text, out string? wrong) is null)
-        {
-            Refuse(call, KafkaError.InvalidRegularExpression, $"The expression {text} is not valid: {wrong}");
-            return;
-        }
-
-        if (Find(call, request) is not { } group) return;
-        KafkaError full = table.Limits.Memory.Refuse(group.Membership, BytesNeeded(group.Membership, request), out string? refusal);
-        if (full != KafkaError.None) Refuse(call, full, refusal!, refusal);
-        else if (MembershipOf(group, request, out refusal) is not { } membership) Refuse(call, KafkaError.GroupIdNotFound, refusal!);
-        else
-        {
-            if (membership.Image.Members.ContainsKey(request.MemberId)) membership.RestartSession(request.MemberId);
-            membership.Take(new GroupInput(call, request));
-        }
-
-        table.DropIfVestigial(group);
+        else if (request.SubscribedTopicRegex is { Length: > 0 } text && TopicExpression.Parse(text, out string? wrong) is null)
+            Refuse(call, request, KafkaError.InvalidRegularExpression, $"The expression {text} is not valid: {wrong}");
+        else if (request.MemberEpoch != 0 && Table.TryFind(request.GroupId, out ClassicMembership? classic) && !classic.Group.IsDead)
+            Refuse(call, request, KafkaError.UnknownMemberId, $"Group {classic.Id} is a classic group: the member has to join it first.");
+        else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
     private static string? WhatIsWrong(ConsumerGroupHeartbeatRequest request) => request switch
@@ -58,50 +40,19 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         _ => null,
     };
 
-    /// <summary>Finds or creates the group. Returns null after a refusal.</summary>
-    private Group? Find(GroupCall call, ConsumerGroupHeartbeatRequest request)
-    {
-        string? refusal = null;
-        if (table.Topics is null) Refuse(call, KafkaError.CoordinatorLoadInProgress, "The coordinator does not know the topics yet.");
-        else if (table.WritesAreFull)
+    protected override IImageMembership? MembershipOf(Group group, ConsumerGroupHeartbeatRequest request, ref string? refusal) =>
+        group.Membership switch
         {
-            refusal = $"groups.max-writes-in-flight = {table.Limits.WritesInFlightMax} writes are not committed yet";
-            Refuse(call, KafkaError.CoordinatorNotAvailable, refusal, refusal);
-        }
-        else if (!table.TryFind(request.GroupId, out Group? group) && request.MemberEpoch != 0)
-            Refuse(call, KafkaError.UnknownMemberId, $"There is no group {request.GroupId}.");
-        else if (group is null && (group = table.Create(request.GroupId, out refusal)) is null)
-            Refuse(call, KafkaError.CoordinatorNotAvailable, refusal!, refusal);
-        else if (group.IsDead) Refuse(call, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
-        else if (group.Membership is ClassicMembership && request.MemberEpoch != 0)
-            Refuse(call, KafkaError.UnknownMemberId, $"Group {request.GroupId} is a classic group, which the member has to join first.");
-        else return group;
-        return null;
-    }
+            ClassicMembership { IsEmpty: true } => group.Become(new ConsumerMembership(group, Table)),
+            ClassicMembership classic => upgrades.Run(classic, request, out refusal),
+            _ => group.Membership as ConsumerMembership,
+        };
 
-    /// <summary>Makes a classic group a consumer group. Returns null, with the reason, when that is not possible.</summary>
-    private ConsumerMembership? MembershipOf(Group group, ConsumerGroupHeartbeatRequest request, out string? refusal)
-    {
-        refusal = null;
-        switch (group.Membership)
-        {
-            case ConsumerMembership consumers: return consumers;
-            case ClassicMembership { IsEmpty: true }: return group.Become(new ConsumerMembership(group, table));
-            case ClassicMembership classic: return upgrades.Run(classic, request, out refusal);
-            default:
-                refusal = $"Group {request.GroupId} is a {group.Membership.TypeName} group.";
-                return null;
-        }
-    }
-
-    private static long BytesNeeded(Membership membership, ConsumerGroupHeartbeatRequest request)
+    protected override long BytesNeeded(Membership membership, GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         ConsumerMember? known = (membership as ConsumerMembership)?.Image.Members.GetValueOrDefault(request.MemberId);
         NameList topics = request.SubscribedTopicNames is { } names ? NameList.From(names) : known?.Topics ?? NameList.Empty;
         return (known is null ? new ConsumerMember { Id = request.MemberId }.Bytes : -known.Topics.Bytes) + topics.Bytes
             + (sizeof(char) * (request.SubscribedTopicRegex?.Length ?? 0));
     }
-
-    private void Refuse(GroupCall call, KafkaError error, string message, string? refusal = null) =>
-        table.Reply(call.Token, new ConsumerGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message }, refusal);
 }

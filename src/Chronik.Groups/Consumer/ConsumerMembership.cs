@@ -1,11 +1,11 @@
 using Chronik.Model;
-using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
 /// <summary>The members of a consumer group (KIP-848).</summary>
-internal sealed class ConsumerMembership(Group group, GroupTable table) : ImageMembership<ConsumerGroup>(group, table, ConsumerGroup.None)
+internal sealed class ConsumerMembership(Group group, GroupTable table)
+    : ImageMembership<ConsumerGroup, ConsumerMember>(group, table, ConsumerRecords.Instance)
 {
     /// <summary>Since this version, clients know the errors of this protocol.</summary>
     private const short CommitWithEpochSince = 9;
@@ -20,14 +20,6 @@ internal sealed class ConsumerMembership(Group group, GroupTable table) : ImageM
     private bool _mayBeClassic; // Its members need no consumer group.
 
     public override string TypeName => "consumer";
-
-    public override string StateName => Image.StateName;
-
-    public override string Protocol => ConsumerSubscription.ProtocolType;
-
-    public override bool IsEmpty => Image.Members.IsEmpty && !IsChanging;
-
-    public override bool IsVestigial => IsEmpty && Image.Epoch == 0 && Outdated.Count == 0;
 
     public override bool IsSubscribedTo(string topic) =>
         (_topics ??= [.. Image.Members.Values.SelectMany(Image.TopicsOf)]).Contains(topic);
@@ -55,37 +47,6 @@ internal sealed class ConsumerMembership(Group group, GroupTable table) : ImageM
         return error == KafkaError.StaleMemberEpoch ? KafkaError.IllegalGeneration : error; // Producers do not know the newer error.
     }
 
-    /// <summary>Accepts older epochs, too: reading does no harm, and some clients skip records after an error.</summary>
-    public override KafkaError AdmitFetch(string? memberId, int memberEpoch)
-    {
-        if (string.IsNullOrEmpty(memberId) && memberEpoch < 0) return KafkaError.None;
-        if (!Image.Members.TryGetValue(memberId ?? "", out ConsumerMember? member)) return KafkaError.UnknownMemberId;
-        return memberEpoch <= member.Epoch ? KafkaError.None : KafkaError.StaleMemberEpoch;
-    }
-
-    public override KafkaError AdmitOffsetDeletion() => KafkaError.None;
-
-    public override long? UnusedSinceMs(in CommittedOffset offset) => offset.CommittedAtMs;
-
-    public override IEnumerable<CoordinatorRecord> LiveRecords() => ConsumerRecords.Changes(Id, ConsumerGroup.None, Image);
-
-    public override long EstimateLiveBytes() => Bytes;
-
-    public override IEnumerable<CoordinatorRecord> Tombstones() => [.. Outdated, .. ConsumerRecords.Tombstones(Id, Image)];
-
-    public override void Unload()
-    {
-        foreach (string memberId in Image.Members.Keys) Cancel(memberId);
-        base.Unload();
-    }
-
-    public void RestartSession(string memberId) =>
-        Table.Timers.Set(
-            GroupTimerKey.SessionOf(this, memberId),
-            Table.Now + (Image.Members.GetValueOrDefault(memberId)?.Classic?.SessionTimeoutMs ?? Config.Consumer.SessionTimeoutMs));
-
-    public void Take(TopicSearch search) => Take(new GroupInput(null, null, default, search));
-
     /// <summary>
     /// Asks for the topics of the members' expressions: at once for a new expression; after a pause when the topics have changed or a
     /// result was lost; and from time to time, because rights may have changed.
@@ -103,46 +64,22 @@ internal sealed class ConsumerMembership(Group group, GroupTable table) : ImageM
         Table.Effects.Searches.Add(_search);
     }
 
-    protected override GroupDecision<ConsumerGroup> Decide(ConsumerGroup image, IReadOnlyList<GroupInput> inputs) =>
-        ConsumerStep.Decide(image, inputs, Table.Topics!, Config.Consumer, Table.Limits, Table.Now);
+    protected override int SessionTimeoutOf(ConsumerMember member) => member.Classic?.SessionTimeoutMs ?? Config.Consumer.SessionTimeoutMs;
 
-    /// <summary>After a change of the group's type, the first write has all of the group.</summary>
-    protected override List<CoordinatorRecord> Changes(ConsumerGroup before, ConsumerGroup after) => Outdated.Count == 0
-        ? ConsumerRecords.Changes(Id, before, after)
-        : [.. ConsumerRecords.Removals(Id, before, after), .. ConsumerRecords.Changes(Id, ConsumerGroup.None, after)];
+    protected override ConsumerStep NewStep() => new(Image, Table, Config.Consumer);
 
     protected override void Follow(ConsumerGroup before)
     {
         _topics = null;
         _mayBeClassic = Downgrade.IsDue(Image);
         _expressions = NameList.From(Image.Members.Values.Select(member => member.Expression).OfType<string>());
-        long bytes = 0;
-        foreach (ConsumerMember member in before.Members.Values)
-        {
-            if (Image.Members.ContainsKey(member.Id)) continue;
-            bytes -= member.Bytes;
-            Cancel(member.Id);
-        }
-
-        foreach (ConsumerMember member in Image.Members.Values)
-        {
-            ConsumerMember? known = before.Members.GetValueOrDefault(member.Id);
-            if (ReferenceEquals(known, member)) continue;
-            bytes += member.Bytes - (known?.Bytes ?? 0);
-            if (known is null) RestartSession(member.Id);
-            if (member.Revoked.Count == 0) Table.Timers.Cancel(GroupTimerKey.RevocationOf(this, member.Id));
-            else if (known?.Revoked.Equals(member.Revoked) != true) StartRevocation(member);
-        }
-
-        Charge(bytes);
+        base.Follow(before);
     }
 
     protected override void Answering(GroupInput input)
     {
-        string memberId = input.Heartbeat?.MemberId ?? (input.Request as HeartbeatRequest)?.MemberId ?? "";
-        if (!Image.Members.TryGetValue(memberId, out ConsumerMember? member)) return;
-        RestartSession(memberId);
-        if (member.Classic is null) SearchTopics(input.Call!.Origin);
+        base.Answering(input);
+        if (Image.Members.GetValueOrDefault(input.MemberId) is { Classic: null }) SearchTopics(input.Call!.Origin);
     }
 
     protected override void Settled()
@@ -169,14 +106,5 @@ internal sealed class ConsumerMembership(Group group, GroupTable table) : ImageM
         }
 
         return KafkaError.None;
-    }
-
-    private void StartRevocation(ConsumerMember member) =>
-        Table.Timers.Set(GroupTimerKey.RevocationOf(this, member.Id), Table.Now + member.RebalanceTimeoutMs);
-
-    private void Cancel(string memberId)
-    {
-        Table.Timers.Cancel(GroupTimerKey.SessionOf(this, memberId));
-        Table.Timers.Cancel(GroupTimerKey.RevocationOf(this, memberId));
     }
 }

@@ -4,13 +4,12 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Consumer groups as records, as Kafka 4.3 writes them.</summary>
-/// <remarks>
-/// A group has a record with its epoch, and one with that of the assignment. Each member has three: the member, its target, and its present
-/// partitions. Only changes are written.
-/// </remarks>
-internal static class ConsumerRecords
+/// <summary>Consumer groups as records. Each expression has one, with its topics.</summary>
+internal sealed class ConsumerRecords()
+    : ImageRecords<ConsumerGroup, ConsumerMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, ExpressionType))
 {
+    public static readonly ConsumerRecords Instance = new();
+
     private const short GroupType = 3;
     private const short MemberType = 5;
     private const short AssignmentType = 6;
@@ -26,88 +25,36 @@ internal static class ConsumerRecords
         Waits = 2,
     }
 
-    public static bool Has(short type) => type is GroupType or MemberType or AssignmentType or TargetType or CurrentType or ExpressionType;
+    public override ConsumerGroup? Apply(ConsumerGroup group, GroupRecordKey key, ReadOnlyMemory<byte>? value) =>
+        key.Type == ExpressionType && value is null
+            ? group with { Expressions = group.Expressions.Remove(key.Item!) }
+            : base.Apply(group, key, value);
 
-    /// <summary>The records that lead from one image to another.</summary>
-    public static List<CoordinatorRecord> Changes(string groupId, ConsumerGroup before, ConsumerGroup after)
+    protected override IEnumerable<string?> OtherItems(ConsumerGroup group) => group.Expressions.Keys;
+
+    protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, ConsumerGroup before, ConsumerGroup after)
     {
-        if (ReferenceEquals(before, after)) return [];
-        List<CoordinatorRecord> records = Removals(groupId, before, after);
-        if (before.Epoch != after.Epoch || before.TopicsHash != after.TopicsHash)
-        {
-            records.Add(new GroupRecordKey(GroupType, groupId).With(
-                new ConsumerGroupMetadataValue { Epoch = after.Epoch, MetadataHash = after.TopicsHash }));
-        }
-
-        foreach (ConsumerMember member in after.Members.Values)
-        {
-            ConsumerMember? known = before.Members.GetValueOrDefault(member.Id);
-            if (ReferenceEquals(known, member)) continue;
-            if (known is null || WithoutPartitions(known) != WithoutPartitions(member))
-                records.Add(new GroupRecordKey(MemberType, groupId, member.Id).With(DetailsOf(member)));
-            if (known is null || !known.Target.HasSamePartitions(member.Target))
-                records.Add(new GroupRecordKey(TargetType, groupId, member.Id).With(TargetOf(member)));
-            if (known is null || known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch
-                || !known.Assigned.Equals(member.Assigned) || !known.Revoked.Equals(member.Revoked))
-                records.Add(new GroupRecordKey(CurrentType, groupId, member.Id).With(CurrentOf(member)));
-        }
-
         foreach (string expression in before.Expressions.Keys)
             if (!after.Expressions.ContainsKey(expression))
-                records.Add(new GroupRecordKey(ExpressionType, groupId, expression).Tombstone());
+                yield return (key with { Item = expression }).Tombstone();
         foreach ((string expression, FoundTopics found) in after.Expressions)
         {
             if (before.Expressions.GetValueOrDefault(expression) == found) continue;
-            records.Add(new GroupRecordKey(ExpressionType, groupId, expression).With(
-                new ConsumerGroupRegularExpressionValue { Topics = [.. found.Topics], Timestamp = found.AtMs }));
+            yield return (key with { Item = expression }).With(
+                new ConsumerGroupRegularExpressionValue { Topics = [.. found.Topics], Timestamp = found.AtMs });
         }
-
-        if (before.AssignmentEpoch != after.AssignmentEpoch)
-        {
-            records.Add(new GroupRecordKey(AssignmentType, groupId).With(new ConsumerGroupTargetAssignmentMetadataValue
-            {
-                AssignmentEpoch = after.AssignmentEpoch,
-                AssignmentTimestamp = after.AssignedAtMs,
-            }));
-        }
-
-        return records;
     }
 
-    /// <summary>Deletes the records of members that are gone.</summary>
-    public static List<CoordinatorRecord> Removals(string groupId, ConsumerGroup before, ConsumerGroup after) =>
-    [
-        .. before.Members.Keys.Where(memberId => !after.Members.ContainsKey(memberId)).SelectMany(memberId =>
-            ((short[])[CurrentType, TargetType, MemberType]).Select(type => new GroupRecordKey(type, groupId, memberId).Tombstone())),
-    ];
-
-    /// <summary>Deletes all records of a group.</summary>
-    public static List<CoordinatorRecord> Tombstones(string groupId, ConsumerGroup group)
-    {
-        ConsumerGroup empty = group with { Members = ConsumerGroup.None.Members, Expressions = ConsumerGroup.None.Expressions };
-        return
-        [
-            .. Changes(groupId, group, empty),
-            new GroupRecordKey(AssignmentType, groupId).Tombstone(),
-            new GroupRecordKey(GroupType, groupId).Tombstone(),
-        ];
-    }
-
-    /// <summary>Applies a record of the group.</summary>
-    /// <returns>Null when the record deletes the group.</returns>
-    public static ConsumerGroup? Apply(ConsumerGroup group, GroupRecordKey key, ReadOnlyMemory<byte>? value)
-    {
-        if (value is not { } bytes)
+    protected override CoordinatorRecord Write(GroupRecordKey key, ConsumerGroup group) => key.Type == GroupType
+        ? key.With(new ConsumerGroupMetadataValue { Epoch = group.Epoch, MetadataHash = group.TopicsHash })
+        : key.With(new ConsumerGroupTargetAssignmentMetadataValue
         {
-            return key.Type switch
-            {
-                GroupType => null,
-                MemberType => group.Without(key.Item!),
-                ExpressionType => group with { Expressions = group.Expressions.Remove(key.Item!) },
-                _ => group, // The tombstone of the member follows.
-            };
-        }
+            AssignmentEpoch = group.AssignmentEpoch,
+            AssignmentTimestamp = group.AssignedAtMs,
+        });
 
+    protected override ConsumerGroup Read(ConsumerGroup group, GroupRecordKey key, ReadOnlyMemory<byte> bytes)
+    {
         switch (key.Type)
         {
             case GroupType:
@@ -119,20 +66,32 @@ internal static class ConsumerRecords
                     CoordinatorRecords.DecodeValue<ConsumerGroupTargetAssignmentMetadataValue>(bytes);
                 return group with { AssignmentEpoch = assignment.AssignmentEpoch, AssignedAtMs = assignment.AssignmentTimestamp };
 
-            case ExpressionType:
+            default:
                 ConsumerGroupRegularExpressionValue found = CoordinatorRecords.DecodeValue<ConsumerGroupRegularExpressionValue>(bytes);
                 FoundTopics topics = new(NameList.From(found.Topics), found.Timestamp);
                 return group with { Expressions = group.Expressions.SetItem(key.Item!, topics) };
         }
-
-        ConsumerMember member = group.Members.GetValueOrDefault(key.Item!) ?? new ConsumerMember { Id = key.Item! };
-        return group.With(key.Type switch
-        {
-            MemberType => ReadDetails(member, bytes),
-            TargetType => ReadTarget(member, bytes),
-            _ => ReadCurrent(member, bytes),
-        });
     }
+
+    protected override ConsumerMember NewMember(string id) => new() { Id = id };
+
+    protected override bool Differs(short type, ConsumerMember known, ConsumerMember member) => type switch
+    {
+        MemberType => WithoutPartitions(known) != WithoutPartitions(member),
+        TargetType => !known.Target.HasSamePartitions(member.Target),
+        _ => known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch
+            || !known.Assigned.Equals(member.Assigned) || !known.Revoked.Equals(member.Revoked),
+    };
+
+    protected override CoordinatorRecord Write(GroupRecordKey key, ConsumerMember member) => key.Type switch
+    {
+        MemberType => key.With(DetailsOf(member)),
+        TargetType => key.With(TargetOf(member)),
+        _ => key.With(CurrentOf(member)),
+    };
+
+    protected override ConsumerMember Read(ConsumerMember member, short type, ReadOnlyMemory<byte> bytes) =>
+        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
 
     private static ConsumerMember WithoutPartitions(ConsumerMember member) => member with
     {

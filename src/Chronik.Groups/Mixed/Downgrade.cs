@@ -8,7 +8,7 @@ internal static class Downgrade
 {
     public static bool IsDue(ConsumerGroup group) =>
         !group.Members.IsEmpty && group.Epoch == group.AssignmentEpoch
-        && group.Members.Values.All(member => member.Classic is not null && member.IsReconciled && member.Epoch == group.Epoch);
+        && group.Members.Values.All(member => member.Classic is not null && group.HasItsPart(member));
 
     public static void Run(ConsumerMembership consumers, GroupTable table)
     {

@@ -51,7 +51,6 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
         else
         {
             if (request.MemberId.Length == 0) classic.Heartbeat.MemberId = join.MakeId(newId());
-            if (group.Image.Members.ContainsKey(request.MemberId)) group.RestartSession(request.MemberId);
             group.Take(new GroupInput(join.Call, request) { Join = classic });
         }
 
@@ -93,9 +92,7 @@ internal sealed class MixedGroups(GroupTable table, Func<Guid> newId)
 
     private KafkaError Busy(out string? refusal)
     {
-        refusal = table.WritesAreFull
-            ? $"groups.max-writes-in-flight = {table.Limits.WritesInFlightMax} writes are not committed yet"
-            : null;
+        refusal = table.WhyWritesAreFull;
         return table.WritesAreFull || table.Topics is null ? KafkaError.CoordinatorNotAvailable : KafkaError.None;
     }
 }

@@ -102,14 +102,14 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked,
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group, Action done)
     {
-        if (!table.TryFind(asked.GroupId, out ShareMembership? membership) || table.Topics is not { } topics)
+        if (table.Find<ShareMembership>(asked.GroupId, "share", out KafkaError error, out string? message) is not { } membership)
         {
-            group.ErrorCode = (short)KafkaError.GroupIdNotFound;
-            group.ErrorMessage = $"There is no share group {asked.GroupId}.";
+            (group.ErrorCode, group.ErrorMessage) = ((short)error, message);
             done();
             return;
         }
 
+        ITopicCatalogue topics = table.Topics!;
         IEnumerable<(string Name, IEnumerable<int> Partitions)> wanted = asked.Topics is { } named
             ? named.Select(topic => (topic.TopicName, topic.Partitions.AsEnumerable()))
             : membership.Image.Begun.ByTopic()

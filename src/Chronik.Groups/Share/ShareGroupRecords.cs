@@ -4,9 +4,12 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Share groups as records, as Kafka 4.3 writes them. Only changes are written.</summary>
-internal static class ShareGroupRecords
+/// <summary>Share groups as records. One of them has the partitions whose leaders know the group.</summary>
+internal sealed class ShareGroupRecords()
+    : ImageRecords<ShareGroup, ShareGroupMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, PartitionsType))
 {
+    public static readonly ShareGroupRecords Instance = new();
+
     private const short MemberType = 10;
     private const short GroupType = 11;
     private const short AssignmentType = 12;
@@ -14,63 +17,26 @@ internal static class ShareGroupRecords
     private const short CurrentType = 14;
     private const short PartitionsType = 15;
 
-    public static bool Has(short type) => type is >= MemberType and <= PartitionsType;
-
-    /// <summary>The records that lead from one image to another.</summary>
-    public static List<CoordinatorRecord> Changes(string groupId, ShareGroup before, ShareGroup after)
+    protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, ShareGroup before, ShareGroup after)
     {
-        List<CoordinatorRecord> records = [];
-        if (ReferenceEquals(before, after)) return records;
-        foreach (string memberId in before.Members.Keys)
+        if (before.Beginning.Equals(after.Beginning) && before.Begun.Equals(after.Begun)) yield break;
+        yield return key.With(new ShareGroupStatePartitionMetadataValue
         {
-            if (after.Members.ContainsKey(memberId)) continue;
-            foreach (short type in (short[])[CurrentType, TargetType, MemberType])
-                records.Add(new GroupRecordKey(type, groupId, memberId).Tombstone());
-        }
-
-        if (before.Epoch != after.Epoch || before.TopicsHash != after.TopicsHash)
-        {
-            records.Add(new GroupRecordKey(GroupType, groupId).With(
-                new ShareGroupMetadataValue { Epoch = after.Epoch, MetadataHash = after.TopicsHash }));
-        }
-
-        if (!before.Beginning.Equals(after.Beginning) || !before.Begun.Equals(after.Begun))
-        {
-            records.Add(new GroupRecordKey(PartitionsType, groupId).With(new ShareGroupStatePartitionMetadataValue
-            {
-                InitializingTopics = Write(after.Beginning, after.ComparedWith),
-                InitializedTopics = Write(after.Begun, after.ComparedWith),
-            }));
-        }
-
-        foreach (ShareGroupMember member in after.Members.Values)
-        {
-            ShareGroupMember? known = before.Members.GetValueOrDefault(member.Id);
-            if (!ReferenceEquals(known, member)) Add(records, groupId, known, member);
-        }
-
-        if (before.AssignmentEpoch != after.AssignmentEpoch)
-        {
-            records.Add(new GroupRecordKey(AssignmentType, groupId).With(new ShareGroupTargetAssignmentMetadataValue
-            {
-                AssignmentEpoch = after.AssignmentEpoch,
-                AssignmentTimestamp = after.AssignedAtMs,
-            }));
-        }
-
-        return records;
+            InitializingTopics = Write(after.Beginning, after.ComparedWith),
+            InitializedTopics = Write(after.Begun, after.ComparedWith),
+        });
     }
 
-    /// <summary>Deletes the records of a group without members.</summary>
-    public static List<CoordinatorRecord> Tombstones(string groupId) =>
-        [.. ((short[])[AssignmentType, PartitionsType, GroupType]).Select(type => new GroupRecordKey(type, groupId).Tombstone())];
+    protected override CoordinatorRecord Write(GroupRecordKey key, ShareGroup group) => key.Type == GroupType
+        ? key.With(new ShareGroupMetadataValue { Epoch = group.Epoch, MetadataHash = group.TopicsHash })
+        : key.With(new ShareGroupTargetAssignmentMetadataValue
+        {
+            AssignmentEpoch = group.AssignmentEpoch,
+            AssignmentTimestamp = group.AssignedAtMs,
+        });
 
-    /// <summary>Applies a record of the group.</summary>
-    /// <returns>Null when the record deletes the group.</returns>
-    public static ShareGroup? Apply(ShareGroup group, GroupRecordKey key, ReadOnlyMemory<byte>? value)
+    protected override ShareGroup Read(ShareGroup group, GroupRecordKey key, ReadOnlyMemory<byte> bytes)
     {
-        if (value is not { } bytes)
-            return key.Type == GroupType ? null : key.Type == MemberType ? group with { Members = group.Members.Remove(key.Item!) } : group;
         switch (key.Type)
         {
             case GroupType:
@@ -82,7 +48,7 @@ internal static class ShareGroupRecords
                     CoordinatorRecords.DecodeValue<ShareGroupTargetAssignmentMetadataValue>(bytes);
                 return group with { AssignmentEpoch = assignment.AssignmentEpoch, AssignedAtMs = assignment.AssignmentTimestamp };
 
-            case PartitionsType:
+            default:
                 ShareGroupStatePartitionMetadataValue partitions =
                     CoordinatorRecords.DecodeValue<ShareGroupStatePartitionMetadataValue>(bytes);
                 PartitionSet begun = PartitionSet.From(partitions.InitializedTopics.SelectMany(Read));
@@ -91,49 +57,50 @@ internal static class ShareGroupRecords
                     .Select(one => new GrantedPartition(one, read.Contains(one.Topic) ? ShareGroup.FromStart : 0));
                 return group with { Begun = begun, Beginning = PartitionSet.From(beginning) };
         }
-
-        ShareGroupMember member = group.Members.GetValueOrDefault(key.Item!) ?? new ShareGroupMember { Id = key.Item! };
-        return group.With(key.Type switch
-        {
-            MemberType => ReadDetails(member, bytes),
-            TargetType => ReadTarget(member, bytes),
-            _ => ReadCurrent(member, bytes),
-        });
     }
 
-    private static void Add(List<CoordinatorRecord> records, string groupId, ShareGroupMember? known, ShareGroupMember member)
+    protected override ShareGroupMember NewMember(string id) => new() { Id = id };
+
+    protected override bool Differs(short type, ShareGroupMember known, ShareGroupMember member) => type switch
     {
-        if (known is null || Details(known) != Details(member))
-        {
-            records.Add(new GroupRecordKey(MemberType, groupId, member.Id).With(new ShareGroupMemberMetadataValue
-            {
-                RackId = member.RackId,
-                ClientId = member.ClientId,
-                ClientHost = member.ClientHost,
-                SubscribedTopicNames = [.. member.Topics],
-            }));
-        }
+        MemberType => WithoutPartitions(known) != WithoutPartitions(member),
+        TargetType => !known.Target.Equals(member.Target),
+        _ => known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch,
+    };
 
-        if (known is null || !known.Target.Equals(member.Target))
-        {
-            records.Add(new GroupRecordKey(TargetType, groupId, member.Id).With(new ShareGroupTargetAssignmentMemberValue
-            {
-                TopicPartitions = member.Target.ByTopic((topic, numbers) =>
-                    new ShareGroupTargetAssignmentMemberValue.TopicPartition { TopicId = topic, Partitions = numbers }),
-            }));
-        }
+    protected override CoordinatorRecord Write(GroupRecordKey key, ShareGroupMember member) => key.Type switch
+    {
+        MemberType => key.With(DetailsOf(member)),
+        TargetType => key.With(TargetOf(member)),
+        _ => key.With(CurrentOf(member)),
+    };
 
-        if (known is not null && known.Epoch == member.Epoch && known.PreviousEpoch == member.PreviousEpoch) return;
-        records.Add(new GroupRecordKey(CurrentType, groupId, member.Id).With(new ShareGroupCurrentMemberAssignmentValue
-        {
-            MemberEpoch = member.Epoch,
-            PreviousMemberEpoch = member.PreviousEpoch,
-            AssignedPartitions = member.Target.ByTopic((topic, numbers) =>
-                new ShareGroupCurrentMemberAssignmentValue.TopicPartitions { TopicId = topic, Partitions = numbers }),
-        }));
-    }
+    protected override ShareGroupMember Read(ShareGroupMember member, short type, ReadOnlyMemory<byte> bytes) =>
+        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
 
-    private static ShareGroupMember Details(ShareGroupMember member) =>
+    private static ShareGroupMemberMetadataValue DetailsOf(ShareGroupMember member) => new()
+    {
+        RackId = member.RackId,
+        ClientId = member.ClientId,
+        ClientHost = member.ClientHost,
+        SubscribedTopicNames = [.. member.Topics],
+    };
+
+    private static ShareGroupTargetAssignmentMemberValue TargetOf(ShareGroupMember member) => new()
+    {
+        TopicPartitions = member.Target.ByTopic((topic, numbers) =>
+            new ShareGroupTargetAssignmentMemberValue.TopicPartition { TopicId = topic, Partitions = numbers }),
+    };
+
+    private static ShareGroupCurrentMemberAssignmentValue CurrentOf(ShareGroupMember member) => new()
+    {
+        MemberEpoch = member.Epoch,
+        PreviousMemberEpoch = member.PreviousEpoch,
+        AssignedPartitions = member.Target.ByTopic((topic, numbers) =>
+            new ShareGroupCurrentMemberAssignmentValue.TopicPartitions { TopicId = topic, Partitions = numbers }),
+    };
+
+    private static ShareGroupMember WithoutPartitions(ShareGroupMember member) =>
         member with { Epoch = 0, PreviousEpoch = 0, Target = PartitionSet.Empty };
 
     private static ShareGroupMember ReadDetails(ShareGroupMember member, ReadOnlyMemory<byte> value)

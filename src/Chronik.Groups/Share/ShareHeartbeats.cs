@@ -4,41 +4,23 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>ShareGroupHeartbeat: checks a request, and passes it to its group. Also ShareGroupDescribe.</summary>
-internal sealed class ShareHeartbeats(GroupTable table)
+internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareGroupHeartbeatRequest>(table)
 {
     private const int LeavingEpoch = -1;
 
     public void Heartbeat(GroupCall call, ShareGroupHeartbeatRequest request)
     {
-        if (WhatIsWrong(request) is { } problem)
-        {
-            Refuse(call, KafkaError.InvalidRequest, problem);
-            return;
-        }
-
-        if (Find(call, request) is not { } membership) return;
-        KafkaError full = table.Limits.Memory.Refuse(membership, BytesNeeded(membership, request), out string? refusal);
-        if (full != KafkaError.None) Refuse(call, full, refusal!, refusal);
-        else
-        {
-            if (membership.Image.Members.ContainsKey(request.MemberId)) membership.RestartSession(request.MemberId);
-            membership.Take(new GroupInput(call, request));
-        }
-
-        table.DropIfVestigial(membership.Group);
+        if (WhatIsWrong(request) is { } problem) Refuse(call, request, KafkaError.InvalidRequest, problem);
+        else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
-    public void Describe(GroupCall call, ShareGroupDescribeRequest request) => table.Reply(call.Token, new ShareGroupDescribeResponse
-    {
-        Groups = request.GroupIds.ConvertAll(groupId => table.TryFind(groupId, out ShareMembership? membership) && table.Topics is not null
-            ? Describe(membership, table.Topics)
-            : new ShareGroupDescribeResponse.DescribedGroup
-            {
-                GroupId = groupId,
-                ErrorCode = (short)KafkaError.GroupIdNotFound,
-                ErrorMessage = $"There is no share group {groupId}.",
-            }),
-    });
+    public void Describe(GroupCall call, ShareGroupDescribeRequest request) =>
+        Table.Reply(call.Token, new ShareGroupDescribeResponse { Groups = request.GroupIds.ConvertAll(Describe) });
+
+    private ShareGroupDescribeResponse.DescribedGroup Describe(string groupId) =>
+        Table.Find<ShareMembership>(groupId, "share", out KafkaError error, out string? message) is { } membership
+            ? Describe(membership, Table.Topics!)
+            : new() { GroupId = groupId, ErrorCode = (short)error, ErrorMessage = message };
 
     private static string? WhatIsWrong(ShareGroupHeartbeatRequest request) => request switch
     {
@@ -71,42 +53,14 @@ internal sealed class ShareHeartbeats(GroupTable table)
         ],
     };
 
-    /// <summary>Finds or creates the group, and makes an empty classic group a share group. Returns null after a refusal.</summary>
-    private ShareMembership? Find(GroupCall call, ShareGroupHeartbeatRequest request)
-    {
-        string? refusal = null;
-        if (table.Topics is null) Refuse(call, KafkaError.CoordinatorLoadInProgress, "The coordinator does not know the topics yet.");
-        else if (table.WritesAreFull)
-        {
-            refusal = $"groups.max-writes-in-flight = {table.Limits.WritesInFlightMax} writes are not committed yet";
-            Refuse(call, KafkaError.CoordinatorNotAvailable, refusal, refusal);
-        }
-        else if (!table.TryFind(request.GroupId, out Group? group) && request.MemberEpoch != 0)
-            Refuse(call, KafkaError.UnknownMemberId, $"There is no group {request.GroupId}.");
-        else if (group is null && (group = table.Create(request.GroupId, out refusal)) is null)
-            Refuse(call, KafkaError.CoordinatorNotAvailable, refusal!, refusal);
-        else if (group.IsDead) Refuse(call, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
-        else if (group.Membership is ShareMembership shared) return shared;
-        else if (!group.IsVestigial || request.MemberEpoch != 0)
-            Refuse(call, KafkaError.GroupIdNotFound, $"Group {request.GroupId} is a {group.Membership.TypeName} group.");
-        else
-        {
-            group.Membership.Unload();
-            ShareMembership next = new(group, table);
-            group.Membership = next;
-            return next;
-        }
+    protected override IImageMembership? MembershipOf(Group group, ShareGroupHeartbeatRequest request, ref string? refusal) =>
+        group.Membership as ShareMembership
+        ?? (group.IsVestigial && request.MemberEpoch == 0 ? group.Become(new ShareMembership(group, Table)) : null);
 
-        return null;
-    }
-
-    private static long BytesNeeded(ShareMembership membership, ShareGroupHeartbeatRequest request)
+    protected override long BytesNeeded(Membership membership, GroupCall call, ShareGroupHeartbeatRequest request)
     {
-        ShareGroupMember? known = membership.Image.Members.GetValueOrDefault(request.MemberId);
+        ShareGroupMember? known = (membership as ShareMembership)?.Image.Members.GetValueOrDefault(request.MemberId);
         NameList topics = request.SubscribedTopicNames is { } names ? NameList.From(names) : known?.Topics ?? NameList.Empty;
         return (known is null ? new ShareGroupMember { Id = request.MemberId }.Bytes : -known.Topics.Bytes) + topics.Bytes;
     }
-
-    private void Refuse(GroupCall call, KafkaError error, string message, string? refusal = null) =>
-        table.Reply(call.Token, new ShareGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message }, refusal);
 }

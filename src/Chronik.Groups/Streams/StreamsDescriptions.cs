@@ -9,17 +9,10 @@ internal sealed class StreamsDescriptions(GroupTable table)
     public void Describe(GroupCall call, StreamsGroupDescribeRequest request) =>
         table.Reply(call.Token, new StreamsGroupDescribeResponse { Groups = request.GroupIds.ConvertAll(Describe) });
 
-    private StreamsGroupDescribeResponse.DescribedGroup Describe(string groupId)
-    {
-        if (table.Topics is null) return new() { GroupId = groupId, ErrorCode = (short)KafkaError.CoordinatorLoadInProgress };
-        if (table.TryFind(groupId, out StreamsMembership? membership)) return Describe(membership, table.Topics);
-        return new StreamsGroupDescribeResponse.DescribedGroup
-        {
-            GroupId = groupId,
-            ErrorCode = (short)KafkaError.GroupIdNotFound,
-            ErrorMessage = $"There is no streams group {groupId}.",
-        };
-    }
+    private StreamsGroupDescribeResponse.DescribedGroup Describe(string groupId) =>
+        table.Find<StreamsMembership>(groupId, "streams", out KafkaError error, out string? message) is { } membership
+            ? Describe(membership, table.Topics!)
+            : new() { GroupId = groupId, ErrorCode = (short)error, ErrorMessage = message };
 
     private static StreamsGroupDescribeResponse.DescribedGroup Describe(StreamsMembership membership, ITopicCatalogue topics) => new()
     {

@@ -4,7 +4,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>StreamsGroupHeartbeat: checks a request, and passes it to its group.</summary>
-internal sealed class StreamsHeartbeats(GroupTable table)
+internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<StreamsGroupHeartbeatRequest>(table)
 {
     private const int LeaveEpoch = -1;
 
@@ -13,28 +13,10 @@ internal sealed class StreamsHeartbeats(GroupTable table)
 
     public void Heartbeat(GroupCall call, StreamsGroupHeartbeatRequest request)
     {
-        if (WhatIsWrong(request) is { } problem)
-        {
-            Refuse(call, KafkaError.InvalidRequest, problem);
-            return;
-        }
-
-        if (request.Topology is { } topology && WhatIsWrong(topology) is { } wrong)
-        {
-            Refuse(call, KafkaError.StreamsInvalidTopology, wrong);
-            return;
-        }
-
-        if (Find(call, request) is not { } membership) return;
-        KafkaError full = table.Limits.Memory.Refuse(membership, BytesNeeded(membership, call, request), out string? refusal);
-        if (full != KafkaError.None) Refuse(call, full, refusal!, refusal);
-        else
-        {
-            if (membership.Image.Members.ContainsKey(request.MemberId)) membership.RestartSession(request.MemberId);
-            membership.Take(new GroupInput(call, request));
-        }
-
-        table.DropIfVestigial(membership.Group);
+        if (WhatIsWrong(request) is { } problem) Refuse(call, request, KafkaError.InvalidRequest, problem);
+        else if (request.Topology is { } topology && WhatIsWrong(topology) is { } wrong)
+            Refuse(call, request, KafkaError.StreamsInvalidTopology, wrong);
+        else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
     private static string? WhatIsWrong(StreamsGroupHeartbeatRequest request) => request switch
@@ -73,32 +55,14 @@ internal sealed class StreamsHeartbeats(GroupTable table)
         return null;
     }
 
-    /// <summary>Finds or creates the group, and makes an empty classic group a streams group. Returns null after a refusal.</summary>
-    private StreamsMembership? Find(GroupCall call, StreamsGroupHeartbeatRequest request)
-    {
-        string? refusal = null;
-        if (table.Topics is null) Refuse(call, KafkaError.CoordinatorLoadInProgress, "The coordinator does not know the topics yet.");
-        else if (table.WritesAreFull)
-        {
-            refusal = $"groups.max-writes-in-flight = {table.Limits.WritesInFlightMax} writes are not committed yet";
-            Refuse(call, KafkaError.CoordinatorNotAvailable, refusal, refusal);
-        }
-        else if (!table.TryFind(request.GroupId, out Group? group) && request.MemberEpoch != 0)
-            Refuse(call, KafkaError.UnknownMemberId, $"There is no group {request.GroupId}.");
-        else if (group is null && (group = table.Create(request.GroupId, out refusal)) is null)
-            Refuse(call, KafkaError.CoordinatorNotAvailable, refusal!, refusal);
-        else if (group.IsDead) Refuse(call, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
-        else if (group.Membership is StreamsMembership streams) return streams;
-        else if (group.Membership is not ClassicMembership { IsEmpty: true } || request.MemberEpoch != 0)
-            Refuse(call, KafkaError.GroupIdNotFound, $"Group {request.GroupId} is a {group.Membership.TypeName} group.");
-        else return group.Become(new StreamsMembership(group, table));
-        return null;
-    }
+    protected override IImageMembership? MembershipOf(Group group, StreamsGroupHeartbeatRequest request, ref string? refusal) =>
+        group.Membership is ClassicMembership { IsEmpty: true } && request.MemberEpoch == 0
+            ? group.Become(new StreamsMembership(group, Table))
+            : group.Membership as StreamsMembership;
 
-    /// <summary>How much larger the group becomes when it takes over what the member says.</summary>
-    private static long BytesNeeded(StreamsMembership membership, GroupCall call, StreamsGroupHeartbeatRequest request)
+    protected override long BytesNeeded(Membership membership, GroupCall call, StreamsGroupHeartbeatRequest request)
     {
-        StreamsGroup group = membership.Image;
+        StreamsGroup group = (membership as StreamsMembership)?.Image ?? StreamsGroup.None;
         StreamsMember? known = group.Members.GetValueOrDefault(request.MemberId);
         if (request.MemberEpoch < 0 || (known is null && request.MemberEpoch > 0)) return 0; // It leaves, or is refused.
         StreamsMember next = StreamsStep.Update(known ?? new StreamsMember { Id = request.MemberId }, call.Origin, request);
@@ -107,7 +71,4 @@ internal sealed class StreamsHeartbeats(GroupTable table)
             ? bytes + StreamsMembership.BytesOf(TaskMessages.ReadTopology(topology)) - StreamsMembership.BytesOf(group.Topology)
             : bytes;
     }
-
-    private void Refuse(GroupCall call, KafkaError error, string message, string? refusal = null) => table.Reply(
-        call.Token, new StreamsGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message, Status = [] }, refusal);
 }

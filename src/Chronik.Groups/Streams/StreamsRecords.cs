@@ -4,9 +4,12 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>Streams groups as records, as Kafka 4.3 writes them. Only changes are written, as in <see cref="ConsumerRecords"/>.</summary>
-internal static class StreamsRecords
+/// <summary>Streams groups as records. The topology has one of its own.</summary>
+internal sealed class StreamsRecords()
+    : ImageRecords<StreamsGroup, StreamsMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, TopologyType))
 {
+    public static readonly StreamsRecords Instance = new();
+
     private const short GroupType = 17;
     private const short MemberType = 19;
     private const short AssignmentType = 20;
@@ -22,80 +25,24 @@ internal static class StreamsRecords
         Waits = 3,
     }
 
-    public static bool Has(short type) =>
-        type is GroupType or MemberType or AssignmentType or TargetType or CurrentType or TopologyType;
+    protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, StreamsGroup before, StreamsGroup after) =>
+        after.Topology is { } topology && !ReferenceEquals(before.Topology, topology) ? [key.With(topology)] : [];
 
-    /// <summary>The records that lead from one image to another.</summary>
-    public static List<CoordinatorRecord> Changes(string groupId, StreamsGroup before, StreamsGroup after)
+    protected override CoordinatorRecord Write(GroupRecordKey key, StreamsGroup group) => key.Type == GroupType
+        ? key.With(new StreamsGroupMetadataValue
+        {
+            Epoch = group.Epoch,
+            MetadataHash = group.TopicsHash,
+            ValidatedTopologyEpoch = group.TopicsHash == 0 ? -1 : group.Topology?.Epoch ?? -1,
+        })
+        : key.With(new StreamsGroupTargetAssignmentMetadataValue
+        {
+            AssignmentEpoch = group.AssignmentEpoch,
+            AssignmentTimestamp = group.AssignedAtMs,
+        });
+
+    protected override StreamsGroup Read(StreamsGroup group, GroupRecordKey key, ReadOnlyMemory<byte> bytes)
     {
-        List<CoordinatorRecord> records = [];
-        if (ReferenceEquals(before, after)) return records;
-        foreach (string memberId in before.Members.Keys)
-        {
-            if (after.Members.ContainsKey(memberId)) continue;
-            foreach (short type in (short[])[CurrentType, TargetType, MemberType])
-                records.Add(new GroupRecordKey(type, groupId, memberId).Tombstone());
-        }
-
-        if (before.Epoch != after.Epoch || before.TopicsHash != after.TopicsHash)
-        {
-            records.Add(new GroupRecordKey(GroupType, groupId).With(new StreamsGroupMetadataValue
-            {
-                Epoch = after.Epoch,
-                MetadataHash = after.TopicsHash,
-                ValidatedTopologyEpoch = after.TopicsHash == 0 ? -1 : after.Topology?.Epoch ?? -1,
-            }));
-        }
-
-        if (after.Topology is { } topology && !ReferenceEquals(before.Topology, topology))
-            records.Add(new GroupRecordKey(TopologyType, groupId).With(topology));
-        foreach (StreamsMember member in after.Members.Values)
-        {
-            StreamsMember? known = before.Members.GetValueOrDefault(member.Id);
-            if (ReferenceEquals(known, member)) continue;
-            if (known is null || WithoutTasks(known) != WithoutTasks(member))
-                records.Add(new GroupRecordKey(MemberType, groupId, member.Id).With(DetailsOf(member)));
-            if (known is null || !known.Target.Equals(member.Target))
-                records.Add(new GroupRecordKey(TargetType, groupId, member.Id).With(TargetOf(member)));
-            if (known is null || known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch
-                || !known.Assigned.Equals(member.Assigned) || !known.Revoked.Equals(member.Revoked))
-                records.Add(new GroupRecordKey(CurrentType, groupId, member.Id).With(CurrentOf(member)));
-        }
-
-        if (before.AssignmentEpoch != after.AssignmentEpoch)
-        {
-            records.Add(new GroupRecordKey(AssignmentType, groupId).With(new StreamsGroupTargetAssignmentMetadataValue
-            {
-                AssignmentEpoch = after.AssignmentEpoch,
-                AssignmentTimestamp = after.AssignedAtMs,
-            }));
-        }
-
-        return records;
-    }
-
-    /// <summary>Deletes the records of a group without members.</summary>
-    public static List<CoordinatorRecord> Tombstones(string groupId) =>
-    [
-        new GroupRecordKey(AssignmentType, groupId).Tombstone(),
-        new GroupRecordKey(TopologyType, groupId).Tombstone(),
-        new GroupRecordKey(GroupType, groupId).Tombstone(),
-    ];
-
-    /// <summary>Applies a record of the group.</summary>
-    /// <returns>Null when the record deletes the group.</returns>
-    public static StreamsGroup? Apply(StreamsGroup group, GroupRecordKey key, ReadOnlyMemory<byte>? value)
-    {
-        if (value is not { } bytes)
-        {
-            return key.Type switch
-            {
-                GroupType => null,
-                MemberType => group with { Members = group.Members.Remove(key.Item!) },
-                _ => group,
-            };
-        }
-
         switch (key.Type)
         {
             case GroupType:
@@ -105,23 +52,32 @@ internal static class StreamsRecords
             case TopologyType:
                 return group with { Topology = CoordinatorRecords.DecodeValue<StreamsGroupTopologyValue>(bytes) };
 
-            case AssignmentType:
+            default:
                 StreamsGroupTargetAssignmentMetadataValue assignment =
                     CoordinatorRecords.DecodeValue<StreamsGroupTargetAssignmentMetadataValue>(bytes);
                 return group with { AssignmentEpoch = assignment.AssignmentEpoch, AssignedAtMs = assignment.AssignmentTimestamp };
         }
-
-        StreamsMember member = group.Members.GetValueOrDefault(key.Item!) ?? new StreamsMember { Id = key.Item! };
-        return group with
-        {
-            Members = group.Members.SetItem(member.Id, key.Type switch
-            {
-                MemberType => ReadDetails(member, bytes),
-                TargetType => ReadTarget(member, bytes),
-                _ => ReadCurrent(member, bytes),
-            }),
-        };
     }
+
+    protected override StreamsMember NewMember(string id) => new() { Id = id };
+
+    protected override bool Differs(short type, StreamsMember known, StreamsMember member) => type switch
+    {
+        MemberType => WithoutTasks(known) != WithoutTasks(member),
+        TargetType => !known.Target.Equals(member.Target),
+        _ => known.Epoch != member.Epoch || known.PreviousEpoch != member.PreviousEpoch
+            || !known.Assigned.Equals(member.Assigned) || !known.Revoked.Equals(member.Revoked),
+    };
+
+    protected override CoordinatorRecord Write(GroupRecordKey key, StreamsMember member) => key.Type switch
+    {
+        MemberType => key.With(DetailsOf(member)),
+        TargetType => key.With(TargetOf(member)),
+        _ => key.With(CurrentOf(member)),
+    };
+
+    protected override StreamsMember Read(StreamsMember member, short type, ReadOnlyMemory<byte> bytes) =>
+        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
 
     private static StreamsMember WithoutTasks(StreamsMember member) => member with
     {

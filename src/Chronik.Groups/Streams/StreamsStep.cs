@@ -4,96 +4,39 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>
-/// Decides about inputs of a streams group, all together: first what they change, then whether the tasks must be assigned again, and last
-/// what each member gets. Pure.
-/// </summary>
-internal sealed class StreamsStep
+/// <summary>Decides about inputs of a streams group.</summary>
+internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupConfig config)
+    : ImageStep<StreamsGroup, StreamsMember>(before, table, config.Streams)
 {
-    private readonly StreamsGroup _before;
-    private readonly ITopicCatalogue _topics;
-    private readonly GroupConfig _config;
-    private readonly int _sizeMax;
-    private readonly long _now;
-    private readonly HashSet<string> _heard = []; // Members that sent a request.
-    private StreamsGroup _group;
-    private bool _mustRebalance;
+    protected override bool IsIdle => base.IsIdle || Image.AssignmentEpoch == 0 || Before.TopicsHash == 0;
 
-    private StreamsStep(StreamsGroup group, ITopicCatalogue topics, GroupConfig config, int sizeMax, long now)
+    private bool IsDelayed => Now < Image.DelayedUntilMs;
+
+    protected override GroupAnswer? Admit(GroupInput input)
     {
-        _before = _group = group;
-        _topics = topics;
-        _config = config;
-        _sizeMax = sizeMax;
-        _now = now;
-    }
-
-    private bool IsDelayed => _now < _group.DelayedUntilMs;
-
-    public static GroupDecision<StreamsGroup> Decide(
-        StreamsGroup group, IReadOnlyList<GroupInput> inputs, ITopicCatalogue topics, GroupConfig config, int sizeMax, long now)
-    {
-        StreamsStep step = new(group, topics, config, sizeMax, now);
-        IReadOnlyList<GroupAnswer> answers = step.Run(inputs);
-        return new GroupDecision<StreamsGroup>(step._group, answers);
-    }
-
-    private GroupAnswer[] Run(IReadOnlyList<GroupInput> inputs)
-    {
-        GroupAnswer?[] answers = new GroupAnswer?[inputs.Count];
-        for (int i = 0; i < inputs.Count; i++)
-            if (inputs[i].Request is StreamsGroupHeartbeatRequest heartbeat)
-                answers[i] = Admit(inputs[i].Call!, heartbeat);
-        foreach (GroupInput input in inputs)
-            if (input.Call is null)
-                Expire(input.Timer);
-
-        Plan();
-        Assign();
-        TaskReconciliation? reconciliation = null;
-        for (int i = 0; i < inputs.Count; i++)
-        {
-            if (answers[i] is not null || inputs[i].Request is not StreamsGroupHeartbeatRequest heartbeat) continue;
-            if (!_group.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member)
-                || (member.IsReconciled && member.Epoch == _group.AssignmentEpoch)) continue;
-            reconciliation ??= new TaskReconciliation(_group.Members.Values);
-            Put(reconciliation.Advance(member, _group.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat)));
-        }
-
-        if (_group.EndpointsEpoch == 0 || !ReferenceEquals(_group.Members, _before.Members))
-            _group = _group with { EndpointsEpoch = StreamsEndpoints.EpochOf(_group) };
-        for (int i = 0; i < inputs.Count; i++)
-            if (answers[i] is null && inputs[i].Request is StreamsGroupHeartbeatRequest heartbeat) answers[i] = Accept(heartbeat);
-        return [.. answers.Select(answer => answer ?? default)];
-    }
-
-    /// <summary>Takes over what a member says. Returns an answer on errors, and when the member leaves.</summary>
-    private GroupAnswer? Admit(GroupCall call, StreamsGroupHeartbeatRequest heartbeat)
-    {
-        StreamsMember? member = _group.Members.GetValueOrDefault(heartbeat.MemberId);
+        StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
+        StreamsMember? member = Image.Members.GetValueOrDefault(heartbeat.MemberId);
         if (heartbeat.MemberEpoch != 0)
         {
-            if (member is null) return Refuse(KafkaError.UnknownMemberId, $"Member {heartbeat.MemberId} is not in the group.");
+            if (member is null) return RefuseUnknown(input);
             if (heartbeat.MemberEpoch < 0)
             {
                 Remove(member.Id);
                 return new GroupAnswer(new StreamsGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
             }
 
-            if (!IsCurrent(member, heartbeat))
-                return Refuse(KafkaError.FencedMemberEpoch, $"The member's epoch is {member.Epoch}, not {heartbeat.MemberEpoch}.");
+            if (!IsCurrent(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
         }
 
-        if (member is null && _group.Members.Count >= _sizeMax)
-            return Refuse(KafkaError.GroupMaxSizeReached, $"The group has group.max.size = {_sizeMax} members.");
-        if (heartbeat.Topology is { } topology && TakeTopology(topology) is { } refusal) return Refuse(KafkaError.InvalidRequest, refusal);
-        if (_group.Members.IsEmpty)
-            _group = _group with { DelayedUntilMs = _now + _config.StreamsInitialRebalanceDelayMs, StoppedBy = null };
-        if (heartbeat.ShutdownApplication) _group = _group with { StoppedBy = heartbeat.MemberId };
-        _mustRebalance |= member is null || (heartbeat.MemberEpoch == 0 && heartbeat.ProcessId != member.ProcessId);
-        _heard.Add(heartbeat.MemberId);
-        StreamsMember updated = Update(member ?? new StreamsMember { Id = heartbeat.MemberId }, call.Origin, heartbeat);
-        if (updated != member) Put(updated);
+        if (member is null && RefuseIfFull(input) is { } full) return full;
+        if (heartbeat.Topology is { } topology && TakeTopology(topology) is { } refusal)
+            return Refuse(input, KafkaError.InvalidRequest, refusal);
+        if (Image.Members.IsEmpty)
+            Image = Image with { DelayedUntilMs = Now + config.StreamsInitialRebalanceDelayMs, StoppedBy = null };
+        if (heartbeat.ShutdownApplication) Image = Image with { StoppedBy = heartbeat.MemberId };
+        MustRebalance |= member is null || (heartbeat.MemberEpoch == 0 && heartbeat.ProcessId != member.ProcessId);
+        Heard.Add(heartbeat.MemberId);
+        Put(Update(member ?? new StreamsMember { Id = heartbeat.MemberId }, input.Call!.Origin, heartbeat));
         return null;
     }
 
@@ -108,9 +51,9 @@ internal sealed class StreamsStep
     private string? TakeTopology(StreamsGroupHeartbeatRequest.GroupTopology topology)
     {
         StreamsGroupTopologyValue asked = TaskMessages.ReadTopology(topology);
-        if (_group.Topology is not { } known || _group.Members.IsEmpty)
+        if (Image.Topology is not { } known || Image.Members.IsEmpty)
         {
-            _group = _group with { Topology = asked, Plan = null };
+            Image = Image with { Topology = asked, Plan = null };
             return null;
         }
 
@@ -136,87 +79,74 @@ internal sealed class StreamsStep
             : member.Tags,
     };
 
-    private void Expire(GroupTimerKey timer)
-    {
-        if (!_group.Members.TryGetValue(timer.MemberId, out StreamsMember? member)) return;
-        bool isOver = timer.Kind == GroupTimerKind.Session ? !_heard.Contains(member.Id) : member.Revoked.Count > 0;
-        if (isOver) Remove(member.Id);
-    }
-
-    private void Put(StreamsMember member)
-    {
-        if (!ReferenceEquals(_group.Members.GetValueOrDefault(member.Id), member))
-            _group = _group with { Members = _group.Members.SetItem(member.Id, member) };
-    }
-
-    private void Remove(string memberId)
-    {
-        _group = _group with { Members = _group.Members.Remove(memberId) };
-        _mustRebalance = true;
-    }
-
     /// <summary>Compares the topology with the cluster's topics. The hash is 0 while no tasks can be assigned.</summary>
-    private void Plan()
+    protected override void CompareTopics()
     {
-        if (_group.Topology is not { } topology) return;
-        if (_group.Plan is null || !ReferenceEquals(_group.ComparedWith, _topics))
-            _group = _group with { Plan = TopologyPlan.Of(topology, _topics), ComparedWith = _topics };
-        long hash = _group.Plan!.Problem is null && !IsDelayed
-            ? unchecked(_group.Plan.Hash + _config.StreamsStandbyReplicas) // Both change the assignment.
+        if (Image.Topology is not { } topology) return;
+        if (Image.Plan is null || !ReferenceEquals(Image.ComparedWith, Topics))
+            Image = Image with { Plan = TopologyPlan.Of(topology, Topics), ComparedWith = Topics };
+        long hash = Image.Plan!.Problem is null && !IsDelayed
+            ? unchecked(Image.Plan.Hash + config.StreamsStandbyReplicas) // Both change the assignment.
             : 0;
-        if (_mustRebalance || hash != _group.TopicsHash) _group = _group with { TopicsHash = hash, Epoch = _group.Epoch + 1 };
+        RaiseEpoch(hash);
     }
 
-    private void Assign()
+    protected override void Assign()
     {
-        if (_group.Epoch == _group.AssignmentEpoch) return;
-        bool mayAssign = _group.Members.IsEmpty || _group.AssignmentEpoch == 0 || _before.Members.IsEmpty || _before.TopicsHash == 0
-            || _now >= _group.AssignedAtMs + _config.Streams.AssignmentIntervalMs;
-        if (!mayAssign) return;
-        StreamsMember[] members = [.. _group.Members.Values];
+        StreamsMember[] members = [.. Image.Members.Values];
         TaskSets[] targets = StickyTaskAssignor.Assign(
             [.. members.Select(member => new StreamsWorker(member.ProcessId, member.Target))],
-            _group.TopicsHash == 0 ? [] : _group.Plan!.Subtopologies, _config.StreamsStandbyReplicas);
-        for (int i = 0; i < members.Length; i++)
-            if (!targets[i].Equals(members[i].Target)) Put(members[i] with { Target = targets[i] });
-        _group = _group with { AssignmentEpoch = _group.Epoch, AssignedAtMs = _now };
+            Image.TopicsHash == 0 ? [] : Image.Plan!.Subtopologies, config.StreamsStandbyReplicas);
+        for (int i = 0; i < members.Length; i++) Put(members[i] with { Target = targets[i] });
+    }
+
+    /// <summary>Each answer names the endpoints of all members, so their tasks must be known first.</summary>
+    protected override void Reconcile(IEnumerable<GroupInput> admitted)
+    {
+        TaskReconciliation? reconciliation = null;
+        foreach (GroupInput input in admitted)
+        {
+            if (!Image.Members.TryGetValue(input.MemberId, out StreamsMember? member) || Image.HasItsPart(member)) continue;
+            reconciliation ??= new TaskReconciliation(Image.Members.Values);
+            Put(reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy((StreamsGroupHeartbeatRequest)input.Request!)));
+        }
+
+        if (Image.EndpointsEpoch == 0 || !ReferenceEquals(Image.Members, Before.Members))
+            Image = Image with { EndpointsEpoch = StreamsEndpoints.EpochOf(Image) };
     }
 
     /// <summary>Names the tasks when they have changed, or when the client has sent everything, as after a lost response.</summary>
-    private GroupAnswer Accept(StreamsGroupHeartbeatRequest heartbeat)
+    protected override GroupAnswer Answer(GroupInput input)
     {
-        if (!_group.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member))
-            return Refuse(KafkaError.UnknownMemberId, $"Member {heartbeat.MemberId} has left.");
+        StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
+        if (!Image.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member)) return RefuseUnknown(input);
         bool isFull = heartbeat is { RebalanceTimeoutMs: >= 0, ActiveTasks: not null };
-        bool isChanged = _before.Members.GetValueOrDefault(member.Id)?.Assigned.Equals(member.Assigned) != true;
+        bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.Equals(member.Assigned) != true;
         return new GroupAnswer(new StreamsGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = _config.Streams.HeartbeatIntervalMs,
+            HeartbeatIntervalMs = Timings.HeartbeatIntervalMs,
             Status = [.. StatusOf(member)],
             ActiveTasks = isFull || isChanged ? TaskMessages.ForMember(member.Assigned.Active) : null,
             StandbyTasks = isFull || isChanged ? TaskMessages.ForMember(member.Assigned.Standby) : null,
             WarmupTasks = isFull || isChanged ? [] : null,
-            EndpointInformationEpoch = _group.EndpointsEpoch,
+            EndpointInformationEpoch = Image.EndpointsEpoch,
             PartitionsByUserEndpoint =
-                _group.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.Of(_group, _topics),
+                Image.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.Of(Image, Topics),
         });
     }
 
     private IEnumerable<StreamsGroupHeartbeatResponse.GroupStatus> StatusOf(StreamsMember member)
     {
-        if (_group.Topology is { } topology && member.TopologyEpoch < topology.Epoch)
+        if (Image.Topology is { } topology && member.TopologyEpoch < topology.Epoch)
             yield return Status(StreamsStatus.StaleTopology, $"The group's topology has epoch {topology.Epoch}.");
-        if (_group.Plan is { Problem: { } problem, Detail: var detail }) yield return Status(problem, detail);
-        if (_group.StoppedBy is { } stopper)
+        if (Image.Plan is { Problem: { } problem, Detail: var detail }) yield return Status(problem, detail);
+        if (Image.StoppedBy is { } stopper)
             yield return Status(StreamsStatus.ShutdownApplication, $"Member {stopper} stops the application.");
         if (IsDelayed) yield return Status(StreamsStatus.AssignmentDelayed, "The first assignment waits for more members.");
 
         static StreamsGroupHeartbeatResponse.GroupStatus Status(StreamsStatus code, string detail) =>
             new() { StatusCode = (sbyte)code, StatusDetail = detail };
     }
-
-    private static GroupAnswer Refuse(KafkaError error, string message) =>
-        new(new StreamsGroupHeartbeatResponse { ErrorCode = (short)error, ErrorMessage = message, Status = [] });
 }

@@ -1,0 +1,43 @@
+using Chronik.Model;
+using Chronik.Protocol;
+
+namespace Chronik.Groups;
+
+/// <summary>Finds or creates the group of a heartbeat, and passes the heartbeat to it.</summary>
+internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
+    where TRequest : IRequestMessage
+{
+    protected GroupTable Table => table;
+
+    /// <summary>How much larger the group becomes when it takes over what the member says.</summary>
+    protected abstract long BytesNeeded(Membership membership, GroupCall call, TRequest request);
+
+    /// <summary>Changes the group's type if necessary. Returns null, maybe with a reason, when that is not possible.</summary>
+    protected abstract IImageMembership? MembershipOf(Group group, TRequest request, ref string? refusal);
+
+    /// <summary>Takes a well-formed request.</summary>
+    protected void Take(GroupCall call, TRequest request, string groupId, int memberEpoch)
+    {
+        string? refusal = table.WhyWritesAreFull;
+        if (table.Topics is null) Refuse(call, request, KafkaError.CoordinatorLoadInProgress, GroupTable.TopicsAreUnknown);
+        else if (refusal is not null) Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal, isLimit: true);
+        else if (!table.TryFind(groupId, out Group? group) && memberEpoch != 0)
+            Refuse(call, request, KafkaError.UnknownMemberId, $"There is no group {groupId}.");
+        else if (group is null && (group = table.Create(groupId, out refusal)) is null)
+            Refuse(call, request, KafkaError.CoordinatorNotAvailable, refusal!, isLimit: true);
+        else if (group.IsDead) Refuse(call, request, KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
+        else Take(call, request, group);
+    }
+
+    protected void Refuse(GroupCall call, TRequest request, KafkaError error, string message, bool isLimit = false) =>
+        table.Reply(call.Token, GroupResponses.Error(request, call.Version, error, message), isLimit ? message : null);
+
+    private void Take(GroupCall call, TRequest request, Group group)
+    {
+        KafkaError full = table.Limits.Memory.Refuse(group.Membership, BytesNeeded(group.Membership, call, request), out string? refusal);
+        if (full != KafkaError.None) Refuse(call, request, full, refusal!, isLimit: true);
+        else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));
+        else Refuse(call, request, KafkaError.GroupIdNotFound, refusal ?? $"Group {group.Id} is a {group.Membership.TypeName} group.");
+        table.DropIfVestigial(group);
+    }
+}

@@ -1,0 +1,217 @@
+using Chronik.Model;
+using Chronik.Protocol;
+
+namespace Chronik.Groups;
+
+/// <summary>The inputs of every <see cref="ImageMembership{TImage, TMember}"/>.</summary>
+internal interface IImageMembership
+{
+    /// <summary>Continues with a loaded group: starts all timers.</summary>
+    void Resume();
+
+    /// <summary>Takes a timer, or a request while the topics are known.</summary>
+    void Take(GroupInput input);
+}
+
+/// <summary>
+/// A membership with an immutable image as its state. At most one write is on its way. Meanwhile, inputs that change nothing are answered
+/// from the committed image. The others wait, and are then decided together: a thousand members that join at once cost a few writes.
+/// </summary>
+/// <remarks>When a write fails, the next image is dropped, and nothing has happened.</remarks>
+internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable table, ImageRecords<TImage, TMember> records)
+    : Membership(group, table), IImageMembership
+    where TImage : GroupImage<TImage, TMember>, new()
+    where TMember : ImageMember
+{
+    protected const int RetryMs = 1_000;
+
+    private const int ConfigAgeMs = 1_000;
+
+    private List<GroupInput> _waiting = [];
+    private bool _isWriting;
+    private GroupConfig? _config;
+    private long _configReadAtMs;
+
+    /// <summary>The committed image.</summary>
+    public TImage Image { get; private set; } = GroupImage<TImage, TMember>.None;
+
+    public override string StateName => Image.StateName;
+
+    public override string Protocol => TypeName;
+
+    public override bool IsEmpty => Image.Members.IsEmpty && !_isWriting;
+
+    public override bool IsVestigial => IsEmpty && Image.Epoch == 0 && Outdated.Count == 0;
+
+    /// <summary>The group's configs. Every heartbeat needs them, so they are read once a second.</summary>
+    public GroupConfig Config
+    {
+        get
+        {
+            if (_config is not null && Table.Now < _configReadAtMs + ConfigAgeMs) return _config;
+            _configReadAtMs = Table.Now;
+            return _config = Table.ConfigOf(Id);
+        }
+    }
+
+    /// <summary>Accepts older epochs, too: reading does no harm, and some clients skip records after an error.</summary>
+    public override KafkaError AdmitFetch(string? memberId, int memberEpoch)
+    {
+        if (string.IsNullOrEmpty(memberId) && memberEpoch < 0) return KafkaError.None;
+        if (!Image.Members.TryGetValue(memberId ?? "", out TMember? member)) return KafkaError.UnknownMemberId;
+        return memberEpoch <= member.Epoch ? KafkaError.None : KafkaError.StaleMemberEpoch;
+    }
+
+    public override KafkaError AdmitOffsetDeletion() => KafkaError.None;
+
+    public override long? UnusedSinceMs(in CommittedOffset offset) => offset.CommittedAtMs;
+
+    public override IEnumerable<CoordinatorRecord> LiveRecords() => records.Changes(Id, GroupImage<TImage, TMember>.None, Image);
+
+    public override long EstimateLiveBytes() => Bytes;
+
+    public override IEnumerable<CoordinatorRecord> Tombstones() => [.. Outdated, .. records.Tombstones(Id, Image)];
+
+    public override void Unload()
+    {
+        foreach (string memberId in Image.Members.Keys) CancelTimers(memberId);
+        base.Unload();
+    }
+
+    /// <summary>A member is heard of. Does nothing for other ids.</summary>
+    public void RestartSession(string memberId)
+    {
+        if (Image.Members.TryGetValue(memberId, out TMember? member))
+            Table.Timers.Set(GroupTimerKey.SessionOf(this, memberId), Table.Now + SessionTimeoutOf(member));
+    }
+
+    public virtual void Take(GroupInput input)
+    {
+        RestartSession(input.MemberId);
+        if (Table.Topics is null && input.Call is null)
+        {
+            Table.Timers.Set(input.Timer, Table.Now + RetryMs);
+            return;
+        }
+
+        if (!_isWriting)
+        {
+            Decide([input]);
+            return;
+        }
+
+        GroupDecision<TImage> alone = NewStep().Decide([input]);
+        if (Changes(Image, alone.Image).Count == 0 && !HasUnwrittenNews(Image, alone.Image))
+            Answer([input], alone.Answers, KafkaError.None);
+        else _waiting.Add(input);
+    }
+
+    /// <summary>Takes over an image from the log. When the log has been read, call <see cref="Resume"/>.</summary>
+    public void Load(TImage image) => Image = image;
+
+    public void Resume() => Follow(GroupImage<TImage, TMember>.None);
+
+    protected abstract int SessionTimeoutOf(TMember member);
+
+    /// <summary>A step that begins with <see cref="Image"/>. Several steps may decide about the same input.</summary>
+    protected abstract ImageStep<TImage, TMember> NewStep();
+
+    /// <summary>True when an image holds news for other members that are not in the log.</summary>
+    protected virtual bool HasUnwrittenNews(TImage before, TImage after) => false;
+
+    /// <summary>Adapts timers and <see cref="Membership.Bytes"/> to <see cref="Image"/>, which has just changed.</summary>
+    protected virtual void Follow(TImage before)
+    {
+        long bytes = 0;
+        foreach (TMember member in before.Members.Values)
+        {
+            if (Image.Members.ContainsKey(member.Id)) continue;
+            bytes -= member.Bytes;
+            CancelTimers(member.Id);
+        }
+
+        foreach (TMember member in Image.Members.Values)
+        {
+            TMember? known = before.Members.GetValueOrDefault(member.Id);
+            if (ReferenceEquals(known, member)) continue;
+            bytes += member.Bytes - (known?.Bytes ?? 0);
+            if (known is null) RestartSession(member.Id);
+            GroupTimerKey revocation = GroupTimerKey.RevocationOf(this, member.Id);
+            if (member.Revocation is null) Table.Timers.Cancel(revocation);
+            else if (!member.Revocation.Equals(known?.Revocation)) Table.Timers.Set(revocation, Table.Now + member.RebalanceTimeoutMs);
+        }
+
+        Charge(bytes);
+    }
+
+    /// <summary>Called when nothing waits, and no write is on its way.</summary>
+    protected virtual void Settled()
+    {
+    }
+
+    /// <summary>Called before a request is answered.</summary>
+    protected virtual void Answering(GroupInput input) => RestartSession(input.MemberId);
+
+    private void CancelTimers(string memberId)
+    {
+        Table.Timers.Cancel(GroupTimerKey.SessionOf(this, memberId));
+        Table.Timers.Cancel(GroupTimerKey.RevocationOf(this, memberId));
+    }
+
+    /// <summary>After a change of the group's type, the first write has all of the group.</summary>
+    private List<CoordinatorRecord> Changes(TImage before, TImage after) => Outdated.Count == 0
+        ? records.Changes(Id, before, after)
+        : [.. records.Removals(Id, before, after), .. records.Changes(Id, GroupImage<TImage, TMember>.None, after)];
+
+    private void Decide(IReadOnlyList<GroupInput> inputs)
+    {
+        GroupDecision<TImage> decision = NewStep().Decide(inputs);
+        List<CoordinatorRecord> changes = Changes(Image, decision.Image);
+        if (changes.Count == 0)
+        {
+            Image = decision.Image;
+            Answer(inputs, decision.Answers, KafkaError.None);
+            Settled();
+            return;
+        }
+
+        _isWriting = true;
+        Table.Append(Group, [.. Outdated, .. changes], error =>
+        {
+            _isWriting = false;
+            if (error == KafkaError.None)
+            {
+                Outdated = [];
+                TImage before = Image;
+                Image = decision.Image;
+                Follow(before);
+            }
+
+            Answer(inputs, decision.Answers, error);
+            // A timer that was set again is not over: its member was heard of while the timer waited.
+            List<GroupInput> next = _waiting.FindAll(
+                input => input.Call is not null || input.News is not null || !Table.Timers.Contains(input.Timer));
+            _waiting = [];
+            if (next.Count > 0) Decide(next);
+            else Settled();
+        });
+    }
+
+    private void Answer(IReadOnlyList<GroupInput> inputs, IReadOnlyList<GroupAnswer> answers, KafkaError error)
+    {
+        for (int i = 0; i < inputs.Count; i++)
+        {
+            GroupInput input = inputs[i];
+            if (input.Call is not { } call)
+            {
+                if (error != KafkaError.None && input.News is null) Table.Timers.Set(input.Timer, Table.Now + RetryMs);
+                continue;
+            }
+
+            Answering(input);
+            IResponseMessage response =
+                error == KafkaError.None ? answers[i].Response! : GroupResponses.Error(input.Request!, call.Version, error);
+            Table.Reply(call.Token, response, answers[i].Refusal);
+        }
+    }
+}

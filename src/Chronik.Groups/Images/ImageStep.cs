@@ -1,0 +1,119 @@
+using Chronik.Model;
+
+namespace Chronik.Groups;
+
+/// <summary>
+/// Decides about inputs of a group, all together: first what they change, then whether the work must be assigned again, and last what each
+/// member gets. Pure: it only reads the table.
+/// </summary>
+internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable table, GroupTimings timings)
+    where TImage : GroupImage<TImage, TMember>, new()
+    where TMember : ImageMember
+{
+    private Dictionary<NameList, CataloguedTopic[]>? _existing;
+
+    protected TImage Before { get; } = before;
+
+    /// <summary>The next image.</summary>
+    protected TImage Image { get; set; } = before;
+
+    protected ITopicCatalogue Topics => table.Topics!;
+
+    protected GroupLimits Limits => table.Limits;
+
+    protected GroupTimings Timings => timings;
+
+    protected long Now => table.Now;
+
+    /// <summary>The members that sent a request.</summary>
+    protected HashSet<string> Heard { get; } = [];
+
+    protected bool MustRebalance { get; set; }
+
+    /// <summary>True when no member has work yet, so that an assignment disturbs none.</summary>
+    protected virtual bool IsIdle => Image.Members.IsEmpty || Before.Members.IsEmpty;
+
+    public GroupDecision<TImage> Decide(IReadOnlyList<GroupInput> inputs)
+    {
+        GroupAnswer?[] answers = [.. inputs.Select(input => input.Call is null ? default(GroupAnswer) : Admit(input))];
+        foreach (GroupInput input in inputs)
+            if (input.Call is null)
+                Note(input);
+
+        CompareTopics();
+        if (Image.Epoch != Image.AssignmentEpoch && (IsIdle || Now >= Image.AssignedAtMs + timings.AssignmentIntervalMs))
+        {
+            Assign();
+            Image = Image with { AssignmentEpoch = Image.Epoch, AssignedAtMs = Now };
+        }
+
+        Reconcile(inputs.Where((_, i) => answers[i] is null));
+        GroupAnswer[] all = [.. inputs.Select((input, i) => answers[i] ?? Answer(input))];
+        return new GroupDecision<TImage>(Image, all);
+    }
+
+    /// <summary>Takes over what a member says. Returns an answer on errors, and when the member leaves.</summary>
+    protected abstract GroupAnswer? Admit(GroupInput input);
+
+    /// <summary>Takes an input that is no request. A timer removes its member, unless the member was in time.</summary>
+    protected virtual void Note(GroupInput input)
+    {
+        if (!Image.Members.TryGetValue(input.Timer.MemberId, out TMember? member)) return;
+        if (input.Timer.Kind == GroupTimerKind.Session ? !Heard.Contains(member.Id) : member.Revocation is not null) Remove(member.Id);
+    }
+
+    /// <summary>Calls <see cref="RaiseEpoch"/> if members or topics may have changed.</summary>
+    protected abstract void CompareTopics();
+
+    /// <summary>Gives each member its target.</summary>
+    protected abstract void Assign();
+
+    /// <summary>Leads the admitted members towards their targets, if their answers depend on each other.</summary>
+    protected virtual void Reconcile(IEnumerable<GroupInput> admitted)
+    {
+    }
+
+    /// <summary>Answers an admitted request.</summary>
+    protected abstract GroupAnswer Answer(GroupInput input);
+
+    /// <summary>Raises the group epoch if members or topics have changed. Returns whether they have.</summary>
+    protected bool RaiseEpoch(long topicsHash)
+    {
+        if (!MustRebalance && topicsHash == Image.TopicsHash) return false;
+        Image = Image with { TopicsHash = topicsHash, Epoch = Image.Epoch + 1 };
+        return true;
+    }
+
+    protected void Put(TMember member)
+    {
+        if (member != Image.Members.GetValueOrDefault(member.Id)) Image = Image.With(member);
+    }
+
+    protected void Remove(string memberId)
+    {
+        Image = Image.Without(memberId);
+        MustRebalance |= Limits.PlantedFault != PlantedFault.KeepTargets;
+    }
+
+    /// <summary>The topics that exist. Members with the same names get the same array.</summary>
+    protected CataloguedTopic[] Existing(NameList names)
+    {
+        if (!(_existing ??= []).TryGetValue(names, out CataloguedTopic[]? topics))
+            _existing.Add(names, topics = [.. names.Select(Topics.FindTopic).OfType<CataloguedTopic>()]);
+        return topics;
+    }
+
+    protected virtual GroupAnswer Refuse(GroupInput input, KafkaError error, string message) =>
+        new(GroupResponses.Error(input.Request!, input.Call!.Version, error, message));
+
+    protected GroupAnswer RefuseUnknown(GroupInput input) =>
+        Refuse(input, KafkaError.UnknownMemberId, $"Member {input.MemberId} is not in the group.");
+
+    protected GroupAnswer RefuseEpoch(GroupInput input, TMember member, int epoch) =>
+        Refuse(input, KafkaError.FencedMemberEpoch, $"The member's epoch is {member.Epoch}, not {epoch}.");
+
+    /// <summary>Null while the group has room for another member.</summary>
+    protected GroupAnswer? RefuseIfFull(GroupInput input) => Image.Members.Count < Limits.GroupSizeMax
+        ? null
+        : Refuse(input, KafkaError.GroupMaxSizeReached, $"The group has group.max.size = {Limits.GroupSizeMax} members.");
+}
