@@ -68,6 +68,9 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     /// <summary>Requests that its coordinators and replicas have received, and commands that the controller has carried out.</summary>
     public int Commands;
 
+    /// <summary>What the replicas do with inputs about share groups.</summary>
+    public Action<ShareInput> Shares { get; set; } = input => input.Refuse(KafkaError.NotLeaderOrFollower);
+
     /// <summary>Reports of damage to the replicas.</summary>
     public int Damages;
 
@@ -318,7 +321,7 @@ internal sealed class FakeReplica(FakeNode node) : UntypedActor
                 return;
             case ShareRequest shared:
                 Interlocked.Increment(ref node.Commands);
-                shared.Input.Refuse(KafkaError.NotLeaderOrFollower);
+                node.Shares(shared.Input);
                 return;
             case ReportDamage:
                 Interlocked.Increment(ref node.Damages);

@@ -1,4 +1,6 @@
+using Chronik.Broker.Partitions;
 using Chronik.Gateway.Shares;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Replication;
@@ -72,6 +74,47 @@ public sealed class ShareSessionTests
             store: null, host.Node.Find(new TopicPartition("t", 0))!, KafkaOffset.Zero, maxBytes: 50 << 20, maxRecords: 3,
             readsCommitted: false);
         Assert.Equal((2, 2 * batch.Length), (records.Found.Count, records.Length));
+    }
+
+    [Fact]
+    public async Task A_fetch_asks_only_leaders_that_may_have_records_and_only_until_it_is_full()
+    {
+        const int Partitions = 40;
+        await using GatewayHost host = await GatewayHost.StartAsync();
+        TopicImage topic = host.Node.CreateTopic("t", Partitions);
+        foreach (Partition partition in Enumerable.Range(0, Partitions).Select(i => host.Node.Find(topic.Id, i)!))
+            partition.Publish(partition.View with { Shares = ShareStates.Empty.With(new ShareChange(ShareChangeKind.Start, "g")) });
+        int asked = 0;
+        host.Node.Shares = input =>
+        {
+            (input as AcquireShares)?.Answer([new ShareRange(KafkaOffset.Zero, new KafkaOffset(1), 1, IsFinished: false)]);
+            if (input is not AwaitShares wait) return;
+            Interlocked.Increment(ref asked);
+            wait.Reader.Offer(KafkaError.None, KafkaOffset.Zero);
+        };
+        using KafkaClient member = await host.ConnectAsync();
+        using KafkaClient producer = await host.ConnectAsync();
+        ShareFetchRequest request = Fetch(0, "member");
+        request.Topics = [new() { TopicId = topic.Id.Value }];
+        for (int i = 0; i < Partitions; i++) request.Topics[0].Partitions.Add(new() { PartitionIndex = i });
+        Assert.Empty((await member.CallAsync(request, Version)).Responses);
+        Assert.Equal(0, asked);
+
+        (request.MaxWaitMs, request.MaxRecords) = (60_000, 1);
+        Task<ShareFetchResponse> waiting = member.CallAsync(request, Version);
+        await ProduceAsync(Partitions - 1);
+        Assert.Equal((Partitions - 1, 1), ((await waiting).Responses.Single().Partitions.Single().PartitionIndex, asked));
+
+        for (int i = 0; i < Partitions; i++) await ProduceAsync(i);
+        Assert.Single((await member.CallAsync(request, Version)).Responses.Single().Partitions);
+        Assert.InRange(asked, 2, 5);
+
+        Task ProduceAsync(int partition)
+        {
+            ProduceRequest produce = KafkaClient.Produce("t", KafkaClient.Batch("one"));
+            produce.TopicData[0].PartitionData[0].Index = partition;
+            return producer.CallAsync(produce, 9);
+        }
     }
 
     [Fact]

@@ -10,12 +10,13 @@ using Chronik.Storage;
 namespace Chronik.Gateway.Shares;
 
 /// <summary>
-/// Finds records for a member of a share group. Asks the leaders of all its partitions, and takes what they have. If there is nothing,
-/// waits for the first partition that has something. Disposing it ends the wait.
+/// Finds records for a member of a share group. Asks the leaders of partitions with unfinished records, a few at first, until the answer is
+/// full. If there is nothing, waits for the first partition that has something. Disposing it ends the wait.
 /// </summary>
 internal sealed class ShareFetching : IDisposable
 {
     private const sbyte ExactMode = 1;
+    private const int FirstQuestions = 4;
 
     private readonly GatewayServices _services;
     private readonly ShareFetchRequest _body;
@@ -25,6 +26,7 @@ internal sealed class ShareFetching : IDisposable
     private readonly Func<PartitionId, ShareFetchResponse.PartitionData> _answerFor;
     private readonly Channel<ShareNews> _news = Channel.CreateUnbounded<ShareNews>(new UnboundedChannelOptions { SingleReader = true });
     private readonly List<ShareReader> _readers = [];
+    private readonly List<(PartitionId At, Partition Partition, KafkaOffset End)> _finished = [];
     private int _bytesLeft;
     private int _recordsLeft;
     private int _new;
@@ -46,37 +48,72 @@ internal sealed class ShareFetching : IDisposable
         _recordsLeft = body.MaxRecords;
     }
 
+    private bool HasRoom => _recordsLeft > 0 && _bytesLeft > 0;
+
     /// <summary>Ends the wait.</summary>
     public void Dispose() => _news.Writer.TryComplete();
 
     public async Task RunAsync(SharePartitions partitions)
     {
-        foreach (PartitionId at in _session.Partitions)
-        {
-            (Partition? partition, KafkaError error) = partitions.Find(at);
-            if (partition is null)
-            {
-                Refuse(at, error);
-                continue;
-            }
-
-            _readers.Add(new ShareReader(at, partition, _session, _news.Writer));
-        }
-
-        _new = _readers.Count;
-        foreach (ShareReader reader in _readers) reader.Ask(_terms);
+        Queue<PartitionId> unasked = new(_session.Partitions);
         TimeSpan wait = TimeSpan.FromMilliseconds(_body.MinBytes <= 0 ? 0 : Math.Max(0, _body.MaxWaitMs));
         await using ITimer timer = _services.Time.CreateTimer(_ => EndWait(), null, wait, Timeout.InfiniteTimeSpan);
         try
         {
-            // Even without patience, each partition answers once.
-            while ((_new > 0 || !(_mustAnswer || _isTimeUp)) && await _news.Reader.WaitToReadAsync().ConfigureAwait(false))
-                while (_news.Reader.TryRead(out ShareNews news)) await TakeAsync(news).ConfigureAwait(false);
+            // Even without patience, each partition that is asked answers once.
+            for (int most = FirstQuestions; unasked.Count > 0 && HasRoom; most *= 2)
+            {
+                while (_new < most && unasked.TryDequeue(out PartitionId at)) Ask(partitions, at);
+                while (_new > 0)
+                    if (!await TakeNewsAsync().ConfigureAwait(false)) return;
+            }
+
+            if (_mustAnswer || _isTimeUp) return;
+            foreach ((PartitionId at, Partition partition, KafkaOffset end) in _finished) ReaderOf(at, partition).Watch(end);
+            while (!_mustAnswer && !_isTimeUp)
+                if (!await TakeNewsAsync().ConfigureAwait(false)) return;
         }
         finally
         {
             foreach (ShareReader reader in _readers) reader.Withdraw();
         }
+    }
+
+    /// <summary>Asks a partition's leader, unless the group has finished all its records.</summary>
+    private void Ask(SharePartitions partitions, PartitionId at)
+    {
+        (Partition? partition, KafkaError error) = partitions.Find(at);
+        if (partition is null)
+        {
+            Refuse(at, error);
+            return;
+        }
+
+        PartitionView view = partition.View;
+        if (view.Shares.Find(_session.GroupId)?.CountOpen(view.LogStartOffset, view.HighWatermark) == 0)
+        {
+            _finished.Add((at, partition, view.HighWatermark));
+            return;
+        }
+
+        ShareReader reader = ReaderOf(at, partition);
+        reader.IsNew = true;
+        _new++;
+        reader.Ask(_terms);
+    }
+
+    private ShareReader ReaderOf(PartitionId at, Partition partition)
+    {
+        _readers.Add(new ShareReader(at, partition, _session, _news.Writer));
+        return _readers[^1];
+    }
+
+    /// <summary>Waits for news, and takes all that have come. False when the fetch has ended.</summary>
+    private async Task<bool> TakeNewsAsync()
+    {
+        if (!await _news.Reader.WaitToReadAsync().ConfigureAwait(false)) return false;
+        while (_news.Reader.TryRead(out ShareNews news)) await TakeAsync(news).ConfigureAwait(false);
+        return true;
     }
 
     private void EndWait()
@@ -90,10 +127,11 @@ internal sealed class ShareFetching : IDisposable
         if (news.Reader is not { } reader) return;
         if (reader.IsNew) _new--;
         reader.IsNew = false;
-        if (news.Error != KafkaError.None) Refuse(reader.At, news.Error);
+        if (reader.Watches) reader.Ask(_terms);
+        else if (news.Error != KafkaError.None) Refuse(reader.At, news.Error);
         else if (news.From is { } from && reader.Waits)
         {
-            if (_recordsLeft > 0 && _bytesLeft > 0) await ReadAsync(reader, from).ConfigureAwait(false);
+            if (HasRoom) await ReadAsync(reader, from).ConfigureAwait(false);
             else reader.Withdraw();
         }
     }
