@@ -19,6 +19,12 @@ public class ExpressionTests
     [InlineData("[[]b", "[b")]
     [InlineData("[^[:alnum:]]b", "[b")]
     [InlineData("[a-z-[b]]*", "a")]
+    [InlineData(@"(?U)\x{61}\142+", "ab")]
+    [InlineData(@"x\_\p{Latin}", "x_y")]
+    [InlineData(@"\p{Lu}\P{^L}*", "Orders")]
+    [InlineData("a[[:^alpha:]]b", "a.b")]
+    [InlineData(@"\w{1,100}-\d{1,100}", "orders-1")]
+    [InlineData("a{b}|a", "a")]
     public void Expressions_match_whole_names_as_in_RE2(string expression, string expected) =>
         Assert.Equal(expected, string.Join(' ', TopicExpression.Match(expression, Names)));
 
@@ -32,6 +38,12 @@ public class ExpressionTests
     [InlineData("(?#comment)a")]
     [InlineData("[[:letter:]]")]
     [InlineData("(a{100}){100}")]
+    [InlineData("a{1001}")]
+    [InlineData(@"a\Z")]
+    [InlineData(@"\u0041")]
+    [InlineData(@"[\b]")]
+    [InlineData(@"[a\Q]\E]")]
+    [InlineData("(?P<n>a)(?P<n>b)")]
     public void Others_are_refused(string expression)
     {
         Assert.Null(TopicExpression.Parse(expression, out string? refusal));
