@@ -29,6 +29,7 @@ internal sealed class NodeParts : IDisposable
     private readonly PeerBook _others = new();
     private readonly RegisterBroker _registration;
     private readonly ControllerSetup _controller;
+    private readonly TopicSource _topics;
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -84,6 +85,8 @@ internal sealed class NodeParts : IDisposable
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         NodeCalls calls = new(Node, _others);
         Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
+        _topics = new TopicSource(
+            new MetadataReader(Partitions, Published).ReadAsync, new MetadataSpread(Node, Partitions, calls).WaitAsync);
         Shares = new ShareRouter(Node, Locator, Partitions, calls);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
@@ -143,7 +146,7 @@ internal sealed class NodeParts : IDisposable
         new CoordinatorsSetup(
             GroupCoordinators,
             partition => GroupCoordinatorActor.Props(
-                Node, partition, new MetadataReader(Partitions, Published).ReadAsync, options.GroupLimits,
+                Node, partition, _topics, options.GroupLimits,
                 group => GroupConfigs.Parse(Published.Image, group, Node.Self, Settings), Shares.SendAsync)),
         new CoordinatorsSetup(
             TransactionCoordinators,

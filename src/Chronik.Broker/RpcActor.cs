@@ -21,6 +21,7 @@ namespace Chronik.Broker;
 ///   another node's gateway - JoinTransaction -----------> rpc -- TransactionRequest --> coordinator of the transaction, which answers
 ///   another node's coordinator - WriteMarkers ----------> rpc -- appended to partitions that are led here
 ///   another node's coordinator - OrderPartitionShares --> rpc -- CoordinatorOrder -> replicas that lead here, which answer
+///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>
@@ -40,6 +41,7 @@ internal sealed class RpcActor : ReceiveActor
         if (transactions is not null) Receive<JoinTransaction>(join => transactions.JoinHereAsync(join).PipeTo(Sender));
         if (markers is not null) Receive<WriteMarkers>(order => markers.WriteAsync(order).PipeTo(Sender));
         if (shares is not null) Receive<OrderPartitionShares>(order => shares.OrderHereAsync(order).PipeTo(Sender));
+        Receive<AwaitMetadata>(wait => questions.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => questions.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>
         {

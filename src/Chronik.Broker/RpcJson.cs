@@ -73,6 +73,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(MarkersWritten))]
 [JsonSerializable(typeof(OrderPartitionShares))]
 [JsonSerializable(typeof(SharesOrdered))]
+[JsonSerializable(typeof(AwaitMetadata))]
+[JsonSerializable(typeof(MetadataShown))]
 internal sealed partial class RpcJson : JsonSerializerContext
 {
     /// <summary>The format of all messages. Short names tell subtypes apart.</summary>

@@ -44,6 +44,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["markers-written-1"] = typeof(MarkersWritten),
         ["order-shares-1"] = typeof(OrderPartitionShares),
         ["shares-ordered-1"] = typeof(SharesOrdered),
+        ["await-metadata-1"] = typeof(AwaitMetadata),
+        ["metadata-shown-1"] = typeof(MetadataShown),
     };
 
     private static readonly Dictionary<Type, string> Manifests = Types.ToDictionary(pair => pair.Value, pair => pair.Key);

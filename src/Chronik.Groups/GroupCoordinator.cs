@@ -116,9 +116,21 @@ public sealed class GroupCoordinator : Coordinator
     public void EndTransaction(long producerId, bool isCommit) => Step(() => _transactions.EndTransaction(producerId, isCommit));
 
     /// <summary>
-    /// The topics of the cluster have changed. Until the first call, members of the consumer protocol are told to try again later.
+    /// The topics of the cluster have changed. Until the first call, members of consumer, share and streams groups are told to try again.
     /// </summary>
-    public void SetTopics(ITopicCatalogue topics) => _table.Topics = topics;
+    /// <param name="topics">Not older than what earlier coordinators knew, or members would lose the partitions of new topics.</param>
+    public void SetTopics(ITopicCatalogue topics) => Step(() =>
+    {
+        bool isFirst = _table.Topics is null;
+        _table.Topics = topics;
+        if (isFirst) _log.ResumeImages();
+    });
+
+    /// <summary>
+    /// A write with too few replicas in sync is committed all the same. The next coordinator will load it, so this one must count it, too.
+    /// </summary>
+    public override void Settle(long through, KafkaError error, KafkaOffset offset) =>
+        base.Settle(through, error == KafkaError.NotEnoughReplicasAfterAppend ? KafkaError.None : error, offset);
 
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>
     /// <param name="id">The order's number.</param>

@@ -23,7 +23,6 @@ internal sealed class GroupDeletions(GroupTable table)
                 open++;
                 group.Membership.Leave(error =>
                 {
-                    if (error == KafkaError.None && !group.Membership.IsEmpty) error = KafkaError.NonEmptyGroup; // A member has come.
                     if (error != KafkaError.None || group.IsDead) Finish(result, error);
                     else Delete(group, failure => Finish(result, failure));
                 });
@@ -153,8 +152,7 @@ internal sealed class GroupDeletions(GroupTable table)
             if (table.WritesAreFull) return;
             if (group.IsDead) continue;
             List<TopicPartition> expired = Expired(group);
-            // No client is about to join.
-            bool isUnused = group.Membership is { IsEmpty: true, Bytes: 0, Expires: true };
+            bool isUnused = group.Membership is { IsEmpty: true, Expires: true };
             bool isDone = isUnused && group.WritesInFlight == 0 && group.Pending.Count == 0 && expired.Count == group.Offsets.Count;
             if (isDone) Delete(group, _ => { });
             else if (expired.Count > 0) AppendTombstones(group, expired, [], _ => { });

@@ -31,7 +31,7 @@ public sealed record GroupLimits
     public int InitialRebalanceDelayMs { get; init; } = 3_000;
 
     /// <summary>For tests: a rule that the coordinator breaks.</summary>
-    internal PlantedFault PlantedFault { get; init; }
+    internal GroupFault PlantedFault { get; init; }
 
     /// <summary>
     /// How long the first join of a member may wait, default 5 min. Then the member gets UNKNOWN_MEMBER_ID and can join again. This removes

@@ -62,7 +62,8 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         T? membership = null;
         (error, message) = Topics is null ? (KafkaError.CoordinatorLoadInProgress, TopicsAreUnknown)
             : TryFind(groupId, out membership) ? (KafkaError.None, null)
-            : (KafkaError.GroupIdNotFound, $"There is no {typeName} group {groupId}.");
+            : Groups.ContainsKey(groupId) ? (KafkaError.GroupIdNotFound, $"Group {groupId} is not a {typeName} group.")
+            : (KafkaError.GroupIdNotFound, $"Group {groupId} not found.");
         return membership;
     }
 

@@ -42,8 +42,8 @@ internal abstract class Membership(Group group, GroupTable table)
 
     protected GroupTable Table { get; } = table;
 
-    /// <summary>True when an empty group without offsets is of no use.</summary>
-    public virtual bool Expires => true;
+    /// <summary>True when an empty group without offsets is of no use. Memory is a sign that a client is about to join.</summary>
+    public virtual bool Expires => Bytes == 0;
 
     /// <summary>True when members read the topic, so that its offsets must stay.</summary>
     public abstract bool IsSubscribedTo(string topic);

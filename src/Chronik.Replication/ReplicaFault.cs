@@ -21,4 +21,6 @@ internal enum ReplicaFault
     DeliverHeld, // A share group's member gets records that another one holds.
     DeliverWithoutLease, // A leader that may have been replaced delivers records to share groups.
     AcceptBeforeCommit, // Members of share groups get their answer before it is committed.
+    ArchiveAtOnce, // A record that a share group's member gives back is never delivered again.
+    BeginAgain, // A share group that is told to begin again forgets its progress.
 }

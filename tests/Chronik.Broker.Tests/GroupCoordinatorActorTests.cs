@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Groups;
@@ -94,9 +95,41 @@ public class GroupCoordinatorActorTests
         await node.Node.SubmitAsync(new DeleteTopics([new(null, orders.Id.Topic)]), NodeFixture.Patience);
         await node.CreateAsync("orders"); // Another topic with the same name.
 
-        IActorRef next = await CoordinatorAsync(node, log, "after", readsMetadata: true);
+        IActorRef next = await CoordinatorAsync(node, log, "after", topics: TopicsOf(node));
         long began = TimeProvider.System.GetTimestamp();
         while (await FetchFromAsync(next, "g") != -1) Assert.True(TimeProvider.System.GetElapsedTime(began) < NodeFixture.Patience);
+    }
+
+    [Fact]
+    public async Task A_new_coordinator_assigns_nothing_by_metadata_that_may_be_old()
+    {
+        await using NodeFixture node = await StartAsync();
+        Partition log = await node.CreateAsync("log");
+        MetadataImage old = node.Node.Metadata;
+        await node.CreateAsync("orders");
+        TaskCompletionSource<MetadataImage?> read = new();
+        IActorRef coordinator = await CoordinatorAsync(node, log, "moved", topics: TopicsOf(node) with { Read = () => read.Task });
+        coordinator.Tell(new TopicsChanged(old, []));
+        for (int i = 0; i < 10; i++) Assert.Equal((short)KafkaError.CoordinatorLoadInProgress, (await JoinAsync(coordinator)).ErrorCode);
+        read.SetResult(node.Node.Metadata);
+        Assert.Single((await JoinAsync(coordinator, until: joined => joined.ErrorCode == 0)).Assignment!.TopicPartitions);
+    }
+
+    [Fact]
+    public async Task A_new_topic_is_assigned_when_all_nodes_show_it()
+    {
+        await using NodeFixture node = await StartAsync();
+        Task shown = Task.CompletedTask;
+        TopicSource topics = TopicsOf(node) with { UntilShown = () => shown };
+        IActorRef coordinator = await CoordinatorAsync(node, await node.CreateAsync("log"), "early", topics: topics);
+        await JoinAsync(coordinator, until: joined => joined.ErrorCode == 0);
+        await node.CreateAsync("orders");
+        TaskCompletionSource slowNode = new();
+        shown = slowNode.Task;
+        coordinator.Tell(new TopicsChanged(node.Node.Metadata, []));
+        for (int i = 0; i < 10; i++) Assert.Equal(1, (await JoinAsync(coordinator)).MemberEpoch);
+        slowNode.SetResult();
+        await JoinAsync(coordinator, until: joined => joined.Assignment!.TopicPartitions.Count == 1);
     }
 
     [Fact]
@@ -187,14 +220,34 @@ public class GroupCoordinatorActorTests
 
     private static async Task<IActorRef> CoordinatorAsync(
         NodeFixture node, Partition partition, string name, long cutBytes = CoordinatorLog.CutBytes, GroupLimits? limits = null,
-        bool readsMetadata = false)
+        TopicSource? topics = null)
     {
         NodeContext context = new(
             node.Node.Id, node.Storage, node.Buffers, TimeProvider.System, null!, new PartitionLimits(), null!, null!);
+        GroupConfig config = new() { Consumer = new GroupTimings { AssignmentIntervalMs = 0 } };
         Props props = GroupCoordinatorActor.Props(
-            context, partition, () => Task.FromResult(readsMetadata ? node.Node.Metadata : null), limits ?? new GroupLimits(),
-            _ => GroupConfig.Default, (_, _) => Task.FromResult<IReadOnlyList<ShareAnswer>>([]), cutBytes);
+            context, partition, topics ?? new TopicSource(() => Task.FromResult<MetadataImage?>(null), () => Task.CompletedTask),
+            limits ?? new GroupLimits(), _ => config, (_, _) => Task.FromResult<IReadOnlyList<ShareAnswer>>([]),
+            cutBytes);
         return await node.Node.ActorOfAsync(props, name);
+    }
+
+    private static TopicSource TopicsOf(NodeFixture node) =>
+        new(() => Task.FromResult<MetadataImage?>(node.Node.Metadata), () => Task.CompletedTask);
+
+    /// <summary>Joins a consumer group, again and again until the answer is as wanted.</summary>
+    private static async Task<ConsumerGroupHeartbeatResponse> JoinAsync(
+        IActorRef coordinator, Func<ConsumerGroupHeartbeatResponse, bool>? until = null)
+    {
+        ConsumerGroupHeartbeatRequest join =
+            new() { GroupId = "g", MemberId = "m", RebalanceTimeoutMs = 60_000, SubscribedTopicNames = ["orders"], TopicPartitions = [] };
+        for (long began = TimeProvider.System.GetTimestamp(); ;)
+        {
+            ConsumerGroupHeartbeatResponse joined =
+                await coordinator.Ask<ConsumerGroupHeartbeatResponse>(new GroupRequest(join, 1, Origin), NodeFixture.Patience);
+            if (until?.Invoke(joined) != false) return joined;
+            Assert.True(TimeProvider.System.GetElapsedTime(began) < NodeFixture.Patience);
+        }
     }
 
     private static async Task CommitToAsync(IActorRef coordinator, string group, long offset)

@@ -36,6 +36,12 @@ public sealed class StreamsGroupTests
         Assert.Equal("missing", (await client.CallAsync(heartbeat, 0)).Status!.Single().StatusDetail); // Asks for nothing that exists.
         host.Node.Apply(new TopicDeleted(topic.Id));
         Assert.Equal("missing; too late", (await client.CallAsync(heartbeat, 0)).Status!.Single().StatusDetail);
+
+        foreach (string forbidden in (string[])[TopicNames.ConsumerOffsets, "no name"])
+        {
+            heartbeat.Topology = new() { Subtopologies = [new() { SourceTopics = [forbidden] }] };
+            Assert.Equal((short)KafkaError.StreamsInvalidTopology, (await client.CallAsync(heartbeat, 0)).ErrorCode);
+        }
     }
 
     private static StreamsGroupDescribeResponse.DescribedGroup Described() => new()

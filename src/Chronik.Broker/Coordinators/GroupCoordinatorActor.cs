@@ -19,6 +19,7 @@ namespace Chronik.Broker.Coordinators;
 ///   /groups - TopicsChanged -->|             |-- ShareOrder ------> leaders of partitions, through ShareRouter
 ///   leaders - SharesAnswered ->|             |
 ///   metadata - TopicsRead ---->|             |
+///   nodes --- TopicsShown ---->|             |
 ///   itself -- Wake ----------->|             |
 ///   thread pool - TopicSearch >|             |
 /// </code>
@@ -26,22 +27,21 @@ namespace Chronik.Broker.Coordinators;
 internal sealed class GroupCoordinatorActor : CoordinatorActor
 {
     private static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan UntilMetadataAreReadAgain = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UntilMetadataAreReadAgain = TimeSpan.FromMilliseconds(200);
 
-    private readonly NodeContext _node;
-    private readonly Func<Task<MetadataImage?>> _readMetadata;
+    private readonly TopicSource _topics;
     private readonly OrderShareLeaders _orderShares;
     private readonly GroupCoordinator _core;
     private long _refusalLoggedAt;
     private MetadataImage _metadata = MetadataImage.Empty;
+    private bool _isCurrent; // The metadata are not older than what the coordinator before this one knew.
 
     public GroupCoordinatorActor(
-        NodeContext node, Partition partition, Func<Task<MetadataImage?>> readMetadata, GroupLimits limits,
+        NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
         Func<string, GroupConfig> configOf, OrderShareLeaders orderShares, long cutBytes)
         : base(node, partition, cutBytes)
     {
-        _node = node;
-        _readMetadata = readMetadata;
+        _topics = topics;
         _orderShares = orderShares;
         _core = new GroupCoordinator(limits, Guid.NewGuid, () => NowMs) { ConfigOf = configOf };
     }
@@ -49,9 +49,9 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     public override Coordinator Core => _core;
 
     public static Props Props(
-        NodeContext node, Partition partition, Func<Task<MetadataImage?>> readMetadata, GroupLimits limits,
+        NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
         Func<string, GroupConfig> configOf, OrderShareLeaders orderShares, long cutBytes = CoordinatorLog.CutBytes) =>
-        Akka.Actor.Props.Create(() => new GroupCoordinatorActor(node, partition, readMetadata, limits, configOf, orderShares, cutBytes));
+        Akka.Actor.Props.Create(() => new GroupCoordinatorActor(node, partition, topics, limits, configOf, orderShares, cutBytes));
 
     protected override void PostStop()
     {
@@ -64,7 +64,6 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         base.PreStart();
         Logger.Debug(
             "{0}: {1} groups, {2} offsets from {3} bytes of log", Partition.Name, _core.GroupCount, _core.OffsetCount, Log.Bytes);
-        if (_node.Metadata.Image.ClusterId.Length > 0) Learn(_node.Metadata.Image);
         ReadMetadata();
     }
 
@@ -74,6 +73,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         {
             case TopicsChanged changed: Log.WhenFree(() => Follow(changed)); break;
             case TopicsRead read: Log.WhenFree(() => Forget(read)); break;
+            case TopicsShown shown: Log.WhenFree(() => Learn(shown)); break;
             case TopicSearch search: Log.WhenFree(() => Step(() => _core.Found(search))); break;
             case ReadTopics: ReadMetadata(); break;
             case SharesAnswered answered: Log.WhenFree(() => Step(() => _core.SharesOrdered(answered.Id, answered.Answers))); break;
@@ -111,21 +111,23 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     private void Follow(TopicsChanged changed)
     {
-        Learn(changed.Metadata);
+        AwaitNodes(new TopicsShown(changed.Metadata, IsCurrent: false));
         foreach (TopicImage topic in changed.Gone) Step(() => _core.DeleteTopicOffsets(topic.Name, topic.Id));
     }
 
+    private void AwaitNodes(TopicsShown shown) => _topics.UntilShown().PipeTo(Self, success: () => shown);
+
     /// <summary>Takes the topics from the newest metadata: several sources report them.</summary>
-    private void Learn(MetadataImage metadata)
+    private void Learn(TopicsShown shown)
     {
-        if (metadata.Version <= _metadata.Version) return;
-        _metadata = metadata;
-        _core.SetTopics(metadata);
+        if (shown.Metadata.Version > _metadata.Version) _metadata = shown.Metadata;
+        _isCurrent |= shown.IsCurrent;
+        if (_isCurrent) Step(() => _core.SetTopics(_metadata));
     }
 
-    /// <summary>Finds topics that were deleted while their groups had no coordinator.</summary>
+    /// <summary>Finds topics that were created or deleted, and that this node has not heard of.</summary>
     private void ReadMetadata() =>
-        _readMetadata().PipeTo(Self, success: image => new TopicsRead(image), failure: _ => new TopicsRead(Metadata: null));
+        _topics.Read().PipeTo(Self, success: image => new TopicsRead(image), failure: _ => new TopicsRead(Metadata: null));
 
     private void Forget(TopicsRead read)
     {
@@ -135,7 +137,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
-        Learn(image);
+        AwaitNodes(new TopicsShown(image, IsCurrent: true));
         Step(() => _core.DeleteOffsetsWithoutTopic(
             (topic, id) => id == TopicId.None ? image.Topics.ContainsKey(topic) : image.TopicsById.ContainsKey(id)));
     }
@@ -159,6 +161,15 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     }
 }
 
+/// <summary>Where a group coordinator gets the topics.</summary>
+/// <param name="Read">See <see cref="MetadataReader.ReadAsync"/>.</param>
+/// <param name="UntilShown">See <see cref="MetadataSpread.WaitAsync"/>.</param>
+internal sealed record TopicSource(Func<Task<MetadataImage?>> Read, Func<Task> UntilShown);
+
+/// <summary>To a group coordinator, from itself: all nodes show these topics.</summary>
+/// <param name="IsCurrent">True if the metadata have everything that was committed when the coordinator started.</param>
+internal sealed record TopicsShown(MetadataImage Metadata, bool IsCurrent) : IDeadLetterSuppression;
+
 /// <summary>Passes an order to the leaders of its partitions. Returns an answer for each, and never fails.</summary>
 internal delegate Task<IReadOnlyList<ShareAnswer>> OrderShareLeaders(ShareOrder order, LeaderEpoch coordinatorEpoch);
 
@@ -166,7 +177,7 @@ internal delegate Task<IReadOnlyList<ShareAnswer>> OrderShareLeaders(ShareOrder 
 internal sealed record SharesAnswered(long Id, IReadOnlyList<ShareAnswer> Answers) : IDeadLetterSuppression;
 
 /// <summary>To a group coordinator, from itself: the metadata, or null when it could not be read.</summary>
-internal sealed record TopicsRead(MetadataImage? Metadata);
+internal sealed record TopicsRead(MetadataImage? Metadata) : IDeadLetterSuppression;
 
 /// <summary>To a group coordinator, from itself: read the metadata again.</summary>
 internal sealed class ReadTopics

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Akka.Actor;
 using Chronik.Broker.Controller;
+using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -66,6 +67,13 @@ internal sealed class NodeQuestions(NodeId self, PeerHub peers, PeerBook others,
         {
             return new NodeAnswered(null, $"it cannot answer: {failure.Message}");
         }
+    }
+
+    public async Task<MetadataShown> AnswerAsync(AwaitMetadata wait)
+    {
+        Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataSpread.Patience);
+        await shown.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The other node waits no longer either.
+        return new MetadataShown();
     }
 
     private static (JsonElement? Answer, string? Why) Unpacked(NodeAnswered answered) => (answered.Answer, answered.Refusal);

@@ -30,6 +30,8 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
+        if ((body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf).Select(WhyForbidden).OfType<string>().FirstOrDefault() is { } reason)
+            return new() { ErrorCode = (short)KafkaError.StreamsInvalidTopology, ErrorMessage = reason, Status = [] };
         StreamsGroupHeartbeatResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
         if (response.Status?.Find(one => one.StatusCode == MissingInternalTopics) is not { } status
             || !_creating.TryAdd(body.GroupId, true)) return response;
@@ -50,6 +52,9 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         part.SourceTopics.Concat(part.RepartitionSinkTopics)
             .Concat(part.RepartitionSourceTopics.Concat(part.StateChangelogTopics).Select(topic => topic.Name));
 
+    private static string? WhyForbidden(string topic) =>
+        TopicNames.IsInternal(topic) ? $"A topology may not use the broker's topic {topic}." : TopicNames.Refusal(topic);
+
     /// <summary>Returns the reason when topics were not created.</summary>
     private async Task<string?> CreateTopicsAsync(string groupId, Request request)
     {
@@ -61,7 +66,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         NewTopic[] missing =
         [
             .. parts.SelectMany(part => part.RepartitionSourceTopics.Concat(part.StateChangelogTopics)).DistinctBy(topic => topic.Name)
-                .Where(topic => topic.Partitions > 0 && !image.Topics.ContainsKey(topic.Name) && !TopicNames.IsInternal(topic.Name))
+                .Where(topic => topic.Partitions > 0 && !image.Topics.ContainsKey(topic.Name))
                 .Select(Read),
         ];
         if (missing.Length == 0) return null; // They exist, and the coordinator will soon know.

@@ -16,25 +16,30 @@ internal static class SimpleAssignor
     public static PartitionSet[] Assign(IReadOnlyList<Subscriber> members, Func<PartitionId, bool> mayAssign)
     {
         List<PartitionId>[] assigned = [.. members.Select(_ => new List<PartitionId>())];
-        bool areAlike = members.All(member => member.Topics.SequenceEqual(members[0].Topics));
-        if (areAlike && members.Count > 0) Share([.. Enumerable.Range(0, members.Count)], members[0].Topics);
+        if (members.All(member => member.Topics == members[0].Topics || member.Topics.SequenceEqual(members[0].Topics)))
+        {
+            if (members.Count > 0) Share(members[0].Topics, [.. members.Select((member, i) => new Sharer(member.Target, assigned[i]))]);
+        }
         else
         {
-            foreach (CataloguedTopic topic in members.SelectMany(member => member.Topics).Distinct())
-                Share([.. Enumerable.Range(0, members.Count).Where(i => members[i].Topics.Contains(topic))], [topic]);
+            ILookup<TopicId, GrantedPartition>[] had = [.. members.Select(member => member.Target.ToLookup(one => one.Id.Topic))];
+            ILookup<CataloguedTopic, int> subscribers =
+                members.SelectMany((member, i) => member.Topics.Select(topic => (topic, i))).ToLookup(one => one.topic, one => one.i);
+            foreach (IGrouping<CataloguedTopic, int> topic in subscribers)
+                Share([topic.Key], [.. topic.Select(i => new Sharer(had[i][topic.Key.Id], assigned[i]))]);
         }
 
         return [.. assigned.Select(partitions => PartitionSet.From(partitions))];
 
-        void Share(int[] subscribers, IReadOnlyList<CataloguedTopic> topics)
+        void Share(IReadOnlyList<CataloguedTopic> topics, Sharer[] subscribers)
         {
             PartitionId[] partitions = [.. topics.SelectMany(topic =>
                 Enumerable.Range(0, topic.PartitionCount).Select(i => new PartitionId(topic.Id, i)).Where(mayAssign))];
-            if (partitions.Length > 0) SimpleAssignor.Share(subscribers, partitions, members, assigned);
+            if (partitions.Length > 0) SimpleAssignor.Share(partitions, subscribers);
         }
     }
 
-    private static void Share(int[] subscribers, PartitionId[] partitions, IReadOnlyList<Subscriber> members, List<PartitionId>[] assigned)
+    private static void Share(PartitionId[] partitions, Sharer[] subscribers)
     {
         int each = (subscribers.Length + partitions.Length - 1) / partitions.Length; // Members of a partition.
         Dictionary<PartitionId, int> places = partitions.ToDictionary(partition => partition, _ => each);
@@ -44,7 +49,7 @@ internal static class SimpleAssignor
         {
             missing[i] = Portion(i + 1) - Portion(i);
             kept[i] = [];
-            foreach (GrantedPartition had in members[subscribers[i]].Target)
+            foreach (GrantedPartition had in subscribers[i].Had)
             {
                 if (missing[i] == 0) break;
                 if (!places.TryGetValue(had.Id, out int free) || free == 0) continue;
@@ -68,10 +73,15 @@ internal static class SimpleAssignor
                 missing[i]--;
             }
 
-            assigned[subscribers[i]].AddRange(kept[i]);
+            subscribers[i].Assigned.AddRange(kept[i]);
         }
 
         // All places together, spread evenly over the members.
         int Portion(int i) => (int)((((long)each * partitions.Length * i) + subscribers.Length - 1) / subscribers.Length);
     }
+
+    /// <summary>A member that gets a part of some topics.</summary>
+    /// <param name="Had">Its last target in these topics.</param>
+    /// <param name="Assigned">Receives its partitions.</param>
+    private readonly record struct Sharer(IEnumerable<GrantedPartition> Had, List<PartitionId> Assigned);
 }

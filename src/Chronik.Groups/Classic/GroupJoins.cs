@@ -43,7 +43,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
             }
         }
 
-        bool changesType = found.Membership is ConsumerMembership { IsEmpty: true } && !found.IsDead;
+        bool changesType = found is { IsDead: false, Membership: (ConsumerMembership or StreamsMembership) and { IsEmpty: true } };
         if (changesType && request.MemberId.Length == 0) found.Become(new ClassicMembership(found, table));
         if (found.Membership is ClassicMembership group) Join(group, join);
         else if (changesType) Refuse(join, request.MemberId, KafkaError.UnknownMemberId);

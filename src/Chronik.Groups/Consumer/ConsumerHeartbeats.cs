@@ -13,7 +13,8 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     public void Heartbeat(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (call.Version < OwnIdSince && request is { MemberEpoch: 0, MemberId: "" }) request.MemberId = newId().ToString("D");
-        if (WhatIsWrong(request) is { } problem) Refuse(call, request, KafkaError.InvalidRequest, problem);
+        if ((FindBlank(request.GroupId, request.MemberId, request.RackId) ?? WhatIsWrong(request)) is { } problem)
+            Refuse(call, request, KafkaError.InvalidRequest, problem);
         else if (request.ServerAssignor is { } assignor and not UniformAssignor.Name and not RangeAssignor.Name)
         {
             Refuse(call, request, KafkaError.UnsupportedAssignor,
@@ -21,15 +22,17 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         }
         else if (request.SubscribedTopicRegex is { Length: > 0 } text && TopicExpression.Parse(text, out string? wrong) is null)
             Refuse(call, request, KafkaError.InvalidRegularExpression, $"The expression {text} is not valid: {wrong}");
-        else if (request.MemberEpoch != 0 && Table.TryFind(request.GroupId, out ClassicMembership? classic) && !classic.Group.IsDead)
+        else if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
+            Take(call, request, request.GroupId, request.MemberEpoch);
+        else if (request.MemberEpoch != 0)
             Refuse(call, request, KafkaError.UnknownMemberId, $"Group {classic.Id} is a classic group: the member has to join it first.");
+        else if (upgrades.FindUnknownTopic(classic) is { } topic)
+            Refuse(call, request, KafkaError.CoordinatorLoadInProgress, $"The group reads {topic}, which the coordinator does not know.");
         else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
     private static string? WhatIsWrong(ConsumerGroupHeartbeatRequest request) => request switch
     {
-        { GroupId: "" } => "GroupId must not be empty.",
-        { MemberId: "" } => "MemberId must not be empty.",
         { InstanceId: "" } => "InstanceId must not be empty.",
         { MemberEpoch: < ConsumerMember.AwayEpoch } => "MemberEpoch must not be below -2.",
         { MemberEpoch: ConsumerMember.AwayEpoch, InstanceId: null } => "Only a static member, with an InstanceId, can leave with epoch -2.",

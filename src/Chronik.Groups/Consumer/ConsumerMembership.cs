@@ -27,11 +27,10 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     public override KafkaError AdmitCommit(OffsetCommitRequest request, short version)
     {
         if (request.GenerationIdOrMemberEpoch < 0 && Image.Members.IsEmpty) return KafkaError.None;
-        bool isClassic = Image.Members.GetValueOrDefault(request.MemberId)?.Classic is not null;
+        if (!Image.Members.TryGetValue(request.MemberId, out ConsumerMember? member)) return KafkaError.UnknownMemberId;
+        bool isClassic = member.Classic is not null;
         if (version < CommitWithEpochSince && !isClassic) return KafkaError.UnsupportedVersion;
-        KafkaError error = AdmitCommit(
-            request.MemberId, request.GenerationIdOrMemberEpoch,
-            request.Topics.SelectMany(topic => topic.Partitions.Select(partition => (topic.Name, partition.PartitionIndex))));
+        KafkaError error = AdmitCommit(request.MemberId, request.GenerationIdOrMemberEpoch, PartitionsOf(request));
         if (!isClassic) return error;
         if (error == KafkaError.None) RestartSession(request.MemberId);
         return error == KafkaError.StaleMemberEpoch ? KafkaError.IllegalGeneration : error; // Classic clients do not know the newer error.
@@ -41,9 +40,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     {
         // Old producers do not name a member, nor do producers whose consumer is in no group.
         if (request.GenerationId < 0 && (Image.Members.IsEmpty || request.MemberId.Length == 0)) return KafkaError.None;
-        KafkaError error = AdmitCommit(
-            request.MemberId, request.GenerationId,
-            request.Topics.SelectMany(topic => topic.Partitions.Select(partition => (topic.Name, partition.PartitionIndex))));
+        KafkaError error = AdmitCommit(request.MemberId, request.GenerationId, PartitionsOf(request));
         return error == KafkaError.StaleMemberEpoch ? KafkaError.IllegalGeneration : error; // Producers do not know the newer error.
     }
 
@@ -52,7 +49,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     /// result was lost; and from time to time, because rights may have changed.
     /// </summary>
     /// <param name="origin">The member that sent a heartbeat. The group gets the topics that this member may see.</param>
-    public void SearchTopics(in RequestOrigin origin)
+    private void SearchTopics(in RequestOrigin origin)
     {
         if (_expressions.Count == 0) return;
         bool isNew = _search is null || _expressions.Any(expression => !_search.Expressions.Contains(expression));
@@ -91,15 +88,16 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     /// A commit passes with the member's epoch, or with an older one if the member has had the partition since then: a rebalance must not
     /// refuse the offsets of what a member keeps.
     /// </summary>
-    private KafkaError AdmitCommit(string memberId, int epoch, IEnumerable<(string Topic, int Partition)> partitions)
+    private KafkaError AdmitCommit(string memberId, int epoch, IEnumerable<TopicPartition> partitions)
     {
         if (!Image.Members.TryGetValue(memberId, out ConsumerMember? member)) return KafkaError.UnknownMemberId;
         if (epoch == member.Epoch) return KafkaError.None;
         if (epoch > member.Epoch) return KafkaError.StaleMemberEpoch;
-        if (Table.Limits.PlantedFault == PlantedFault.CommitWithOldEpochs) return KafkaError.None;
+        if (Table.Limits.PlantedFault == GroupFault.CommitWithOldEpochs) return KafkaError.None;
+        if (Table.Topics is not { } topics) return KafkaError.CoordinatorLoadInProgress;
         foreach ((string topic, int partition) in partitions)
         {
-            if (Table.Topics?.FindTopic(topic) is not { } known) return KafkaError.StaleMemberEpoch;
+            if (topics.FindTopic(topic) is not { } known) return KafkaError.StaleMemberEpoch;
             PartitionId id = new(known.Id, partition);
             int? since = member.Assigned.EpochOf(id) ?? member.Revoked.EpochOf(id);
             if (since is null || epoch < since) return KafkaError.StaleMemberEpoch;

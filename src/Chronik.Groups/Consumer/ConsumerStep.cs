@@ -62,6 +62,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         }
 
         Heard.Add(member.Id);
+        MustRebalance |= heartbeat.MemberEpoch == 0 && Limits.PlantedFault == GroupFault.RejoinAsNew;
         ConsumerMember updated = Update(member, input, heartbeat);
         MustRebalance |= !updated.Topics.Equals(member.Topics) || updated.Expression != member.Expression
             || updated.Classic?.Names != member.Classic?.Names;
@@ -158,7 +159,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         foreach (ConsumerMember member in Image.Members.Values)
         {
             owned.UnionWith(member.Assigned.Select(partition => partition.Id));
-            if (Limits.PlantedFault != PlantedFault.ForgetRevoked) owned.UnionWith(member.Revoked.Select(partition => partition.Id));
+            if (Limits.PlantedFault != GroupFault.ForgetRevoked) owned.UnionWith(member.Revoked.Select(partition => partition.Id));
         }
 
         return owned;
@@ -169,7 +170,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (input.Heartbeat is not { } heartbeat)
             return new GroupAnswer(new HeartbeatResponse { ErrorCode = (short)Check((HeartbeatRequest)input.Request!) });
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out ConsumerMember? member)) return RefuseUnknown(input);
-        if (!Image.HasItsPart(member)) member = Reconcile(member, ConsumerMessages.OwnedBy(heartbeat));
+        if (!Image.HasItsPart(member))
+            member = Reconcile(member, ConsumerMessages.OwnedBy(heartbeat), input.Join is null ? heartbeat.MemberEpoch : null);
         return new GroupAnswer(input.Join is null
             ? Accept(member, heartbeat)
             : (_classic ??= new ClassicPart(Image)).Welcome(member, input.Call!.Version));
@@ -185,7 +187,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (Image.HasItsPart(member)) return KafkaError.None;
 
         // From now on, the member has its rebalance timeout to give them back.
-        if (!member.Assigned.IsSubsetOf(member.Target)) member = Reconcile(member, reported: null);
+        if (!member.Assigned.IsSubsetOf(member.Target)) member = Reconcile(member, reported: null, usedEpoch: null);
         return Reconciliation.IsDue(member, Image.AssignmentEpoch, _owned ??= OwnedPartitions())
             ? KafkaError.RebalanceInProgress
             : KafkaError.None;
@@ -193,12 +195,12 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
     /// <param name="member">The member.</param>
     /// <param name="reported">What the client says that it owns; null when it did not say.</param>
-    private ConsumerMember Reconcile(ConsumerMember member, PartitionSet? reported)
+    /// <param name="usedEpoch">Null for a classic member.</param>
+    private ConsumerMember Reconcile(ConsumerMember member, PartitionSet? reported, int? usedEpoch)
     {
-        if (Limits.PlantedFault == PlantedFault.TrustSilence) reported ??= PartitionSet.Empty;
-        ConsumerMember next = Reconciliation.Advance(member, Image.AssignmentEpoch, reported, _owned ??= OwnedPartitions());
-        Put(next);
-        return next;
+        if (Limits.PlantedFault == GroupFault.TrustSilence) reported ??= PartitionSet.Empty;
+        int epoch = Limits.PlantedFault == GroupFault.RunAhead ? Image.Epoch : Image.AssignmentEpoch;
+        return Advance(member, Reconciliation.Advance(member, epoch, reported, _owned ??= OwnedPartitions()), usedEpoch);
     }
 
     /// <summary>Names the assignment when it has changed, or when the client has sent everything, as after a lost response.</summary>
@@ -207,11 +209,12 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         bool isFull = heartbeat is { RebalanceTimeoutMs: >= 0, TopicPartitions: not null }
             && (heartbeat.SubscribedTopicNames ?? (object?)heartbeat.SubscribedTopicRegex) is not null;
         bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.HasSamePartitions(member.Assigned) != true;
+        bool isSearching = member.Expression is { } expression && !Image.Expressions.ContainsKey(expression);
         return new ConsumerGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = Timings.HeartbeatIntervalMs,
+            HeartbeatIntervalMs = HeartbeatIntervalMs(waits: !member.IsReconciled || isSearching),
             Assignment = isFull || isChanged ? ConsumerMessages.AssignmentOf(member.Assigned) : null,
         };
     }

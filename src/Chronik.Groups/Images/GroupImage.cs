@@ -56,7 +56,7 @@ internal abstract record ImageMember
 
     public int Epoch { get; init; }
 
-    /// <summary>The epoch before <see cref="Epoch"/>. The member uses it again when it has missed a response.</summary>
+    /// <summary>The epoch that the member used when it last changed. The member uses it again when it has missed the response.</summary>
     public int PreviousEpoch { get; init; }
 
     /// <summary>The partitions or tasks that the member has to give back; null for none.</summary>

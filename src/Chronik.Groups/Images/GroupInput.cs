@@ -6,9 +6,9 @@ namespace Chronik.Groups;
 /// <summary>An event that may change a group: a client's request, news from outside, or else a timer.</summary>
 /// <param name="Call">Null for a timer.</param>
 /// <param name="Request">Null for a timer. Stays valid until it is answered.</param>
-/// <param name="Timer">Meaningless for a request.</param>
+/// <param name="TimerKey">Meaningless for a request.</param>
 /// <param name="News">Something that the group has asked for; null for a request and for a timer.</param>
-internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Request, GroupTimerKey Timer, object? News = null)
+internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Request, GroupTimerKey TimerKey, object? News = null)
 {
     public GroupInput(GroupCall call, IRequestMessage request)
         : this(call, request, default)
@@ -19,9 +19,6 @@ internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Req
         : this(null, null, timer)
     {
     }
-
-    /// <summary>News from leaders of partitions, for a share group. If the write fails, the timer has the leaders asked again.</summary>
-    public SharesChanged? Shares { get; init; }
 
     /// <summary>For a consumer group: what <see cref="Request"/> means if it is the JoinGroup of a classic member.</summary>
     public ClassicJoin? Join { get; init; }

@@ -9,6 +9,13 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
 {
     protected GroupTable Table => table;
 
+    /// <summary>Names an id that is empty; null if there is none.</summary>
+    protected static string? FindBlank(string groupId, string memberId, string? rackId) =>
+        string.IsNullOrWhiteSpace(groupId) ? "GroupId must not be empty."
+        : string.IsNullOrWhiteSpace(memberId) ? "MemberId must not be empty."
+        : rackId?.Trim() is "" ? "RackId must not be empty."
+        : null;
+
     /// <summary>How much larger the group becomes when it takes over what the member says.</summary>
     protected abstract long BytesNeeded(Membership membership, GroupCall call, TRequest request);
 

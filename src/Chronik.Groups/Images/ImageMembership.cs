@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Protocol;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
@@ -42,6 +43,8 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     public override bool IsEmpty => Image.Members.IsEmpty && !_isWriting;
 
     public override bool IsVestigial => IsEmpty && Image.Epoch == 0 && Outdated.Count == 0;
+
+    public override bool Expires => true;
 
     /// <summary>The group's configs. Every heartbeat needs them, so they are read once a second.</summary>
     public GroupConfig Config
@@ -88,12 +91,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     public virtual void Take(GroupInput input)
     {
         RestartSession(input.MemberId);
-        if (Table.Topics is null && input.Call is null)
-        {
-            Table.Timers.Set(input.Timer, Table.Now + RetryMs);
-            return;
-        }
-
+        if (Table.Topics is null) return; // A timer. Resume starts it again.
         if (!_isWriting)
         {
             Decide([input]);
@@ -109,7 +107,13 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     /// <summary>Takes over an image from the log. When the log has been read, call <see cref="Resume"/>.</summary>
     public void Load(TImage image) => Image = image;
 
-    public void Resume() => Follow(GroupImage<TImage, TMember>.None);
+    public virtual void Resume() => Follow(GroupImage<TImage, TMember>.None);
+
+    protected static IEnumerable<TopicPartition> PartitionsOf(OffsetCommitRequest request) =>
+        request.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)));
+
+    protected static IEnumerable<TopicPartition> PartitionsOf(TxnOffsetCommitRequest request) =>
+        request.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)));
 
     protected abstract int SessionTimeoutOf(TMember member);
 
@@ -175,6 +179,12 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             return;
         }
 
+        if (Table.Limits.PlantedFault == GroupFault.AnswerAtOnce)
+        {
+            Answer(inputs, decision.Answers, KafkaError.None);
+            inputs = [];
+        }
+
         _isWriting = true;
         Table.Append(Group, [.. Outdated, .. changes], error =>
         {
@@ -190,7 +200,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             Answer(inputs, decision.Answers, error);
             // A timer that was set again is not over: its member was heard of while the timer waited.
             List<GroupInput> next = _waiting.FindAll(
-                input => input.Call is not null || input.News is not null || !Table.Timers.Contains(input.Timer));
+                input => input.Call is not null || input.News is not null || !Table.Timers.Contains(input.TimerKey));
             _waiting = [];
             if (next.Count > 0) Decide(next);
             else Settled();
@@ -204,7 +214,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             GroupInput input = inputs[i];
             if (input.Call is not { } call)
             {
-                if (error != KafkaError.None && input.News is null) Table.Timers.Set(input.Timer, Table.Now + RetryMs);
+                if (error != KafkaError.None && input.News is null) Table.Timers.Set(input.TimerKey, Table.Now + RetryMs);
                 continue;
             }
 

@@ -10,6 +10,8 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     where TImage : GroupImage<TImage, TMember>, new()
     where TMember : ImageMember
 {
+    private const int SoonMs = 100;
+
     private Dictionary<NameList, CataloguedTopic[]>? _existing;
 
     protected TImage Before { get; } = before;
@@ -21,8 +23,6 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
 
     protected GroupLimits Limits => table.Limits;
 
-    protected GroupTimings Timings => timings;
-
     protected long Now => table.Now;
 
     /// <summary>The members that sent a request.</summary>
@@ -33,6 +33,9 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// <summary>True when no member has work yet, so that an assignment disturbs none.</summary>
     protected virtual bool IsIdle => Image.Members.IsEmpty || Before.Members.IsEmpty;
 
+    /// <summary>The clock of the coordinator that made the assignment may be ahead of this one's.</summary>
+    private long SinceAssignmentMs => Math.Abs(Now - Image.AssignedAtMs);
+
     public GroupDecision<TImage> Decide(IReadOnlyList<GroupInput> inputs)
     {
         GroupAnswer?[] answers = [.. inputs.Select(input => input.Call is null ? default(GroupAnswer) : Admit(input))];
@@ -41,7 +44,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
                 Note(input);
 
         CompareTopics();
-        if (Image.Epoch != Image.AssignmentEpoch && (IsIdle || Now >= Image.AssignedAtMs + timings.AssignmentIntervalMs))
+        if (Image.Epoch != Image.AssignmentEpoch && (IsIdle || SinceAssignmentMs >= timings.AssignmentIntervalMs))
         {
             Assign();
             Image = Image with { AssignmentEpoch = Image.Epoch, AssignedAtMs = Now };
@@ -58,8 +61,8 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// <summary>Takes an input that is no request. A timer removes its member, unless the member was in time.</summary>
     protected virtual void Note(GroupInput input)
     {
-        if (!Image.Members.TryGetValue(input.Timer.MemberId, out TMember? member)) return;
-        if (input.Timer.Kind == GroupTimerKind.Session ? !Heard.Contains(member.Id) : member.Revocation is not null) Remove(member.Id);
+        if (!Image.Members.TryGetValue(input.TimerKey.MemberId, out TMember? member)) return;
+        if (input.TimerKey.Kind == GroupTimerKind.Session ? !Heard.Contains(member.Id) : member.Revocation is not null) Remove(member.Id);
     }
 
     /// <summary>Calls <see cref="RaiseEpoch"/> if members or topics may have changed.</summary>
@@ -84,15 +87,31 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
         return true;
     }
 
+    /// <summary>
+    /// A member hears of changes only when it asks, so a member that waits for work asks soon. It asks less often the longer that takes,
+    /// and the members of a group together at most 1,000 times a second.
+    /// </summary>
+    protected int HeartbeatIntervalMs(bool waits) => waits || Image.Epoch != Image.AssignmentEpoch
+        ? (int)Math.Min(timings.HeartbeatIntervalMs, Math.Max(Math.Max(SoonMs, Image.Members.Count), SinceAssignmentMs / 8))
+        : timings.HeartbeatIntervalMs;
+
     protected void Put(TMember member)
     {
         if (member != Image.Members.GetValueOrDefault(member.Id)) Image = Image.With(member);
     }
 
+    /// <summary>A client that has missed a response may miss the next one, too. So the epoch that it still uses stays valid.</summary>
+    protected TMember Advance(TMember member, TMember next, int? usedEpoch)
+    {
+        if (usedEpoch == member.PreviousEpoch) next = next with { PreviousEpoch = member.PreviousEpoch };
+        Put(next);
+        return next;
+    }
+
     protected void Remove(string memberId)
     {
         Image = Image.Without(memberId);
-        MustRebalance |= Limits.PlantedFault != PlantedFault.KeepTargets;
+        MustRebalance |= Limits.PlantedFault != GroupFault.KeepTargets;
     }
 
     /// <summary>The topics that exist. Members with the same names get the same array.</summary>

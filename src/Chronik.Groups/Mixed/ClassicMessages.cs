@@ -19,6 +19,10 @@ internal static class ClassicMessages
         return PartitionSet.From(assignment.AssignedPartitions.SelectMany(topic => Find(topic.Topic, topic.Partitions, topics)), epoch);
     }
 
+    public static IEnumerable<string> TopicsOf(ReadOnlyMemory<byte> assignment) => assignment.IsEmpty
+        ? []
+        : Read<ConsumerProtocolAssignment>(assignment)?.AssignedPartitions.Select(topic => topic.Topic) ?? [];
+
     /// <summary>The partitions that a member had when it joined, without those of unknown topics.</summary>
     public static IEnumerable<PartitionId> OwnedBy(ConsumerProtocolSubscription subscription, ITopicCatalogue topics) =>
         subscription.OwnedPartitions.SelectMany(topic => Find(topic.Topic, topic.Partitions, topics));

@@ -29,6 +29,13 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
         return consumers;
     }
 
+    /// <summary>
+    /// A topic that a member reads, and that is new or deleted. The upgrade must wait until the coordinator knows the topic, or the members
+    /// have given it up: the consumer group would not know who has its partitions.
+    /// </summary>
+    public string? FindUnknownTopic(ClassicMembership classic) => !classic.IsConsumerGroup ? null : classic.Members.Values
+        .SelectMany(member => ClassicMessages.TopicsOf(member.Assignment)).FirstOrDefault(topic => table.Topics?.FindTopic(topic) is null);
+
     private string? Refusal(ClassicMembership classic, ConsumerGroupHeartbeatRequest joining)
     {
         GroupMigration policy = table.ConfigOf(classic.Id).Migration;
@@ -74,7 +81,7 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
         {
             // During a rebalance, members may still read their old partitions, although these are assigned to no member.
             PartitionSet kept = PartitionSet.From(ClassicMessages.OwnedBy(subscription, table.Topics!).Where(owned.Add), epoch);
-            PartitionSet all = table.Limits.PlantedFault == PlantedFault.ForgetOwners ? PartitionSet.Empty : member.Assigned.Union(kept);
+            PartitionSet all = table.Limits.PlantedFault == GroupFault.ForgetOwners ? PartitionSet.Empty : member.Assigned.Union(kept);
             image = image.With(member with { Assigned = all, Target = all });
         }
 

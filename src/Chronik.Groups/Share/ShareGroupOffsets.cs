@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
@@ -27,12 +28,10 @@ internal sealed class ShareGroupOffsets(GroupTable table)
 
     public void Alter(GroupCall call, AlterShareGroupOffsetsRequest request)
     {
-        if (FindEmpty(request.GroupId, out KafkaError error, out string? message) is not { } membership)
-        {
-            table.Reply(call.Token, new AlterShareGroupOffsetsResponse { ErrorCode = (short)error, ErrorMessage = message });
-            return;
-        }
-
+        // An administrator may say where a group begins before its first member comes.
+        bool isNew = table.Topics is not null && request.GroupId.Length > 0 && !table.Groups.ContainsKey(request.GroupId);
+        if (isNew && table.Create(request.GroupId, out _) is { } group) group.Become(new ShareMembership(group, table));
+        if (FindEmpty(call, request, request.GroupId) is not { } membership) return;
         AlterShareGroupOffsetsResponse response = new();
         List<SharePlace> places = [];
         List<AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition> answered = [];
@@ -56,25 +55,22 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             }
         }
 
-        table.Shares.Send(request.GroupId, ShareOrderKind.Reset, places, answers =>
+        membership.Administer(ShareOrderKind.Reset, places, answers =>
         {
             for (int i = 0; i < answers.Count; i++) answered[i].ErrorCode = (short)answers[i].Error;
             PartitionSet begun =
                 PartitionSet.From(places.Where((_, i) => answers[i].Error == KafkaError.None).Select(one => one.Partition));
-            ReplyAfter(membership, call, response, () => membership.Note(begun, PartitionSet.Empty));
+            membership.Note(begun, PartitionSet.Empty);
+            ReplyAfterWrite(membership, call, request, response);
         });
     }
 
     public void Delete(GroupCall call, DeleteShareGroupOffsetsRequest request)
     {
-        if (FindEmpty(request.GroupId, out KafkaError error, out string? message) is not { } membership)
-        {
-            table.Reply(call.Token, new DeleteShareGroupOffsetsResponse { ErrorCode = (short)error, ErrorMessage = message });
-            return;
-        }
-
+        if (FindEmpty(call, request, request.GroupId) is not { } membership) return;
         DeleteShareGroupOffsetsResponse response = new();
         HashSet<Guid> topics = [];
+        HashSet<TopicId> read = [.. membership.Image.Known.Select(one => one.Id.Topic)];
         foreach (DeleteShareGroupOffsetsRequest.DeleteShareGroupOffsetsRequestTopic topic in request.Topics)
         {
             CataloguedTopic? known = table.Topics!.FindTopic(topic.TopicName);
@@ -82,7 +78,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             {
                 TopicName = topic.TopicName,
                 TopicId = known?.Id.Value ?? Guid.Empty,
-                ErrorCode = (short)(known is null ? KafkaError.UnknownTopicOrPartition : KafkaError.None),
+                ErrorCode = (short)(read.Contains(known?.Id ?? TopicId.None) ? KafkaError.None : KafkaError.UnknownTopicOrPartition),
             });
             if (known is { } there) topics.Add(there.Id.Value);
         }
@@ -94,25 +90,27 @@ internal sealed class ShareGroupOffsets(GroupTable table)
                 if (errors[i] != KafkaError.None)
                     response.Responses.Find(topic => topic.TopicId == gone[i].Id.Topic.Value)!.ErrorCode = (short)errors[i];
             PartitionSet ended = PartitionSet.From(gone.Where((_, i) => errors[i] == KafkaError.None));
-            ReplyAfter(membership, call, response, () => membership.Note(PartitionSet.Empty, ended));
+            membership.Note(PartitionSet.Empty, ended);
+            ReplyAfterWrite(membership, call, request, response);
         });
     }
 
+    /// <summary>As in Kafka, an unknown group or partition is no error: the group has not begun there.</summary>
     private void Describe(
         DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup asked,
         DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group, Action done)
     {
-        if (table.Find<ShareMembership>(asked.GroupId, "share", out KafkaError error, out string? message) is not { } membership)
+        if (table.Topics is not { } topics)
         {
-            (group.ErrorCode, group.ErrorMessage) = ((short)error, message);
+            (group.ErrorCode, group.ErrorMessage) = ((short)KafkaError.CoordinatorLoadInProgress, GroupTable.TopicsAreUnknown);
             done();
             return;
         }
 
-        ITopicCatalogue topics = table.Topics!;
+        PartitionSet begun = table.TryFind(asked.GroupId, out ShareMembership? membership) ? membership.Image.Begun : PartitionSet.Empty;
         IEnumerable<(string Name, IEnumerable<int> Partitions)> wanted = asked.Topics is { } named
             ? named.Select(topic => (topic.TopicName, topic.Partitions.AsEnumerable()))
-            : membership.Image.Begun.ByTopic()
+            : begun.ByTopic()
                 .Select(topic => (topics.FindTopic(topic.Topic)?.Name ?? "", topic.Partitions.Select(one => one.Id.Partition)));
         List<SharePlace> places = [];
         List<DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition> answered = [];
@@ -125,12 +123,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             foreach (int partition in partitions)
             {
                 topic.Partitions.Add(new() { PartitionIndex = partition, StartOffset = -1 });
-                if (known is not { } there || (uint)partition >= (uint)there.PartitionCount)
-                {
-                    topic.Partitions[^1].ErrorCode = (short)KafkaError.UnknownTopicOrPartition;
-                    continue;
-                }
-
+                if (known is not { } there || (uint)partition >= (uint)there.PartitionCount) continue;
                 places.Add(new SharePlace(new PartitionId(there.Id, partition)));
                 answered.Add(topic.Partitions[^1]);
             }
@@ -148,19 +141,23 @@ internal sealed class ShareGroupOffsets(GroupTable table)
         });
     }
 
-    private ShareMembership? FindEmpty(string groupId, out KafkaError error, out string? message)
+    /// <summary>Returns null after a refusal.</summary>
+    private ShareMembership? FindEmpty(GroupCall call, IRequestMessage request, string groupId)
     {
-        (error, message) = (KafkaError.None, null);
-        if (!table.TryFind(groupId, out ShareMembership? membership) || membership.Group.IsDead || table.Topics is null)
-            (error, message) = (KafkaError.GroupIdNotFound, $"There is no share group {groupId}.");
-        else if (!membership.IsEmpty) (error, message) = (KafkaError.NonEmptyGroup, $"Group {groupId} has members.");
-        return error == KafkaError.None ? membership : null;
+        if (table.Find<ShareMembership>(groupId, "share", out KafkaError error, out string? message) is { } membership)
+        {
+            if (membership.Group.IsDead) (error, message) = (KafkaError.CoordinatorNotAvailable, "The group is being deleted.");
+            else if (membership.WhyBusy is { } reason) (error, message) = (KafkaError.CoordinatorLoadInProgress, reason);
+            else if (!membership.IsEmpty) (error, message) = (KafkaError.NonEmptyGroup, $"Group {groupId} has members.");
+            else return membership;
+        }
+
+        table.Reply(call.Token, GroupResponses.Error(request, call.Version, error, message));
+        return null;
     }
 
     /// <summary>Answers once the log has what the group must remember.</summary>
-    private void ReplyAfter(ShareMembership membership, GroupCall call, Protocol.IResponseMessage response, Action change)
-    {
-        if (!membership.Group.IsDead) change();
-        table.After(table.LastWrite, _ => table.Reply(call.Token, response));
-    }
+    private void ReplyAfterWrite(ShareMembership membership, GroupCall call, IRequestMessage request, IResponseMessage response) =>
+        table.After(membership.Group.LastWrite, error =>
+            table.Reply(call.Token, error == KafkaError.None ? response : GroupResponses.Error(request, call.Version, error)));
 }

@@ -5,6 +5,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Share groups as records. One of them has the partitions whose leaders know the group.</summary>
+/// <remarks>That record lists a partition that is to begin at its start as initializing, and as initialized, too.</remarks>
 internal sealed class ShareGroupRecords()
     : ImageRecords<ShareGroup, ShareGroupMember>(new(GroupType, AssignmentType, MemberType, TargetType, CurrentType, PartitionsType))
 {
@@ -20,10 +21,11 @@ internal sealed class ShareGroupRecords()
     protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, ShareGroup before, ShareGroup after)
     {
         if (before.Beginning.Equals(after.Beginning) && before.Begun.Equals(after.Begun)) yield break;
+        PartitionSet fromStart = PartitionSet.From(after.Beginning.Where(one => one.Epoch == ShareGroup.FromStart));
         yield return key.With(new ShareGroupStatePartitionMetadataValue
         {
             InitializingTopics = Write(after.Beginning, after.ComparedWith),
-            InitializedTopics = Write(after.Begun, after.ComparedWith),
+            InitializedTopics = Write(after.Begun.Union(fromStart), after.ComparedWith),
         });
     }
 
@@ -51,11 +53,10 @@ internal sealed class ShareGroupRecords()
             default:
                 ShareGroupStatePartitionMetadataValue partitions =
                     CoordinatorRecords.DecodeValue<ShareGroupStatePartitionMetadataValue>(bytes);
-                PartitionSet begun = PartitionSet.From(partitions.InitializedTopics.SelectMany(Read));
-                HashSet<TopicId> read = [.. begun.Select(one => one.Id.Topic)];
-                IEnumerable<GrantedPartition> beginning = partitions.InitializingTopics.SelectMany(Read)
-                    .Select(one => new GrantedPartition(one, read.Contains(one.Topic) ? ShareGroup.FromStart : 0));
-                return group with { Begun = begun, Beginning = PartitionSet.From(beginning) };
+                PartitionSet initialized = PartitionSet.From(partitions.InitializedTopics.SelectMany(Read));
+                PartitionSet beginning = PartitionSet.From(partitions.InitializingTopics.SelectMany(Read)
+                    .Select(one => new GrantedPartition(one, initialized.Contains(one) ? ShareGroup.FromStart : 0)));
+                return group with { Begun = initialized.Except(beginning), Beginning = beginning };
         }
     }
 

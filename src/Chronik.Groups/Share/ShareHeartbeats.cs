@@ -10,7 +10,8 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
 
     public void Heartbeat(GroupCall call, ShareGroupHeartbeatRequest request)
     {
-        if (WhatIsWrong(request) is { } problem) Refuse(call, request, KafkaError.InvalidRequest, problem);
+        if ((FindBlank(request.GroupId, request.MemberId, request.RackId) ?? WhatIsWrong(request)) is { } problem)
+            Refuse(call, request, KafkaError.InvalidRequest, problem);
         else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
@@ -24,8 +25,6 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
 
     private static string? WhatIsWrong(ShareGroupHeartbeatRequest request) => request switch
     {
-        { GroupId: "" } => "GroupId must not be empty.",
-        { MemberId: "" } => "MemberId must not be empty.",
         { MemberEpoch: < LeavingEpoch } => "MemberEpoch must not be below -1.",
         { MemberEpoch: 0, SubscribedTopicNames: null or { Count: 0 } } => "A member that joins must send SubscribedTopicNames.",
         _ => null,

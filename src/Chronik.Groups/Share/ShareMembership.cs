@@ -7,12 +7,21 @@ namespace Chronik.Groups;
 internal sealed class ShareMembership(Group group, GroupTable table)
     : ImageMembership<ShareGroup, ShareGroupMember>(group, table, ShareGroupRecords.Instance)
 {
+    private PartitionSet _unconfirmed = PartitionSet.Empty; // Their leaders have answered only an earlier coordinator.
+    private bool _isAdministered; // Leaders carry out an administrator's order.
+
+    /// <summary>Why the group can take no member and no order of an administrator now; null when it can.</summary>
+    public string? WhyBusy => Table.Topics is null ? GroupTable.TopicsAreUnknown
+        : _isAdministered ? "An administrator is changing the group."
+        : null;
+
     public override string TypeName => "share";
 
-    public override bool IsVestigial => base.IsVestigial && Image.Known.Count == 0;
+    public override bool IsVestigial => base.IsVestigial && Image.Known.Count == 0 && !_isAdministered;
 
     /// <summary>The leaders of existing partitions remember the group until an administrator deletes it.</summary>
-    public override bool Expires => Table.Topics is { } topics && !Image.Known.Any(one => topics.FindTopic(one.Id.Topic) is not null);
+    public override bool Expires =>
+        !_isAdministered && Table.Topics is { } topics && !Image.Known.Any(one => topics.FindTopic(one.Id.Topic) is not null);
 
     public override bool IsSubscribedTo(string topic) => Image.Members.Values.Any(member => member.Topics.Contains(topic));
 
@@ -20,20 +29,32 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     public override KafkaError AdmitCommit(TxnOffsetCommitRequest request) => KafkaError.GroupIdNotFound;
 
-    public override KafkaError AdmitFetch(string? memberId, int memberEpoch) => KafkaError.GroupIdNotFound;
-
     public override KafkaError AdmitOffsetDeletion() => KafkaError.GroupIdNotFound;
 
     public override long EstimateLiveBytes() => Bytes + (24L * Image.Known.Count);
 
     /// <summary>The leaders forget the group first. If one does not answer, the group stays, and can be deleted again.</summary>
-    public override void Leave(Action<KafkaError> left) =>
-        End(Image.Known, errors => left(errors.FirstOrDefault(error => error != KafkaError.None)));
+    public override void Leave(Action<KafkaError> left)
+    {
+        if (WhyBusy is not null) left(KafkaError.CoordinatorLoadInProgress);
+        else End(Image.Known, errors => left(errors.FirstOrDefault(error => error != KafkaError.None)));
+    }
+
+    /// <summary>Passes an administrator's order to the leaders. No member joins meanwhile: it would lose what the leaders forget.</summary>
+    public void Administer(ShareOrderKind kind, IReadOnlyList<SharePlace> places, Action<IReadOnlyList<ShareAnswer>> answered)
+    {
+        _isAdministered = true;
+        Table.Shares.Send(Id, kind, places, answers =>
+        {
+            _isAdministered = false;
+            answered(answers);
+        });
+    }
 
     /// <summary>Makes the leaders of partitions forget the group.</summary>
     /// <param name="ended">Gets an error for each partition, in the order of the set.</param>
     public void End(PartitionSet partitions, Action<IReadOnlyList<KafkaError>> ended) =>
-        Table.Shares.Send(Id, ShareOrderKind.Delete, [.. partitions.Select(one => new SharePlace(one.Id))], answers =>
+        Administer(ShareOrderKind.Delete, [.. partitions.Select(one => new SharePlace(one.Id))], answers =>
             ended([.. answers.Select(answer => answer.Error == KafkaError.UnknownTopicOrPartition ? KafkaError.None : answer.Error)]));
 
     public override void Unload()
@@ -42,21 +63,36 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         base.Unload();
     }
 
+    /// <summary>
+    /// Asks the leaders again while members go on reading. Partitions have no state of the group after a restore from the object store, and
+    /// may lack it after a standby has taken over.
+    /// </summary>
+    public override void Resume()
+    {
+        base.Resume();
+        if (Image.Members.IsEmpty) return;
+        _unconfirmed = Image.Begun;
+        Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
+    }
+
     public override void Take(GroupInput input)
     {
-        if (input is { Call: null, Shares: null, Timer.Kind: GroupTimerKind.Begin }) Begin();
+        if (input.Call is { } call && WhyBusy is { } reason)
+            Table.Reply(call.Token, GroupResponses.Error(input.Request!, call.Version, KafkaError.CoordinatorLoadInProgress, reason));
+        else if (input.TimerKey.Kind == GroupTimerKind.Begin) Begin();
         else base.Take(input);
     }
 
     /// <summary>The leaders of some partitions have begun or ended to deliver records.</summary>
-    public void Note(PartitionSet begun, PartitionSet ended) =>
-        Take(new GroupInput(GroupTimerKey.BeginOf(this)) { Shares = new SharesChanged(begun, ended) });
+    public void Note(PartitionSet begun, PartitionSet ended) => Take(new GroupInput(null, null, default, new SharesChanged(begun, ended)));
 
     /// <summary>Asks the leaders of new partitions to deliver records. Repeated until all have answered.</summary>
     private void Begin()
     {
-        if (Image.Beginning.Count == 0) return;
+        PartitionSet asked = Image.Beginning.Union(_unconfirmed.Intersect(Image.Begun));
+        if (asked.Count == 0) return;
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + (10 * RetryMs)); // The leaders may never answer.
+        if (_isAdministered) return;
         GroupConfig config = Table.ConfigOf(Id);
         long since = config.ShareOffsetReset switch
         {
@@ -64,15 +100,15 @@ internal sealed class ShareMembership(Group group, GroupTable table)
             ShareOffsetReset.ByDuration => Table.Now - (long)config.ShareResetAge.TotalMilliseconds,
             _ => SharePlace.Latest,
         };
-        PartitionSet asked = Image.Beginning;
         SharePlace[] places =
             [.. asked.Select(one => new SharePlace(one.Id, SinceMs: one.Epoch == ShareGroup.FromStart ? SharePlace.Earliest : since))];
         Table.Shares.Send(Id, ShareOrderKind.Begin, places, answers =>
         {
-            if (Group.Membership != this || Group.IsDead) return;
+            if (Group.Membership != this || Group.IsDead || _isAdministered) return;
             PartitionSet begun = PartitionSet.From(asked.Where((_, i) => answers[i].Error == KafkaError.None).Select(one => one.Id));
             if (begun.Count < asked.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
-            if (begun.Count > 0) Note(begun, PartitionSet.Empty);
+            _unconfirmed = _unconfirmed.Except(begun);
+            if (begun.Intersect(Image.Beginning) is { Count: > 0 } news) Note(news, PartitionSet.Empty);
         });
     }
 
@@ -83,7 +119,6 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     protected override void Follow(ShareGroup before)
     {
         base.Follow(before);
-        if (Image.Beginning.Count == 0) Table.Timers.Cancel(GroupTimerKey.BeginOf(this));
-        else if (!Image.Beginning.IsSubsetOf(before.Beginning)) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
+        if (!Image.Beginning.IsSubsetOf(before.Beginning)) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }
 }

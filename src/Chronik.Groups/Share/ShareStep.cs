@@ -7,8 +7,6 @@ namespace Chronik.Groups;
 internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ShareGroup, ShareGroupMember>(before, table, timings)
 {
-    private const int SoonMs = 500; // The next heartbeat of a member that is about to get partitions.
-
     protected override bool IsIdle => base.IsIdle || Before.Begun.Count == 0;
 
     protected override GroupAnswer? Admit(GroupInput input)
@@ -43,7 +41,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
 
     protected override void Note(GroupInput input)
     {
-        if (input.Shares is { } change) Note(change);
+        if (input.News is SharesChanged change) Note(change);
         else base.Note(input);
     }
 
@@ -105,13 +103,13 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         ShareGroupHeartbeatRequest heartbeat = (ShareGroupHeartbeatRequest)input.Request!;
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out ShareGroupMember? member)) return RefuseUnknown(input);
         bool isNews = heartbeat.MemberEpoch != Image.AssignmentEpoch;
-        if (!Image.HasItsPart(member)) Put(member = member with { PreviousEpoch = member.Epoch, Epoch = Image.AssignmentEpoch });
-        bool isBusy = Image.Epoch > Image.AssignmentEpoch || Image.Beginning.Count > 0;
+        if (!Image.HasItsPart(member))
+            member = Advance(member, member with { PreviousEpoch = member.Epoch, Epoch = Image.AssignmentEpoch }, heartbeat.MemberEpoch);
         return new GroupAnswer(new ShareGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = isBusy ? Math.Min(SoonMs, Timings.HeartbeatIntervalMs) : Timings.HeartbeatIntervalMs,
+            HeartbeatIntervalMs = HeartbeatIntervalMs(waits: Image.Beginning.Count > 0),
             Assignment = isNews ? ShareMessages.AssignmentOf(member.Target) : null,
         });
     }

@@ -21,7 +21,8 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     /// <summary>The member that wants all others to stop, too; null for none. Not in the log.</summary>
     public string? StoppedBy { get; init; }
 
-    public override string StateName => !Members.IsEmpty && Plan is { Problem: not null } ? "NotReady" : base.StateName;
+    public override string StateName =>
+        Members.IsEmpty || TopicsHash != 0 ? base.StateName : Plan is { Problem: null } ? "Assigning" : "NotReady";
 }
 
 /// <summary>A member of a <see cref="StreamsGroup"/>: one thread of a process.</summary>

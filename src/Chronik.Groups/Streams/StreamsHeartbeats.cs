@@ -13,7 +13,8 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
 
     public void Heartbeat(GroupCall call, StreamsGroupHeartbeatRequest request)
     {
-        if (WhatIsWrong(request) is { } problem) Refuse(call, request, KafkaError.InvalidRequest, problem);
+        if ((FindBlank(request.GroupId, request.MemberId, request.RackId) ?? WhatIsWrong(request)) is { } problem)
+            Refuse(call, request, KafkaError.InvalidRequest, problem);
         else if (request.Topology is { } topology && WhatIsWrong(topology) is { } wrong)
             Refuse(call, request, KafkaError.StreamsInvalidTopology, wrong);
         else Take(call, request, request.GroupId, request.MemberEpoch);
@@ -21,8 +22,6 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
 
     private static string? WhatIsWrong(StreamsGroupHeartbeatRequest request) => request switch
     {
-        { GroupId: "" } => "GroupId must not be empty.",
-        { MemberId: "" } => "MemberId must not be empty.",
         { InstanceId: not null } => "Static members are not supported in streams groups.",
         { MemberEpoch: < LeaveEpoch } => "MemberEpoch must not be below -1.",
         { WarmupTasks: { Count: > 0 } } => "Warm-up tasks are not supported.",
@@ -32,6 +31,9 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
         { MemberEpoch: 0, StandbyTasks: not { Count: 0 } } => "A member that joins must send an empty list of StandbyTasks.",
         { MemberEpoch: 0, Topology: null } => "A member that joins must send its Topology.",
         { MemberEpoch: 0, ProcessId: null } => "A member that joins must send its ProcessId.",
+        { MemberEpoch: not 0, Topology: not null } => "Only a member that joins may send its Topology.",
+        { ActiveTasks: null, StandbyTasks: not null } or { ActiveTasks: not null, StandbyTasks: null } =>
+            "A member must send both ActiveTasks and StandbyTasks, or neither.",
         _ => null,
     };
 

@@ -20,11 +20,11 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
         && topology.Subtopologies.SelectMany(TopologyPlan.SourcesOf).Contains(topic);
 
     public override KafkaError AdmitCommit(OffsetCommitRequest request, short version) =>
-        AdmitCommit(request.MemberId, request.GenerationIdOrMemberEpoch);
+        AdmitCommit(request.MemberId, request.GenerationIdOrMemberEpoch, PartitionsOf(request));
 
     public override KafkaError AdmitCommit(TxnOffsetCommitRequest request)
     {
-        KafkaError error = AdmitCommit(request.MemberId, request.GenerationId);
+        KafkaError error = AdmitCommit(request.MemberId, request.GenerationId, PartitionsOf(request));
         return error == KafkaError.StaleMemberEpoch ? KafkaError.IllegalGeneration : error; // Producers do not know the newer error.
     }
 
@@ -41,13 +41,20 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     }
 
     /// <summary>
-    /// The epoch before also passes: a rebalance must not refuse the offsets of what a member keeps. At that epoch the client had none of
-    /// the tasks that came later.
+    /// The epoch before also passes, for tasks that the member still has: a rebalance must not refuse the offsets of what a member keeps.
+    /// At that epoch the client had none of the tasks that came later.
     /// </summary>
-    private KafkaError AdmitCommit(string memberId, int epoch)
+    private KafkaError AdmitCommit(string memberId, int epoch, IEnumerable<TopicPartition> partitions)
     {
         if (epoch < 0 && Image.Members.IsEmpty) return KafkaError.None;
         if (!Image.Members.TryGetValue(memberId, out StreamsMember? member)) return KafkaError.UnknownMemberId;
-        return epoch == member.Epoch || epoch == member.PreviousEpoch ? KafkaError.None : KafkaError.StaleMemberEpoch;
+        return epoch == member.Epoch || (epoch == member.PreviousEpoch && partitions.All(Keeps))
+            ? KafkaError.None
+            : KafkaError.StaleMemberEpoch;
+
+        bool Keeps(TopicPartition partition) => Image.Topology!.Subtopologies
+            .Where(part => TopologyPlan.SourcesOf(part).Contains(partition.Topic))
+            .Select(part => new StreamsTask(part.SubtopologyId, partition.Partition))
+            .Any(task => member.Assigned.Active.Contains(task) || member.Revoked.Active.Contains(task));
     }
 }

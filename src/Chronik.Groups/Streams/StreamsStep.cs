@@ -22,6 +22,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             if (heartbeat.MemberEpoch < 0)
             {
                 Remove(member.Id);
+                if (heartbeat.ShutdownApplication) Image = Image with { StoppedBy = member.Id };
                 return new GroupAnswer(new StreamsGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
             }
 
@@ -85,7 +86,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         if (Image.Topology is not { } topology) return;
         if (Image.Plan is null || !ReferenceEquals(Image.ComparedWith, Topics))
             Image = Image with { Plan = TopologyPlan.Of(topology, Topics), ComparedWith = Topics };
-        long hash = Image.Plan!.Problem is null && !IsDelayed
+        long hash = (Image.Plan!.Problem is null || Limits.PlantedFault == GroupFault.AssignWithoutTopics) && !IsDelayed
             ? unchecked(Image.Plan.Hash + config.StreamsStandbyReplicas) // Both change the assignment.
             : 0;
         RaiseEpoch(hash);
@@ -107,8 +108,9 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         foreach (GroupInput input in admitted)
         {
             if (!Image.Members.TryGetValue(input.MemberId, out StreamsMember? member) || Image.HasItsPart(member)) continue;
-            reconciliation ??= new TaskReconciliation(Image.Members.Values);
-            Put(reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy((StreamsGroupHeartbeatRequest)input.Request!)));
+            reconciliation ??= new TaskReconciliation(Image.Members.Values, Limits.PlantedFault);
+            StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
+            Advance(member, reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat)), heartbeat.MemberEpoch);
         }
 
         if (Image.EndpointsEpoch == 0 || !ReferenceEquals(Image.Members, Before.Members))
@@ -126,7 +128,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = Timings.HeartbeatIntervalMs,
+            HeartbeatIntervalMs = HeartbeatIntervalMs(waits: !member.IsReconciled),
             Status = [.. StatusOf(member)],
             ActiveTasks = isFull || isChanged ? TaskMessages.ForMember(member.Assigned.Active) : null,
             StandbyTasks = isFull || isChanged ? TaskMessages.ForMember(member.Assigned.Standby) : null,

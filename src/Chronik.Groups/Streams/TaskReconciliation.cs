@@ -8,9 +8,11 @@ internal sealed class TaskReconciliation
 {
     private readonly HashSet<StreamsTask> _active = [];
     private readonly HashSet<(string, StreamsTask)> _ofProcess = []; // By process id.
+    private readonly GroupFault _fault;
 
-    public TaskReconciliation(IEnumerable<StreamsMember> members)
+    public TaskReconciliation(IEnumerable<StreamsMember> members, GroupFault fault)
     {
+        _fault = fault;
         foreach (StreamsMember member in members)
         {
             Take(member, member.Assigned);
@@ -51,7 +53,8 @@ internal sealed class TaskReconciliation
 
     private void Take(StreamsMember member, TaskSets tasks)
     {
-        _active.UnionWith(tasks.Active);
+        if (_fault != GroupFault.ShareActiveTasks) _active.UnionWith(tasks.Active);
+        if (_fault == GroupFault.IgnoreProcesses) return;
         foreach (StreamsTask task in tasks.All) _ofProcess.Add((member.ProcessId, task));
     }
 

@@ -149,7 +149,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         switch (input)
         {
             case AwaitShares wait:
-                locks.Terms = wait.Terms;
+                locks.Terms = group.Has(ReplicaFault.ArchiveAtOnce) ? wait.Terms with { MaxDeliveries = 1 } : wait.Terms;
                 records.Add(wait.Reader);
                 Offer(records);
                 if (records.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, null);
@@ -197,7 +197,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
 
         bool isDelete = order.Kind == ShareOrderKind.Delete;
-        if (isDelete ? known is not null : order.Kind == ShareOrderKind.Reset || known is null)
+        if (isDelete ? known is not null : order.Kind == ShareOrderKind.Reset || known is null || group.Has(ReplicaFault.BeginAgain))
         {
             KafkaOffset start = order.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : order.Start;
             if (known is not null)

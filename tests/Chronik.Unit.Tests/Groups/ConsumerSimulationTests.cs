@@ -20,7 +20,7 @@ public class ConsumerSimulationTests
     public void Random_histories_keep_owners_epochs_and_offsets_correct()
     {
         int moves = 0;
-        for (int seed = 1; seed <= Seeds; seed++) moves += Run(seed, PlantedFault.None);
+        for (int seed = 1; seed <= Seeds; seed++) moves += Run(seed, GroupFault.None);
         Assert.True(moves > 20 * Seeds, $"only {moves} assignments"); // The faults must leave room for normal work.
     }
 
@@ -32,7 +32,7 @@ public class ConsumerSimulationTests
     [InlineData("ForgetOwners")]
     public void A_planted_fault_is_found(string name)
     {
-        PlantedFault fault = Enum.Parse<PlantedFault>(name);
+        GroupFault fault = Enum.Parse<GroupFault>(name);
         for (int seed = 1; seed <= Seeds; seed++)
         {
             try
@@ -48,7 +48,7 @@ public class ConsumerSimulationTests
         Assert.Fail($"{Seeds} histories did not show {fault}");
     }
 
-    private static int Run(int seed, PlantedFault fault)
+    private static int Run(int seed, GroupFault fault)
     {
         SimulatedConsumers world = new(seed, fault);
         try
@@ -80,7 +80,7 @@ public class ConsumerSimulationTests
         private int _nextId;
         private (int Group, int Assignment) _epochs;
 
-        public SimulatedConsumers(int seed, PlantedFault fault)
+        public SimulatedConsumers(int seed, GroupFault fault)
         {
             _random = new Random(seed);
             _isMixed = seed % 3 != 0;

@@ -140,18 +140,20 @@ internal sealed class GroupRig
     public void Fail(KafkaError error)
     {
         CoordinatorWrite last = _held[^1];
+        if (error == KafkaError.NotEnoughReplicasAfterAppend) Log.AddRange(_held.SelectMany(write => write.Records));
         _held.Clear();
         Step(() => Core.Settle(last.Id, error, KafkaOffset.Unknown));
     }
 
     /// <summary>Restarts with the committed log. Some writes may have reached the log without a report.</summary>
-    public void Restart(int reached = 0)
+    /// <param name="knowsTopics">False: the coordinator hears of the topics only with <see cref="ChangeTopics"/>.</param>
+    public void Restart(int reached = 0, bool knowsTopics = true)
     {
         foreach (CoordinatorWrite write in _held.Take(reached)) Log.AddRange(write.Records);
         _held.Clear();
         _open.Clear();
         Core = NewCore();
-        Load();
+        Load(knowsTopics);
     }
 
     public void Step(Action input)
@@ -173,7 +175,7 @@ internal sealed class GroupRig
     /// <summary>Writes the live state.</summary>
     public void Shorten() => Step(Core.WriteLiveState);
 
-    private void Load()
+    private void Load(bool knowsTopics = true)
     {
         foreach (CoordinatorRecord record in Log)
         {
@@ -183,8 +185,8 @@ internal sealed class GroupRig
                 Core.Load(record.Key, record.Value, _transactions.TryGetValue(record.Key, out CoordinatorTransaction known) ? known : null);
         }
 
-        Core.SetTopics(Topics);
         Step(Core.Loaded);
+        if (knowsTopics) ChangeTopics(Topics);
     }
 
     /// <summary>Commits a producer's marker.</summary>

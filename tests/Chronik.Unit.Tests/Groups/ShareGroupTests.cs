@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups.Tests;
@@ -67,9 +68,105 @@ public class ShareGroupTests
         int[] before = Assignment("one");
         _rig.Compact();
         _rig.Restart();
-        Assert.Empty(_rig.Orders);
         Assert.Equal(before, Assignment("one"));
         Assert.Equal(2, Describe().Members.Count);
+    }
+
+    /// <summary>A cluster that is restored from the object store has the group, but its partitions do not.</summary>
+    [Fact]
+    public void A_new_coordinator_asks_the_leaders_again_while_the_members_read()
+    {
+        Join("one");
+        _rig.Restart();
+        int written = _rig.Log.Count;
+        Answer(order => order.Partitions.Select((_, i) => new ShareAnswer(i == 2 ? KafkaError.LeaderNotAvailable : KafkaError.None)));
+        _rig.Pass(1_000);
+        ShareOrder again = Answer();
+        Assert.Equal((ShareOrderKind.Begin, 2), (again.Kind, again.Partitions.Single().Partition.Partition));
+        _rig.Pass(20_000);
+        Assert.Empty(_rig.Orders);
+        Assert.Equal(written, _rig.Log.Count);
+    }
+
+    [Fact]
+    public void A_new_coordinator_knows_that_a_late_partition_of_a_new_topic_was_not_added()
+    {
+        Beat("one", 0, out _);
+        Answer(order => order.Partitions.Select((_, i) => new ShareAnswer(i == 0 ? KafkaError.LeaderNotAvailable : KafkaError.None)));
+        _rig.Restart();
+        Assert.Equal(SharePlace.Latest, Answer().Partitions.Single(one => one.Partition.Partition == 0).SinceMs);
+    }
+
+    [Fact]
+    public void A_new_coordinator_knows_which_partitions_were_added()
+    {
+        Join("one");
+        Beat("one", -1, out _);
+        _rig.ChangeTopics(new Catalogue(("orders", 5), ("returns", 2)));
+        Beat("one", 0, out _);
+        _rig.Orders.Clear();
+        _rig.Restart();
+        Assert.Equal([4], Answer().Partitions.Where(one => one.SinceMs == SharePlace.Earliest).Select(one => one.Partition.Partition));
+    }
+
+    [Fact]
+    public void Answers_of_leaders_count_although_a_write_is_on_its_way()
+    {
+        Beat("one", 0, out _);
+        _rig.HoldWrites = true;
+        _rig.Ask(new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "two", SubscribedTopicNames = ["orders"] }, 1);
+        Answer();
+        _rig.HoldWrites = false;
+        _rig.Commit();
+        Assert.Equal(2, Assignment("one").Length);
+    }
+
+    [Theory]
+    [InlineData(ApiKey.DeleteGroups)]
+    [InlineData(ApiKey.DeleteShareGroupOffsets)]
+    [InlineData(ApiKey.AlterShareGroupOffsets)]
+    public void A_member_joins_only_after_the_leaders_have_done_what_an_administrator_wants(ApiKey api)
+    {
+        Join("one");
+        Beat("one", -1, out _);
+        int token = _rig.Ask(
+            api switch
+            {
+                ApiKey.DeleteGroups => new DeleteGroupsRequest { GroupsNames = ["g"] },
+                ApiKey.DeleteShareGroupOffsets =>
+                    new DeleteShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "orders" }] },
+                _ => new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "orders", Partitions = [new()] }] },
+            },
+            0);
+        Assert.Equal(KafkaError.CoordinatorLoadInProgress, Beat("two", 0, out _));
+        Assert.Equal(KafkaError.CoordinatorLoadInProgress, Delete());
+        Answer();
+        Assert.True(_rig.IsAnswered(token));
+        if (_rig.Answer(token) is DeleteGroupsResponse deleted) Assert.Equal(0, deleted.Results[0].ErrorCode);
+        Assert.Equal(KafkaError.None, Beat("two", 0, out _));
+    }
+
+    [Fact]
+    public void No_leader_is_told_to_begin_while_the_group_is_being_deleted()
+    {
+        Beat("one", 0, out _);
+        _rig.Orders.Clear();
+        Beat("one", -1, out _);
+        _rig.Ask(new DeleteGroupsRequest { GroupsNames = ["g"] }, 2);
+        _rig.Pass(20_000);
+        Assert.Equal(ShareOrderKind.Delete, Answer().Kind);
+    }
+
+    [Fact]
+    public void A_coordinator_without_the_topics_does_not_deny_a_group()
+    {
+        Join("one");
+        Beat("one", -1, out _);
+        _rig.Restart(knowsTopics: false);
+        DeleteShareGroupOffsetsRequest delete = new() { GroupId = "g" };
+        Assert.Equal((short)KafkaError.CoordinatorLoadInProgress, _rig.Get<DeleteShareGroupOffsetsResponse>(delete, 0).ErrorCode);
+        Assert.Equal((short)KafkaError.CoordinatorLoadInProgress, Describe().ErrorCode);
+        Assert.Equal(KafkaError.CoordinatorLoadInProgress, Delete());
     }
 
     [Fact]
@@ -168,6 +265,22 @@ public class ShareGroupTests
         token = _rig.Ask(new DeleteShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "orders" }] }, 0);
         Assert.Equal((ShareOrderKind.Delete, 4), Answer() is var gone ? (gone.Kind, gone.Partitions.Count) : default);
         Assert.Equal(0, _rig.Reply<DeleteShareGroupOffsetsResponse>(token).Responses[0].ErrorCode);
+    }
+
+    [Fact]
+    public void Administrators_say_where_a_new_group_begins()
+    {
+        DescribeShareGroupOffsetsRequest describe = new() { Groups = [new() { GroupId = "g", Topics = null }] };
+        Assert.Equal(0, _rig.Get<DescribeShareGroupOffsetsResponse>(describe, 1).Groups[0].ErrorCode);
+        int token = _rig.Ask(
+            new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "orders", Partitions = [new()] }] }, 0);
+        Assert.Equal(ShareOrderKind.Reset, Answer().Kind);
+        Assert.Equal(0, _rig.Reply<AlterShareGroupOffsetsResponse>(token).ErrorCode);
+        _rig.Restart();
+        Assert.Equal("Empty", Describe().GroupState);
+        DeleteShareGroupOffsetsRequest unread = new() { GroupId = "g", Topics = [new() { TopicName = "returns" }] };
+        Assert.Equal(
+            (short)KafkaError.UnknownTopicOrPartition, _rig.Get<DeleteShareGroupOffsetsResponse>(unread, 0).Responses[0].ErrorCode);
     }
 
     private KafkaError Beat(string member, int epoch, out ShareGroupHeartbeatResponse response)

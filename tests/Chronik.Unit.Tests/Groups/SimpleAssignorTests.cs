@@ -1,3 +1,4 @@
+using System.Collections;
 using Chronik.Model;
 
 namespace Chronik.Groups.Tests;
@@ -41,11 +42,40 @@ public class SimpleAssignorTests
         Assert.Equal([one.Id, two.Id, two.Id], targets[1].Select(partition => partition.Id.Topic).OrderBy(topic => topic.Value));
     }
 
+    [Fact]
+    public void The_work_grows_with_the_subscriptions()
+    {
+        CataloguedTopic[] topics = [.. Enumerable.Range(1, 300).Select(i => new CataloguedTopic($"t{i}", Catalogue.IdOf($"t{i}"), 1))];
+        CountedTopics[] lists = [.. Enumerable.Range(0, 20).Select(i => new CountedTopics(topics[i..]))];
+        SimpleAssignor.Assign([.. lists.Select((list, i) => new Subscriber($"m{i:D2}", null, list, PartitionSet.Empty))], _ => true);
+        Assert.InRange(lists.Sum(list => list.Reads), 1, 3 * lists.Sum(list => list.Count));
+    }
+
     private static PartitionSet[] Assign(int members, int partitions, PartitionSet[]? previous)
     {
         CataloguedTopic[] topics = [new("t", new TopicId(new Guid(1, 0, 0, new byte[8])), partitions)];
         return SimpleAssignor.Assign(
             [.. Enumerable.Range(0, members).Select(i => new Subscriber($"m{i:D3}", null, topics, previous?[i] ?? PartitionSet.Empty))],
             _ => true);
+    }
+
+    private sealed class CountedTopics(CataloguedTopic[] topics) : IReadOnlyList<CataloguedTopic>
+    {
+        public int Reads { get; private set; }
+
+        public int Count => topics.Length;
+
+        public CataloguedTopic this[int index]
+        {
+            get
+            {
+                Reads++;
+                return topics[index];
+            }
+        }
+
+        public IEnumerator<CataloguedTopic> GetEnumerator() => Enumerable.Range(0, Count).Select(i => this[i]).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

@@ -24,6 +24,7 @@ public sealed class StreamsTests
         _rig.ChangeTopics(Complete);
         one.Beat();
         Assert.Equal([StreamsStatus.AssignmentDelayed], one.Status);
+        Assert.Equal("Assigning", Describe().GroupState);
         _rig.Pass(3_000);
         one.Beat();
         Assert.Empty(one.Status);
@@ -122,6 +123,48 @@ public sealed class StreamsTests
     }
 
     [Fact]
+    public void A_late_commit_does_not_touch_a_task_that_has_moved()
+    {
+        StreamsClient one = Start("one", "p1");
+        int before = one.Epoch;
+        new StreamsClient(_rig, "two", "p2").Beat();
+        one.Beat();
+        one.Beat();
+        Assert.Equal(["0_0", "0_1"], one.Active);
+        Assert.Equal(KafkaError.None, _rig.Commit(CommitOf(5, "one", before, partition: 1)));
+        Assert.Equal(KafkaError.StaleMemberEpoch, _rig.Commit(CommitOf(5, "one", before, partition: 2)));
+    }
+
+    [Fact]
+    public void An_empty_group_without_offsets_ends()
+    {
+        Start("one", "p1").Leave();
+        _rig.Pass(_rig.Limits.OffsetsRetentionCheckMs);
+        Assert.Equal((0, 0), (_rig.Core.GroupCount, _rig.Limits.Memory.Bytes));
+    }
+
+    [Fact]
+    public void An_empty_group_becomes_classic_and_keeps_its_offsets()
+    {
+        StreamsClient one = Start("one", "p1");
+        _rig.Commit(CommitOf(5, "one", one.Epoch));
+        one.Leave();
+        _rig.Stable(1);
+        _rig.Restart();
+        Assert.Equal(("Stable", 5), (_rig.StateOf(), _rig.Fetch()));
+    }
+
+    [Fact]
+    public void A_member_can_stop_the_application_when_it_leaves()
+    {
+        StreamsClient one = Start("one", "p1");
+        new StreamsClient(_rig, "two", "p2").Beat();
+        _rig.Ask(new StreamsGroupHeartbeatRequest { GroupId = "g", MemberId = "two", MemberEpoch = -1, ShutdownApplication = true }, 0);
+        one.Beat();
+        Assert.Contains(StreamsStatus.ShutdownApplication, one.Status);
+    }
+
+    [Fact]
     public void All_members_hear_that_one_stops_the_application_even_during_a_write()
     {
         StreamsClient one = Start("one", "p1");
@@ -180,6 +223,14 @@ public sealed class StreamsTests
         Assert.Equal((short)KafkaError.StreamsInvalidTopology, _rig.Get<StreamsGroupHeartbeatResponse>(join, 0).ErrorCode);
         join.Topology = null;
         Assert.Equal((short)KafkaError.InvalidRequest, _rig.Get<StreamsGroupHeartbeatResponse>(join, 0).ErrorCode);
+        foreach (StreamsGroupHeartbeatRequest wrong in (StreamsGroupHeartbeatRequest[])
+            [
+                new() { GroupId = " ", MemberId = "m", MemberEpoch = 1 },
+                new() { GroupId = "g", MemberId = "m", MemberEpoch = 1, RackId = "" },
+                new() { GroupId = "g", MemberId = "m", MemberEpoch = 1, ActiveTasks = [] },
+                new() { GroupId = "g", MemberId = "m", MemberEpoch = 1, Topology = new() },
+            ])
+            Assert.Equal((short)KafkaError.InvalidRequest, _rig.Get<StreamsGroupHeartbeatResponse>(wrong, 0).ErrorCode);
         Assert.Empty(_rig.Log);
     }
 
