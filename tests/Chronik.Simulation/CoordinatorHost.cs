@@ -4,46 +4,31 @@ using Chronik.Protocol;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Storage;
-using Chronik.Transactions;
 
 namespace Chronik.Simulation;
 
-/// <summary>Runs the production transaction coordinator without its actor, beside the replica that leads its log.</summary>
-internal sealed class CoordinatorHost
+/// <summary>Runs a production coordinator without its actor, beside the replica that leads its log.</summary>
+internal abstract class CoordinatorHost(ReplicaHost replica)
 {
+    /// <summary>The partition that is the coordinator's log.</summary>
+    public const int LogGroup = 1;
+
     private const int Magic = 0x7478_6E21; // Marks the coordinator's records among those of other clients.
 
-    private readonly Simulation _sim;
-    private readonly ReplicaHost _replica;
-    private readonly LeaderEpoch _epoch;
-    private readonly TransactionCoordinator _core;
-    private readonly Dictionary<int, Action<IResponseMessage>> _asked = [];
+    private readonly Dictionary<object, Action<IResponseMessage>> _asked = [];
     private readonly Queue<Write> _writes = new();
-    private int _token;
 
-    public CoordinatorHost(Simulation sim, ReplicaHost replica)
-    {
-        _sim = sim;
-        _replica = replica;
-        PartitionView view = replica.View;
-        _epoch = view.Epoch;
-        _core = new TransactionCoordinator(new TransactionLimits(), () => NowMs);
-        KafkaOffset next = view.Log.Walk(view.LogStartOffset, view.HighWatermark, 64 << 10, (in batch) =>
-        {
-            foreach (RecordView record in batch.Records()) Load(record);
-        });
-        if (next < view.HighWatermark) throw new Storage.StorageException($"the log ends at {next}") { IsDamage = true };
-        Step(_core.Loaded);
-    }
+    public ReplicaHost Replica => replica;
 
-    private long NowMs => _replica.Node.Context!.NowMs;
+    public LeaderEpoch Epoch { get; } = replica.View.Epoch;
 
-    public void Ask(IRequestMessage request, short version, Action<IResponseMessage> answered)
-    {
-        int token = ++_token;
-        _asked.Add(token, answered);
-        Step(() => _core.Ask(token, request, version));
-    }
+    public bool HasEnded => replica.HasEnded || replica.Leadership.Coordinator != this;
+
+    public bool IsWriting => _writes.Count > 0;
+
+    protected Simulation Sim => replica.Sim;
+
+    protected long NowMs => replica.Node.Context!.NowMs;
 
     /// <summary>Reads a record of the coordinator; null for other records.</summary>
     public static (byte[] Key, byte[] Value)? Read(in RecordView record)
@@ -54,37 +39,46 @@ internal sealed class CoordinatorHost
         return (value.Slice(8, keyBytes).ToArray(), value[(8 + keyBytes)..].ToArray());
     }
 
-    private void Load(in RecordView record)
-    {
-        if (Read(record) is var (key, value)) _core.Load(key, value, record.Offset);
-    }
-
-    private void Step(Action input)
-    {
-        TransactionEffects effects = _core.Effects;
-        effects.Clear();
-        input();
-        CoordinatorWrite[] writes = [.. effects.Writes];
-        TransactionMarker[] markers = [.. effects.Markers];
-        (bool needsProducerIds, long? wakeAt) = (effects.NeedsProducerIds, effects.WakeAtMs);
-        foreach (CoordinatorReply reply in effects.Replies.ToArray()) // Who is answered may ask again at once.
-            if (_asked.Remove((int)reply.Token, out Action<IResponseMessage>? answered))
-                answered(reply.Response);
-        foreach (CoordinatorWrite write in writes) Append(write.Id, write.Records[0]);
-        foreach (TransactionMarker marker in markers)
-            _sim.Transactions!.Send(marker, _epoch, (at, error) => Later(0, () =>
-                Step(() => _core.Marked(marker.TransactionalId, marker.Decision, at, error))));
-        if (needsProducerIds) Later(1_000, () => Step(() => _core.AddProducerIds(_sim.Transactions!.NextProducerId(), 1)));
-        if (wakeAt is { } wake) Later(Math.Max(0, wake - NowMs) * 1000, () => Step(_core.Tick));
-    }
+    public abstract void Ask(IRequestMessage request, short version, Action<IResponseMessage> answered);
 
     /// <summary>Runs an action later on this node, unless the coordinator has ended.</summary>
-    private void Later(long micros, Action action) => _sim.After(micros, () => _replica.Node.Do(() =>
+    public void Later(long micros, Action action) => Sim.After(micros, () => replica.Node.Do(() =>
     {
-        if (!_replica.HasEnded && _replica.Leadership.Coordinator == this) action();
+        if (!HasEnded) action();
     }));
 
-    private void Append(long id, CoordinatorRecord write)
+    protected abstract void Settle(long write, AppendResult result);
+
+    /// <summary>Passes on key, value and offset of each committed record of the coordinators.</summary>
+    protected void ReadLog(Action<byte[], byte[], KafkaOffset> load)
+    {
+        PartitionView view = replica.View;
+        KafkaOffset next = view.Log.Walk(view.LogStartOffset, view.HighWatermark, 64 << 10, (in batch) =>
+        {
+            foreach (RecordView record in batch.Records())
+                if (Read(record) is var (key, value))
+                    load(key, value, record.Offset);
+        });
+        if (next < view.HighWatermark) throw new StorageException($"the log ends at {next}") { IsDamage = true };
+    }
+
+    /// <summary>Returns the token for a request.</summary>
+    protected object Await(Action<IResponseMessage> answered)
+    {
+        object token = new();
+        _asked.Add(token, answered);
+        return token;
+    }
+
+    /// <param name="replies">A copy of the effects, because a client may ask again at once.</param>
+    protected void Answer(CoordinatorReply[] replies)
+    {
+        foreach (CoordinatorReply reply in replies)
+            if (_asked.Remove(reply.Token, out Action<IResponseMessage>? answered))
+                answered(reply.Response);
+    }
+
+    protected void Append(long id, CoordinatorRecord write)
     {
         byte[] value = new byte[8 + write.Key.Length + (write.Value?.Length ?? 0)];
         BinaryPrimitives.WriteInt32BigEndian(value, Magic);
@@ -93,29 +87,28 @@ internal sealed class CoordinatorHost
         write.Value?.CopyTo(value, 8 + write.Key.Length);
         Write queued = new(id);
         _writes.Enqueue(queued);
-        _sim.After(0, () => _replica.Node.Do(() =>
+        Sim.After(0, () => replica.Node.Do(() =>
         {
-            if (_replica.HasEnded) return;
-            _sim.Builder.Clear();
-            _replica.AppendRecord(
-                _replica.NewKey(),
+            if (replica.HasEnded) return;
+            Sim.Builder.Clear();
+            replica.AppendRecord(
+                replica.NewKey(),
                 value,
                 result =>
                 {
                     queued.Result = result;
-                    Later(0, Settle);
+                    Later(0, SettleInOrder);
                 },
-                (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { Epoch = _epoch });
+                (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { Epoch = Epoch });
         }));
     }
 
-    /// <summary>Reports results in the order of the writes.</summary>
-    private void Settle()
+    private void SettleInOrder()
     {
         while (_writes.TryPeek(out Write? write) && write.Result is { } result)
         {
             _writes.Dequeue();
-            Step(() => _core.Settle(write.Id, result.Error, result.BaseOffset));
+            Settle(write.Id, result);
         }
     }
 

@@ -110,6 +110,11 @@ internal sealed record Parameters
     /// <summary>True with a share group that reads all partitions.</summary>
     public bool HasShares { get; init; }
 
+    /// <summary>True with the members of three kinds of groups. The first partition is their coordinator's log.</summary>
+    public bool HasMembers { get; init; }
+
+    public bool HasCoordinator => HasTransactions || HasMembers;
+
     /// <summary>True when ACLs, users and quotas change.</summary>
     public bool HasRights { get; init; }
 
@@ -225,6 +230,10 @@ internal sealed record Parameters
     /// <summary>Adds a transactional producer, with at least two partitions for it. Its coordinator's log is never deleted.</summary>
     public Parameters WithTransactions() =>
         this with { HasTransactions = true, Partitions = Math.Max(3, Partitions), DeleteEvery = 0, RetentionEvery = 0 };
+
+    /// <summary>Adds groups with members. Their coordinator takes the place of that of transactions.</summary>
+    public Parameters WithMembers() =>
+        this with { HasMembers = true, HasShares = true, HasTransactions = false, DeleteEvery = 0, RetentionEvery = 0 };
 
     /// <summary>Adds a standby, which must continue alone at the end.</summary>
     public Parameters WithStandby() =>

@@ -1,11 +1,12 @@
+using Chronik.Groups;
 using Chronik.Raft;
 using Chronik.Replication;
 
 namespace Chronik.Simulation;
 
 /// <summary>
-/// Deliberate bugs around a replica. <see cref="PlantedFault"/> has those of the Raft core, and <see cref="ReplicaFault"/> those of the
-/// replica.
+/// Deliberate bugs around a replica. <see cref="PlantedFault"/> has those of the Raft core, <see cref="ReplicaFault"/> those of the
+/// replica, and <see cref="GroupFault"/> those of the group coordinator.
 /// </summary>
 internal enum ShellFault
 {
@@ -48,11 +49,16 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
             .Select(fault => new Plant(fault.ToString(), PlantedFault.None, fault)),
         .. Enum.GetValues<ReplicaFault>().Where(fault => fault != ReplicaFault.None)
             .Select(fault => new Plant(fault.ToString(), PlantedFault.None, ShellFault.None, fault)),
+        .. Enum.GetValues<GroupFault>().Where(fault => fault != GroupFault.None)
+            .Select(fault => None with { Name = fault.ToString(), Coordinator = fault }),
     ];
+
+    public GroupFault Coordinator { get; init; }
 
     /// <summary>The kind of run that shows the fault.</summary>
     public RunKind Kind => Replica == ReplicaFault.CompactUncopied ? RunKind.Store
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
+        : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby
         : Shell == ShellFault.RememberDecisions ? RunKind.Rights
         : RunKind.Usual;

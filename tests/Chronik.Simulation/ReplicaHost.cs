@@ -115,7 +115,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     /// </summary>
     public bool IsCompacted =>
         _sim.Parameters.CompactEvery > 0 && _metadata is null
-        && !(_sim.Parameters.HasTransactions && _group == TransactionClient.LogGroup);
+        && !(_sim.Parameters.HasCoordinator && _group == CoordinatorHost.LogGroup);
 
     /// <summary>Queues an input for the replica.</summary>
     public void Take(Action input) => _node.Take(input, isReplicas: _group > 0);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Simulation.Members;
 
 namespace Chronik.Simulation;
 
@@ -23,14 +24,14 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
     public bool CanBeLedElsewhere => host.Core.Membership.Voters.Any(
         node => node != host.Node.Self && host.Node.Contacts.IsAlive(node) && !host.Node.Contacts.IsStopping(node));
 
-    /// <summary>The transaction coordinator, while this replica leads its log and has read it.</summary>
+    /// <summary>The coordinator, while this replica leads its log and has read it.</summary>
     public CoordinatorHost? Coordinator { get; private set; }
 
     public void Begin(ImmutableArray<NodeId> inSync)
     {
         (InSync, _claims, Completion) = (inSync, false, null);
         if (host.Sim.Trace.IsOn) host.Line("leads");
-        if (host.Sim.Parameters.HasTransactions && host.Index == TransactionClient.LogGroup) host.Node.Plan(0, BeginCoordinating);
+        if (host.Sim.Parameters.HasCoordinator && host.Index == CoordinatorHost.LogGroup) host.Node.Plan(0, BeginCoordinating);
         if (host.Metadata is null) return;
         host.Commands.Begin();
         host.Node.Metadata.Changed();
@@ -86,6 +87,6 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
 
     private void BeginCoordinating()
     {
-        if (host.IsLeading) Coordinator = new CoordinatorHost(host.Sim, host);
+        if (host.IsLeading) Coordinator = host.Sim.Members is { } members ? new GroupHost(host, members) : new TransactionHost(host);
     }
 }

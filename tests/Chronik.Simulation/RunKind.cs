@@ -28,9 +28,13 @@ internal sealed record RunKind(string Option, string Help, Func<ulong, Plant?, T
         "--share", "a share group reads all partitions",
         (seed, plant, trace) => Runner.Run(Parameters.Draw(seed) with { HasShares = true }, plant, trace));
 
+    public static readonly RunKind Groups = new(
+        "--groups", "members of a consumer group, a share group and a streams group come and go",
+        (seed, plant, trace) => Runner.Run(Parameters.Draw(seed).WithMembers(), plant, trace));
+
     public static readonly RunKind Rights = new(
         "--rights", "ACLs, users and quotas change",
         (seed, plant, trace) => Runner.Run(Parameters.Draw(seed) with { HasRights = true }, plant, trace));
 
-    public static readonly IReadOnlyList<RunKind> All = [Usual, Both, Store, Founding, Standby, Share, Rights];
+    public static readonly IReadOnlyList<RunKind> All = [Usual, Both, Store, Founding, Standby, Share, Groups, Rights];
 }

@@ -34,6 +34,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
         {
             Go();
             int group = 1 + _random.Next(sim.Groups.Count - 1);
+            if (sim.Members?.IsShared(sim.Groups[group].Id) == false) return;
             ReplicaHost[] leaders = [.. sim.Nodes.Select(node => node.Replicas[group]).Where(host => host is { IsLeading: true })!];
             if (leaders.Length > 0) new Fetch(this, _random.Pick(leaders), new ShareMember("m", ++_connections)).Begin();
         });
@@ -76,7 +77,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
         public void Offer(KafkaError error, KafkaOffset? from)
         {
             if (from is { } offset) Later(_random.Between(0, 2_000), () => Read(offset));
-            if (error != KafkaError.UnknownTopicOrPartition) return;
+            if (error != KafkaError.UnknownTopicOrPartition || host.Sim.Members is not null) return; // Or the coordinator does that.
             Later(0, () => Send(new CoordinatorOrder(GroupId, ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { })));
         }
 

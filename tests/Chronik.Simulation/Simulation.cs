@@ -4,6 +4,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.Members;
 using Chronik.Simulation.Store;
 using Chronik.Storage;
 
@@ -85,6 +86,7 @@ internal sealed class Simulation
         Recovery = new RecoveryCheck(this);
         if (parameters.HasStandby) Standby = new Standby(this, new SimRandom(parameters.Seed ^ 0x5B));
         if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
+        if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
         if (parameters.HasRights) Rights = new RightsClient(this, new SimRandom(parameters.Seed ^ 0x5D));
         if (parameters.HasTransactions) Transactions = new TransactionClient(this, new SimRandom(parameters.Seed ^ 0x7A));
     }
@@ -144,6 +146,9 @@ internal sealed class Simulation
     /// <summary>The share group, or null.</summary>
     public ShareClient? Shares { get; }
 
+    /// <summary>The members of a consumer group, a share group and a streams group, or null.</summary>
+    public GroupClients? Members { get; }
+
     /// <summary>Those who change ACLs, users and quotas, or null.</summary>
     public RightsClient? Rights { get; }
 
@@ -153,9 +158,9 @@ internal sealed class Simulation
 
     public long Now => Queue.Now;
 
-    /// <summary>A group's settings. The log of a transaction coordinator is neither copied nor deleted.</summary>
+    /// <summary>A group's settings. The log of a coordinator is neither copied nor deleted.</summary>
     public TopicConfig ConfigOf(int group) => Groups[group].IsMetadata ? MetadataConfig
-        : Parameters.HasTransactions && group == TransactionClient.LogGroup ? Config with { IsRemote = false, RetentionBytes = -1 }
+        : Parameters.HasCoordinator && group == CoordinatorHost.LogGroup ? Config with { IsRemote = false, RetentionBytes = -1 }
         : Config;
 
     /// <summary>After this silence, a peer counts as lost.</summary>
@@ -188,6 +193,7 @@ internal sealed class Simulation
         Faults.Begin();
         Transactions?.Begin();
         Shares?.Begin();
+        Members?.Begin();
         Rights?.Begin();
         Standby?.Begin();
         RunFor(Parameters.Duration);
@@ -204,6 +210,7 @@ internal sealed class Simulation
         Clients.Stop();
         Transactions?.Stop();
         Shares?.Stop();
+        Members?.Stop();
         Rights?.Stop();
         Heal();
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.

@@ -17,7 +17,7 @@ namespace Chronik.Simulation;
 internal sealed class TransactionClient(Simulation sim, SimRandom random)
 {
     /// <summary>The group of the coordinator's log. The producer writes to the groups after it.</summary>
-    public const int LogGroup = 1;
+    public const int LogGroup = CoordinatorHost.LogGroup;
 
     private const string Id = "t";
     private const string Topic = "p";

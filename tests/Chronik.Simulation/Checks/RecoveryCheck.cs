@@ -47,6 +47,7 @@ internal sealed class RecoveryCheck(Simulation sim)
     public void Finish()
     {
         sim.Transactions?.Check();
+        sim.Members?.Check();
         sim.Shares?.Check();
         sim.Rights?.Books.Finish();
         byte[]? image = null;

@@ -42,6 +42,20 @@ public sealed class PlantTests
         { "DeliverHeld", 1, 100 },
         { "DeliverWithoutLease", 50, 1_000 },
         { "AcceptBeforeCommit", 1, 400 },
+        { "ForgetRevoked", 1, 100 },
+        { "TrustSilence", 1, 100 },
+        { "CommitWithOldEpochs", 1, 100 },
+        { "KeepTargets", 1, 100 },
+        { "ForgetOwners", 3, 100 },
+        { "RunAhead", 1, 100 },
+        { "RejoinAsNew", 2, 100 },
+        { "AnswerAtOnce", 1, 100 },
+        { "SkipTombstones", 1, 100 },
+        { "ShareActiveTasks", 3, 100 },
+        { "IgnoreProcesses", 1, 100 },
+        { "AssignWithoutTopics", 1, 100 },
+        { "ArchiveAtOnce", 1, 100 },
+        { "BeginAgain", 1, 100 },
     };
 
     [Theory]

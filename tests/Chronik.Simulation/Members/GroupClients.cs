@@ -1,0 +1,226 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Simulation.Members;
+
+/// <summary>
+/// A consumer group, a share group and a streams group. Their members join, leave, crash, hang and miss answers, while an administrator
+/// changes their topics. In half of the runs some consumers use the classic protocol, so that their group changes its kind again and again.
+/// </summary>
+internal sealed class GroupClients
+{
+    public const string Orders = "orders";
+    public const string Returns = "returns";
+    public const string Changelog = "changelog";
+    public const int SessionMs = 3_000;
+    public const int RebalanceMs = 2_000;
+
+    /// <summary>A calm group must be stable within this time: some sessions, and about a hundred heartbeats of each member.</summary>
+    private const long StableWithin = 20_000_000;
+
+    private static readonly GroupTimings Timings = new() { SessionTimeoutMs = SessionMs, AssignmentIntervalMs = 400 };
+
+    public static readonly GroupConfig Config = new()
+    {
+        Consumer = Timings,
+        Share = Timings,
+        Streams = Timings,
+        StreamsStandbyReplicas = 1,
+        StreamsInitialRebalanceDelayMs = 500,
+    };
+
+    private readonly Simulation _sim;
+    private readonly List<Func<SimMember>> _starts = []; // Each starts the next process in the place of a member.
+    private readonly List<SimMember> _members = [];
+    private int _ids;
+    private long _offsets;
+
+    public GroupClients(Simulation sim, SimRandom random)
+    {
+        _sim = sim;
+        Random = random;
+        IsMixed = random.Chance(0.5);
+        Books = new GroupBooks(this);
+        for (int i = 0; i < 4; i++)
+        {
+            string? instance = i == 0 && !IsMixed ? "instance" : null;
+            string process = $"process{i / 2}";
+            _starts.Add(() => IsMixed && (sim.Now == 0 || random.Chance(0.8))
+                ? new SimClassicConsumer(this)
+                : new SimConsumer(this, instance));
+            _starts.Add(() => new SimStreamsThread(this, process));
+            if (i < 2) _starts.Add(() => new SimShareMember(this));
+        }
+    }
+
+    public SimRandom Random { get; }
+
+    public GroupBooks Books { get; }
+
+    public bool IsMixed { get; }
+
+    /// <summary>True once members make no more mistakes, and no message is lost.</summary>
+    public bool IsCalm { get; private set; }
+
+    public IEnumerable<SimMember> Running => _members.Where(member => !member.HasEnded);
+
+    /// <summary>The topics as clients see them: those of the controller.</summary>
+    public ITopicCatalogue Topics { get; private set; } = MetadataImage.Empty;
+
+    /// <summary>The end of the newest metadata that a coordinator has used.</summary>
+    public KafkaOffset TopicsKnownTo { get; set; } = KafkaOffset.Zero;
+
+    /// <summary>Classic members know topics only by name, so they read none that is deleted and created again.</summary>
+    public List<string> Subscription => IsMixed ? [Orders] : [Orders, Returns];
+
+    public Guid NewId() => new(++_ids, 0, 0, new byte[8]);
+
+    public long Delay() => Random.Between(200, 20_000);
+
+    public void After(long delay, Action action) => _sim.After(delay, action);
+
+    public bool IsShared(PartitionId partition) =>
+        Running.Any(member => member is SimShareMember && member.Owned.ContainsKey(new Work(partition.Topic.Value, partition.Partition)));
+
+    public void Begin()
+    {
+        _members.AddRange(_starts.Select(start => start()));
+        foreach (SimMember member in _members) After(Random.Between(0, 2_000_000), member.Turn);
+        Repeat(250_000, Administer);
+        Repeat(Random.Logarithmic(300_000, 1_500_000), () => Replace(Random.Next(_members.Count)));
+        Repeat(4_000_000, () => OnCoordinator(Books.Replay));
+    }
+
+    public void Stop() => IsCalm = true;
+
+    /// <summary>At the end: the members share all work, also after one of each group has left, and the offsets are there.</summary>
+    public void Check()
+    {
+        RequireStable(_sim.Parameters.ProgressWithin, "after all faults have stopped");
+        foreach (SimMember member in Running.DistinctBy(member => member.GroupId).ToList()) member.End(leaves: true);
+        RequireStable(StableWithin, "after a member has left");
+        bool hasOffsets = false;
+        Repeat(500_000, () =>
+        {
+            if (!hasOffsets) Send(GroupBooks.FetchAll(), 9, answer => hasOffsets |= Books.HasOffsets(answer));
+        });
+        if (!_sim.RunUntil(() => hasOffsets, StableWithin)) throw new SimulationFailure("the consumer group's offsets cannot be read");
+    }
+
+    /// <summary>Asks a node that believes to be the coordinator. The answer is null when none arrives in time.</summary>
+    public void Send(IRequestMessage request, short version, Action<IResponseMessage?> answered)
+    {
+        bool isOver = false;
+        After(request is JoinGroupRequest or SyncGroupRequest ? 2 * RebalanceMs * 1_000 : 500_000, () => Once(null));
+        if (IsLost()) return;
+        OnCoordinator(host =>
+        {
+            Action<IResponseMessage> check = Books.Asks(host, request, version);
+            host.Ask(request, version, answer =>
+            {
+                check(answer);
+                if (!IsLost()) After(Delay(), () => Once(answer));
+            });
+        });
+
+        void Once(IResponseMessage? answer)
+        {
+            if (isOver) return;
+            isOver = true;
+            answered(answer);
+        }
+
+        bool IsLost() => !IsCalm && Random.Chance(0.04);
+    }
+
+    /// <summary>Commits an offset, late, with the epoch that the member has now.</summary>
+    public void Commit(SimMember member)
+    {
+        if (Topics.FindTopic(Orders) is not { } orders) return;
+        int[] partitions = [.. member.Owned.Keys.Where(work => work.Topic == orders.Id.Value).Select(work => work.Partition)];
+        if (partitions.Length == 0) return;
+        OffsetCommitRequest request = GroupBooks.CommitOf(member.Id, member.Epoch, Random.Pick(partitions));
+        After(Random.Between(0, 2_000_000), () => OnCoordinator(host =>
+        {
+            request.Topics[0].Partitions[0].CommittedOffset = ++_offsets;
+            host.Ask(request, 9, Books.Asks(host, request, 9));
+        }));
+    }
+
+    private void OnCoordinator(Action<GroupHost> action)
+    {
+        GroupHost[] hosts =
+            [.. _sim.Nodes.Select(node => node.Replicas[CoordinatorHost.LogGroup]?.Leadership.Coordinator).OfType<GroupHost>()];
+        if (hosts.Length == 0) return;
+        GroupHost host = Random.Pick(hosts);
+        host.Later(Delay(), () =>
+        {
+            if (host.Serves) action(host);
+        });
+    }
+
+    private void Repeat(long mean, Action action) => After(Random.Exponential(mean), () =>
+    {
+        Repeat(mean, action);
+        action();
+    });
+
+    /// <summary>A process ends, and another one takes its place after a while.</summary>
+    private void Replace(int place)
+    {
+        if (IsCalm || _members[place].HasEnded) return;
+        _members[place].End(leaves: Random.Chance(0.7));
+        _members[place] = _starts[place]();
+        After(Random.Logarithmic(50_000, 3_000_000), _members[place].Turn);
+    }
+
+    /// <summary>Creates the topics, the changelog with as many partitions as the orders. Changes them until the run is calm.</summary>
+    private void Administer()
+    {
+        if (_sim.Leader(0) is not { } controller) return;
+        if (controller.Metadata!.Image.Topics.ContainsKey(Orders)) Topics = controller.Metadata.Image;
+        int orders = Topics.FindTopic(Orders)?.PartitionCount ?? 0;
+        int? changelog = Topics.FindTopic(Changelog)?.PartitionCount;
+        MetadataCommand? command = orders == 0 ? Create(Orders, 4)
+            : changelog is null ? Create(Changelog, orders)
+            : changelog != orders ? new DeleteTopics([TopicReference.ByName(Changelog)])
+            : IsCalm ? null
+            : Random.Chance(0.03) ? new CreatePartitions([new MorePartitions(Orders, Math.Min(orders + 1, 9))])
+            : !Random.Chance(0.1) ? null
+            : Topics.FindTopic(Returns) is null ? Create(Returns, 2)
+            : new DeleteTopics([TopicReference.ByName(Returns)]);
+        if (command is not null) controller.Node.Do(() => controller.Commands.Submit(command));
+
+        static CreateTopics Create(string name, int partitions) => new([new NewTopic { Name = name, PartitionCount = partitions }]);
+    }
+
+    private void RequireStable(long within, string when)
+    {
+        for (long end = _sim.Now + within; FindUnstable() is { } group; _sim.RunFor(100_000))
+        {
+            if (_sim.Now < end) continue;
+            IEnumerable<SimMember> members = Running.Where(member => member.GroupId == group);
+            throw new SimulationFailure($"the members of {group} do not share its work {when}: {string.Join("; ", members)}");
+        }
+    }
+
+    /// <summary>A group whose members do not have all of its work, and nothing else. Null if there is none.</summary>
+    private string? FindUnstable()
+    {
+        if (Topics.FindTopic(Orders) is not { } orders) return SimConsumer.Group;
+        IEnumerable<Work> tasks = Enumerable.Range(0, orders.PartitionCount).SelectMany(
+            partition => (Work[])[new(Guid.Empty, partition), new(Guid.Empty, partition, IsStandby: true)]);
+        return !Has(SimConsumer.Group, Subscription.SelectMany(PartitionsOf)) ? SimConsumer.Group
+            : !Has(SimStreamsThread.Group, tasks) ? SimStreamsThread.Group
+            : !Has(ShareClient.GroupId, PartitionsOf(Simulation.TopicName)) ? ShareClient.GroupId
+            : null;
+
+        bool Has(string group, IEnumerable<Work> all) =>
+            Running.Where(member => member.GroupId == group).SelectMany(member => member.Owned.Keys).ToHashSet().SetEquals(all);
+
+        IEnumerable<Work> PartitionsOf(string name) =>
+            Topics.FindTopic(name) is { } topic ? Enumerable.Range(0, topic.PartitionCount).Select(i => new Work(topic.Id.Value, i)) : [];
+    }
+}
