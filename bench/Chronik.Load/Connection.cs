@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
+using Chronik.Protocol;
 
 namespace Chronik.Load;
 
@@ -65,6 +66,17 @@ internal sealed class Connection : IDisposable
     {
         Send(request.Frame());
         return Receive();
+    }
+
+    /// <summary>The response is valid until the next call.</summary>
+    public TResponse Ask<TResponse>(IRequestMessage<TResponse> request, short version)
+        where TResponse : IResponseMessage
+    {
+        using KafkaWriter writer = new();
+        RequestFrame.Write(writer, request, version, 0, "load");
+        Send(writer.ToArray());
+        int length = Receive().Length + sizeof(int);
+        return (TResponse)RequestDecoder.ReadResponse(request.ApiKey, version, _buffer.AsMemory(0, length), out _);
     }
 
     public void Dispose()

@@ -13,6 +13,9 @@ internal sealed class LoadOptions
           connect   opens connections, asks one question on each, holds them
           create    creates topics and waits until every partition has a leader
           gap       small appends to each partition, a command in the middle: longest time without a successful append
+          rebalance a member joins a resting consumer group: time until all members have their partitions
+          groups    consumer groups that rest: their heartbeats
+          share     a share group accepts all records of the topic
         options
           -b HOST:PORT       broker (127.0.0.1:9092)
           --topic NAME       topic, created when missing (load); create: the beginning of the names
@@ -29,6 +32,9 @@ internal sealed class LoadOptions
           --rate N           produce, e2e: records a second, open loop; latency counts from when a request was due (as fast as acknowledged)
           --acks N           -1, 0 or 1 (-1)
           --idempotent       stamp producer id and sequences
+          --groups N         groups: how many (1)
+          --members N        rebalance, groups, share: members of a group (10)
+          --heartbeat MS     rebalance: the group's heartbeat interval (the broker's)
           --tls              produce, fetch: encrypt the connections, and accept any certificate
           --max-bytes N      fetch: at most so much in a response, a sixth of it a partition (6 MiB)
           --pid N[,N]        the brokers' processes: adds their CPU seconds and memory, all together
@@ -68,6 +74,12 @@ internal sealed class LoadOptions
     public short Acks { get; private set; } = -1;
 
     public bool Idempotent { get; private set; }
+
+    public int Groups { get; private set; } = 1;
+
+    public int Members { get; private set; } = 10;
+
+    public int? HeartbeatMs { get; private set; }
 
     public bool Tls { get; private set; }
 
@@ -121,6 +133,9 @@ internal sealed class LoadOptions
             case "--rate": Rate = double.Parse(value, CultureInfo.InvariantCulture); break;
             case "--acks": Acks = (short)Int(value); break;
             case "--max-bytes": MaxBytes = Int(value); break;
+            case "--groups": Groups = Int(value); break;
+            case "--members": Members = Int(value); break;
+            case "--heartbeat": HeartbeatMs = Int(value); break;
             case "--pid": Pids = [.. value.Split(',').Select(Int)]; break;
             case "--exec": Command = value; break;
             default: throw new FormatException($"unknown option {name}");

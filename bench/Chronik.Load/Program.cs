@@ -27,6 +27,9 @@ Func<LoadOptions, Report>? mode = options.Mode switch
     "connect" => ConnectMode.Run,
     "create" => CreateMode.Run,
     "gap" => GapMode.Run,
+    "rebalance" => RebalanceMode.Run,
+    "groups" => GroupsMode.Run,
+    "share" => ShareMode.Run,
     _ => null,
 };
 if (mode is null)
