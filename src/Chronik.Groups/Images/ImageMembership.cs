@@ -28,6 +28,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
     private const int ConfigAgeMs = 1_000;
 
+    private readonly HashSet<string> _unanswered = []; // Members with a request in the write, or waiting for the next one.
     private List<GroupInput> _waiting = [];
     private bool _isWriting;
     private GroupConfig? _config;
@@ -99,9 +100,17 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         }
 
         GroupDecision<TImage> alone = NewStep().Decide([input]);
-        if (Changes(Image, alone.Image).Count == 0 && !HasUnwrittenNews(Image, alone.Image))
+
+        // A member's earlier request may give up partitions that the committed image would grant to this one.
+        bool overtakes = input.MemberId.Length > 0 && _unanswered.Contains(input.MemberId);
+        if (!overtakes && Changes(Image, alone.Image).Count == 0 && !HasUnwrittenNews(Image, alone.Image))
+        {
             Answer([input], alone.Answers, KafkaError.None);
-        else _waiting.Add(input);
+            return;
+        }
+
+        _waiting.Add(input);
+        _unanswered.Add(input.MemberId);
     }
 
     /// <summary>Takes over an image from the log. When the log has been read, call <see cref="Resume"/>.</summary>
@@ -186,9 +195,11 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         }
 
         _isWriting = true;
+        _unanswered.UnionWith(inputs.Select(input => input.MemberId));
         Table.Append(Group, [.. Outdated, .. changes], error =>
         {
             _isWriting = false;
+            _unanswered.Clear();
             if (error == KafkaError.None)
             {
                 Outdated = [];

@@ -98,6 +98,8 @@ internal sealed class GroupBooks(GroupClients clients)
         {
             Look(host);
             if (host != _newest || Accepted(answer) is not var (groupId, memberId, epoch)) return;
+            if (host.Replica.Sim.Trace.IsOn)
+                host.Replica.Line($"{groupId}: {memberId} gets epoch {epoch}; {_groups.GetValueOrDefault(groupId)}");
             DescribedMember? member = _groups.GetValueOrDefault(groupId)?.Members.GetValueOrDefault(memberId);
             if (member is null || (member.Epoch >= 0 && member.Epoch < epoch))
                 throw new SimulationFailure($"member {memberId} of {groupId} hears of epoch {epoch}, which is not committed");

@@ -76,6 +76,31 @@ public sealed class ConsumerFailoverTests
     }
 
     [Fact]
+    public void A_repeated_heartbeat_does_not_overtake_the_first_one()
+    {
+        ConsumerClient one = new(_rig, "one");
+        ConsumerClient two = new(_rig, "two");
+        _rig.Ask(one.Joining(), 1); // The answer with all partitions is lost.
+        _rig.HoldWrites = true;
+        foreach (string rack in (string[])["a", "b"]) // The second change waits for the next write.
+        {
+            ConsumerGroupHeartbeatRequest moved = one.Joining();
+            moved.RackId = rack;
+            _rig.Ask(moved, 1);
+        }
+
+        int join = _rig.Ask(two.Joining(), 1);
+        _rig.Pass(1_000);
+        _rig.CommitSome(1);
+        int repeated = _rig.Ask(one.Joining(), 1);
+        Assert.False(_rig.IsAnswered(repeated));
+        _rig.Commit();
+        one.Hear(_rig.Reply<ConsumerGroupHeartbeatResponse>(repeated));
+        two.Hear(_rig.Reply<ConsumerGroupHeartbeatResponse>(join));
+        Assert.Equal((2, 2), (one.Owned.Count, two.Owned.Count));
+    }
+
+    [Fact]
     public void A_classic_group_changes_its_kind_only_when_the_coordinator_knows_its_topics()
     {
         ClassicConsumer classic = new(_rig);
