@@ -116,9 +116,21 @@ public sealed class GroupCoordinator : Coordinator
     public void EndTransaction(long producerId, bool isCommit) => Step(() => _transactions.EndTransaction(producerId, isCommit));
 
     /// <summary>
-    /// The topics of the cluster have changed. Until the first call, members of the consumer protocol are told to try again later.
+    /// The topics of the cluster have changed. Until the first call, members of consumer, share and streams groups are told to try again.
     /// </summary>
-    public void SetTopics(ITopicCatalogue topics) => _table.Topics = topics;
+    /// <param name="topics">Not older than what earlier coordinators knew, or members would lose the partitions of new topics.</param>
+    public void SetTopics(ITopicCatalogue topics) => Step(() =>
+    {
+        bool isFirst = _table.Topics is null;
+        _table.Topics = topics;
+        if (isFirst) _log.ResumeImages();
+    });
+
+    /// <summary>
+    /// A write with too few replicas in sync is committed all the same. The next coordinator will load it, so this one must count it, too.
+    /// </summary>
+    public override void Settle(long through, KafkaError error, KafkaOffset offset) =>
+        base.Settle(through, error == KafkaError.NotEnoughReplicasAfterAppend ? KafkaError.None : error, offset);
 
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>
     /// <param name="id">The order's number.</param>
@@ -128,7 +140,8 @@ public sealed class GroupCoordinator : Coordinator
     /// <summary>Takes the result of a search that the coordinator has asked for.</summary>
     public void Found(TopicSearch search) => Step(() =>
     {
-        if (_table.TryFind(search.GroupId, out ConsumerMembership? membership) && !membership.Group.IsDead) membership.Take(search);
+        if (_table.TryFind(search.GroupId, out ConsumerMembership? membership) && !membership.Group.IsDead)
+            membership.Take(new GroupInput(null, null, default, search));
     });
 
     /// <summary>Deletes the offsets of a deleted topic. Offsets that belong to another topic of that name stay.</summary>
@@ -202,10 +215,7 @@ public sealed class GroupCoordinator : Coordinator
 
             if (!_table.Groups.TryGetValue(key.GroupId, out Group? group) || group.IsDead) continue;
             if (group.Membership is ClassicMembership classic) _rebalances.Expire(classic, key);
-            else if (group.Membership is ConsumerMembership consumer) consumer.Take(new GroupInput(key));
-            else if (group.Membership is ShareMembership shared && key.Kind == GroupTimerKind.Begin) shared.Begin();
-            else if (group.Membership is ShareMembership other) other.Take(new GroupInput(key));
-            else if (group.Membership is StreamsMembership streams) streams.Take(new GroupInput(key));
+            else ((IImageMembership)group.Membership).Take(new GroupInput(key));
             _table.DropIfVestigial(group);
         }
     }

@@ -31,7 +31,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
-        if (input is OrderShares order)
+        if (input is CoordinatorOrder order)
         {
             Order(order);
             return;
@@ -149,7 +149,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         switch (input)
         {
             case AwaitShares wait:
-                locks.Terms = wait.Terms;
+                locks.Terms = group.Has(ReplicaFault.ArchiveAtOnce) ? wait.Terms with { MaxDeliveries = 1 } : wait.Terms;
                 records.Add(wait.Reader);
                 Offer(records);
                 if (records.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, null);
@@ -186,7 +186,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         ExpireAt(now + records.Locks.Terms.LockMs, now);
     }
 
-    private void Order(OrderShares order)
+    private void Order(CoordinatorOrder order)
     {
         GroupDelivery? known = _groups.GetValueOrDefault(order.GroupId);
         KafkaError error = WhyNot(order, known);
@@ -197,7 +197,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
 
         bool isDelete = order.Kind == ShareOrderKind.Delete;
-        if (isDelete ? known is not null : order.Kind == ShareOrderKind.Reset || known is null)
+        if (isDelete ? known is not null : order.Kind == ShareOrderKind.Reset || known is null || group.Has(ReplicaFault.BeginAgain))
         {
             KafkaOffset start = order.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : order.Start;
             if (known is not null)
@@ -228,7 +228,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         AnswerLater(order.Answer);
     }
 
-    private KafkaError WhyNot(OrderShares order, GroupDelivery? known)
+    private KafkaError WhyNot(CoordinatorOrder order, GroupDelivery? known)
     {
         if (group.Node.Level() < FeatureLevel.Secured) return KafkaError.UnsupportedVersion;
         if (known is not null && order.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
