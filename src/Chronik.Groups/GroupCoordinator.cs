@@ -126,12 +126,6 @@ public sealed class GroupCoordinator : Coordinator
         if (isFirst) _log.ResumeImages();
     });
 
-    /// <summary>
-    /// A write with too few replicas in sync is committed all the same. The next coordinator will load it, so this one must count it, too.
-    /// </summary>
-    public override void Settle(long through, KafkaError error, KafkaOffset offset) =>
-        base.Settle(through, error == KafkaError.NotEnoughReplicasAfterAppend ? KafkaError.None : error, offset);
-
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>
     /// <param name="id">The order's number.</param>
     /// <param name="answers">One for each partition.</param>

@@ -105,7 +105,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     /// <summary>Applies the transaction's offsets, or drops them, before the transaction's coordinator gets its answer.</summary>
     private void Write(MarkerOrder marker, Asked asked) => Log.Write(marker, (error, at) =>
     {
-        if (error == KafkaError.None && at != KafkaOffset.Unknown) Step(() => _core.EndTransaction(marker.ProducerId, marker.IsCommit));
+        // A marker with an offset is committed, even if too few replicas were in sync.
+        if (at != KafkaOffset.Unknown) Step(() => _core.EndTransaction(marker.ProducerId, marker.IsCommit));
         Answer(asked, new MarkerWritten(error));
     });
 

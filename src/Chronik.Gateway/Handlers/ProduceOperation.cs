@@ -242,7 +242,7 @@ internal sealed class ProduceOperation(
         {
             Index = index,
             ErrorCode = (short)result.Error,
-            BaseOffset = result.BaseOffset.Value,
+            BaseOffset = (result.Error == KafkaError.None ? result.BaseOffset : KafkaOffset.Unknown).Value,
             LogAppendTimeMs = result.LogAppendTimeMs,
             LogStartOffset = result.LogStartOffset.Value,
             ErrorMessage = result.Message,

@@ -37,7 +37,7 @@ public abstract class Coordinator
     /// <param name="through">The number of the last write.</param>
     /// <param name="error">How the log answered.</param>
     /// <param name="offset">An offset in the log, not below that of the write before and not above that of the one after.</param>
-    public virtual void Settle(long through, KafkaError error, KafkaOffset offset) => Step(() => State.Settle(through, error, offset));
+    public void Settle(long through, KafkaError error, KafkaOffset offset) => Step(() => State.Settle(through, error, offset));
 
     /// <summary>
     /// Writes everything that the log must still say. Once that is committed, everything before it can be deleted. Allowed only while no

@@ -54,7 +54,7 @@ public abstract class CoordinatorState(Func<long> clock)
     public void Settle(long through, KafkaError error, KafkaOffset offset)
     {
         Invariant.Require(through <= LastWrite);
-        KafkaError told = error == KafkaError.None ? error : ToClientError(error);
+        KafkaError told = ToClientError(error);
         while (_pending.TryPeek(out PendingWrite? write) && write.Id <= through)
         {
             _pending.Dequeue();
@@ -65,8 +65,10 @@ public abstract class CoordinatorState(Func<long> clock)
     /// <summary>What a client is told when the log refused a write. Errors that pass by themselves become retriable.</summary>
     private static KafkaError ToClientError(KafkaError error) => error switch
     {
-        KafkaError.UnknownTopicOrPartition or KafkaError.NotEnoughReplicas or KafkaError.NotEnoughReplicasAfterAppend
-            or KafkaError.RequestTimedOut => KafkaError.CoordinatorNotAvailable,
+        // Such a write is committed all the same. The next coordinator will load it, so this one must count it, too.
+        KafkaError.NotEnoughReplicasAfterAppend => KafkaError.None,
+        KafkaError.UnknownTopicOrPartition or KafkaError.NotEnoughReplicas or KafkaError.RequestTimedOut
+            => KafkaError.CoordinatorNotAvailable,
         KafkaError.NotLeaderOrFollower or KafkaError.KafkaStorageError => KafkaError.NotCoordinator,
         KafkaError.MessageTooLarge or KafkaError.RecordListTooLarge or KafkaError.InvalidFetchSize => KafkaError.UnknownServerError,
         _ => error,

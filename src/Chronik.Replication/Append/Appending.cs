@@ -63,7 +63,10 @@ public interface IAppendSink
 }
 
 /// <summary>The result of an append.</summary>
-/// <param name="BaseOffset">The offset of the first record. For a duplicate, the offset of the original; on error, unknown.</param>
+/// <param name="BaseOffset">
+/// The offset of the first record. For a duplicate, the offset of the original. Unknown after an error, unless the batch is committed all
+/// the same (NOT_ENOUGH_REPLICAS_AFTER_APPEND).
+/// </param>
 /// <param name="LogAppendTimeMs">
 /// The broker's timestamp (LogAppendTime), otherwise -1. For a duplicate, the largest timestamp of the batch.
 /// </param>

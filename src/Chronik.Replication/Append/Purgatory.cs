@@ -34,10 +34,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
             _committing.Dequeue();
             if (!append.IsDuplicate) group.Node.Meters.CommittedAfter(group.Node.Time.GetElapsedTime(append.TakenAt));
             if (inSync || append.Request.Acks != RequiredAcks.All) Answer(append);
-            else
-                append.Request.Answer(Failed(
-                    KafkaError.NotEnoughReplicasAfterAppend,
-                    $"{followers.InSync.Length} replicas are in sync, {group.Config.MinInsyncReplicas} needed (min.insync.replicas)"));
+            else append.Request.Answer(TooFewInSync() with { BaseOffset = append.BaseOffset });
         }
     }
 
@@ -83,6 +80,10 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
             else _deleting.Enqueue(waiting);
         }
     }
+
+    private AppendResult TooFewInSync() => Failed(
+        KafkaError.NotEnoughReplicasAfterAppend,
+        $"{followers.InSync.Length} replicas are in sync, {group.Config.MinInsyncReplicas} needed (min.insync.replicas)");
 
     private static AppendResult Failed(KafkaError error, string? message) =>
         new(error, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, message);

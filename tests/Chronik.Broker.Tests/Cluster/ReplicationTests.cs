@@ -201,7 +201,9 @@ public sealed class ReplicationTests
         }
 
         cluster.Link(leads, others[1]).LetGo();
-        Assert.Equal(KafkaError.NotEnoughReplicasAfterAppend, (await append.WaitAsync(NodeFixture.Patience)).Error);
+        AppendResult result = await append.WaitAsync(NodeFixture.Patience);
+        Assert.Equal(KafkaError.NotEnoughReplicasAfterAppend, result.Error);
+        Assert.NotEqual(KafkaOffset.Unknown, result.BaseOffset); // Coordinators need the offset of a committed write.
     }
 
     [Fact]

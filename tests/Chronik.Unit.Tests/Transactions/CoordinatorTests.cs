@@ -166,6 +166,17 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public void A_decision_counts_once_it_is_committed_also_with_too_few_replicas_in_sync()
+    {
+        InitProducerIdResponse producer = _rig.Init();
+        _rig.Add(producer.ProducerId, 0);
+        _rig.HoldsWrites = true;
+        _rig.AskEnd(producer.ProducerId, 0, commits: true);
+        _rig.Commit(KafkaError.NotEnoughReplicasAfterAppend);
+        Assert.Equal("PrepareCommit", _rig.State());
+    }
+
+    [Fact]
     public void Refused_writes_are_repeated_after_a_pause()
     {
         _rig.Add(_rig.Init().ProducerId, 0);

@@ -110,14 +110,14 @@ internal sealed class TransactionRig
         Step(Core.Tick);
     }
 
-    public void Commit()
+    public void Commit(KafkaError remark = KafkaError.None)
     {
         while (_held.Count > 0)
         {
             CoordinatorWrite write = _held[0];
             _held.RemoveAt(0);
             Log.Add(write.Records[0]);
-            Step(() => Core.Settle(write.Id, KafkaError.None, new KafkaOffset(Log.Count)));
+            Step(() => Core.Settle(write.Id, remark, new KafkaOffset(Log.Count)));
         }
     }
 
