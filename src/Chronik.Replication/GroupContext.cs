@@ -3,8 +3,8 @@ using Chronik.Raft;
 
 namespace Chronik.Replication;
 
-/// <summary>Shared by all parts of one replica: the node, the Raft core, the topic's settings, and the effects.</summary>
-internal sealed class GroupContext(ReplicaOptions options, ReplicaContext node, RaftCore core, IReplicaEffects outside)
+/// <summary>Shared by all parts of one replica of a Raft group: the node, the Raft core, the topic's settings, and the effects.</summary>
+internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node, RaftCore core, IReplicaEffects outside)
 {
     /// <summary>Used until the topic's settings are known: nothing is deleted, every write is synced, and no client is served.</summary>
     public static readonly TopicConfig UntilConfigured = new()
@@ -24,7 +24,7 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaContext node, 
         Durability = Durability.Fsync,
     };
 
-    public ReplicaContext Node => node;
+    public ReplicaServices Node => node;
 
     public RaftCore Core => core;
 

@@ -6,7 +6,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Shared by all replicas of a node.</summary>
-internal sealed record ReplicaContext(
+internal sealed record ReplicaServices(
     NodeStorage Storage, BufferPool Buffers, TimeProvider Time, INodes Nodes, IReplicaMeters Meters, PartitionLimits Limits)
 {
     public required TimeSpan TickInterval { get; init; }

@@ -6,7 +6,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Opens a replica's log and its Raft core from the state that a restart has found on disk.</summary>
-internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaContext node)
+internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices node)
 {
     private readonly RecoveredGroup? _found = node.Storage.TakeRecovered(options.Group);
     private Membership? _members; // At the checkpoint.
@@ -61,7 +61,7 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaContext nod
     }
 
     /// <summary>True if an exception means that stored bytes are damaged, while the disk itself works.</summary>
-    public static bool IsDamage(Exception failure, ReplicaContext node) =>
+    public static bool IsDamage(Exception failure, ReplicaServices node) =>
         failure is StorageException { IsDamage: true } or InvalidDataException && node.Storage.Failure is null;
 
     /// <summary>The recovered entries. Those that change the membership have their payload.</summary>

@@ -76,7 +76,7 @@ internal sealed class Node
     public NodeStorage? Storage { get; private set; }
 
     /// <summary>Shared by the node's replicas.</summary>
-    public ReplicaContext? Context { get; private set; }
+    public ReplicaServices? Context { get; private set; }
 
     public ReplicaHost?[] Replicas { get; }
 

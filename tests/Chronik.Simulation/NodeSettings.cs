@@ -8,7 +8,7 @@ namespace Chronik.Simulation;
 /// <summary>The settings of a node's replicas, from the run's parameters.</summary>
 internal static class NodeSettings
 {
-    public static ReplicaContext ContextOf(Simulation sim, Node node, NodeStorage storage)
+    public static ReplicaServices ContextOf(Simulation sim, Node node, NodeStorage storage)
     {
         Parameters parameters = sim.Parameters;
         NodeTime time = new(node);
@@ -19,7 +19,7 @@ internal static class NodeSettings
             ReadIndexTimeout = TimeSpan.FromMilliseconds(200), // Reads often give up before a late answer.
             SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
         };
-        return new ReplicaContext(storage, sim.Buffers, time, node.Contacts, new NoMeters(), limits)
+        return new ReplicaServices(storage, sim.Buffers, time, node.Contacts, new NoMeters(), limits)
         {
             TickInterval = TimeSpan.FromMicroseconds(parameters.TickMicros),
             LeaseTimestamps = parameters.LeaseMicros,

@@ -20,7 +20,7 @@ internal sealed class ReplicaReads : IReadEffects
         _host = host;
         // Its own, so that these delays change no other draw.
         _random = new SimRandom(host.Sim.Parameters.Seed ^ ((ulong)host.Sim.Now << 16) ^ ((ulong)host.Node.Id << 8) ^ (ulong)host.Index);
-        ReplicaContext node = host.Node.Context!;
+        ReplicaServices node = host.Node.Context!;
         _rounds = new ReadRounds(node.Limits, node.Time, node.Meters, this);
     }
 

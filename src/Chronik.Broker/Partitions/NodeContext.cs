@@ -10,7 +10,7 @@ internal sealed record NodeContext(
     NodeId Self, NodeStorage Storage, BufferPool Buffers, TimeProvider Time, Ticker Ticker, PartitionLimits Limits, PartitionMeters Meters,
     PeerHub Peers)
 {
-    private ReplicaContext? _replicas;
+    private ReplicaServices? _replicas;
 
     /// <summary>
     /// True when the node forms a cluster alone: /partitions then starts the metadata group with this node as its only voter. Otherwise the
@@ -34,7 +34,7 @@ internal sealed record NodeContext(
     /// <summary>The replication limits that Kafka's tools set.</summary>
     public ReplicationThrottle Throttle { get; } = new(Time);
 
-    public ReplicaContext Replicas => _replicas ??= new ReplicaContext(Storage, Buffers, Time, Peers, Meters, Limits)
+    public ReplicaServices Replicas => _replicas ??= new ReplicaServices(Storage, Buffers, Time, Peers, Meters, Limits)
     {
         TickInterval = Ticker.Interval,
         LeaseTimestamps = Ticker.LeaseTimestamps,

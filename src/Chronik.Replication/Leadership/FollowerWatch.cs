@@ -17,7 +17,7 @@ internal sealed class FollowerWatch
     {
         _group = group;
         _core = group.Core;
-        ReplicaContext node = group.Node;
+        ReplicaServices node = group.Node;
         _ticksPerLook = Math.Max(1, (long)(node.Limits.ReplicaLagMax / InSyncReplicas.LooksPerLag / node.TickInterval));
         _isr = new InSyncReplicas(group.Self, node.Time, node.Limits.ReplicaLagMax, node.TickInterval * _ticksPerLook);
     }

@@ -11,7 +11,7 @@ namespace Chronik.Replication;
 /// the batches of the log; on a leader, the producers also know the batches in flight.
 /// </summary>
 internal sealed class StateMachine(
-    ReplicaOptions options, ReplicaContext node, PartitionLog log, EpochHistory epochs, ProducerStates producers, KafkaOffset appliedNext)
+    ReplicaOptions options, ReplicaServices node, PartitionLog log, EpochHistory epochs, ProducerStates producers, KafkaOffset appliedNext)
 {
     private const int ApplyBytes = 1 << 20; // Bytes read back from the WAL at a time, when a restart applies its entries.
 

@@ -25,7 +25,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private static readonly TimeSpan UntilLimitsAreReadAgain = TimeSpan.FromSeconds(1);
 
     private readonly SnapshotSource _source;
-    private readonly ReplicaContext _node;
+    private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private SnapshotProgress? _progress;
     private KafkaOffset _end; // The replica has everything before it, or will have when it has read its mail.
@@ -40,7 +40,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private StoreFilling? _filling; // Set while the object store is read. Messages of the sender are skipped then.
     private bool _hasFilled;
 
-    public SnapshotReceiver(SnapshotSource source, ReplicaContext node, ISnapshotEffects effects)
+    public SnapshotReceiver(SnapshotSource source, ReplicaServices node, ISnapshotEffects effects)
     {
         _source = source;
         _node = node;

@@ -30,7 +30,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private static readonly TimeSpan UntilLimitsAreReadAgain = TimeSpan.FromSeconds(1);
 
     private readonly SnapshotOrder _order;
-    private readonly ReplicaContext _node;
+    private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private readonly SnapshotPacker _packer;
     private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long UnderWay)> _underWay = new();
@@ -48,7 +48,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool _isEndSent;
     private int _silences;
 
-    public SnapshotSender(SnapshotOrder order, ReplicaContext node, ISnapshotEffects effects)
+    public SnapshotSender(SnapshotOrder order, ReplicaServices node, ISnapshotEffects effects)
     {
         _order = order;
         _node = node;

@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// <param name="point">Where the leader stood when it named the objects.</param>
 /// <param name="ranges">The objects, in order, without a gap.</param>
 internal sealed class StoreFilling(
-    SnapshotSource source, SnapshotPoint point, IReadOnlyList<RemoteRange> ranges, ReplicaContext node, ISnapshotEffects effects)
+    SnapshotSource source, SnapshotPoint point, IReadOnlyList<RemoteRange> ranges, ReplicaServices node, ISnapshotEffects effects)
 {
     private const long WorthReading = 512 << 10; // Reading smaller objects takes longer than the leader.
     private const int SilencesAllowed = 60;

@@ -107,7 +107,7 @@ internal sealed class StoreWorker : IReplicaCalls
     private void Run()
     {
         StoreParameters p = _sim.Parameters.Store!;
-        ReplicaContext replicas = _node.Context!;
+        ReplicaServices replicas = _node.Context!;
         ObjectStoreOptions options = new(new NodeStore(_sim, _thread, _random))
         {
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),

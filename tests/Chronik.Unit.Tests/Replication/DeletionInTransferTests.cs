@@ -91,7 +91,7 @@ public sealed class DeletionInTransferTests : IDisposable
 
     private SnapshotSender Send(Receiver receiver)
     {
-        ReplicaContext node = new(_storage, _pool, _time, new CalmNodes(new NodeId(1)), new NoMeters(), OneChunkAtATime)
+        ReplicaServices node = new(_storage, _pool, _time, new CalmNodes(new NodeId(1)), new NoMeters(), OneChunkAtATime)
         {
             TickInterval = TimeSpan.FromMilliseconds(100),
             LeaseTimestamps = 1,

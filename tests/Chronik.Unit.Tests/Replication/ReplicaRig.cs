@@ -45,7 +45,7 @@ public abstract class ReplicaRig : IDisposable
     {
         TopicConfig config = GroupContext.UntilConfigured with { IsDeleted = true };
         RaftOptions raft = new() { Self = Self, Seed = 1 };
-        ReplicaContext node = new(_storage, _buffers, _time, new CalmNodes(Self), new NoMeters(), new PartitionLimits())
+        ReplicaServices node = new(_storage, _buffers, _time, new CalmNodes(Self), new NoMeters(), new PartitionLimits())
         {
             TickInterval = TimeSpan.FromMilliseconds(100),
             LeaseTimestamps = 1,
