@@ -1,3 +1,5 @@
+using Chronik.Clients;
+
 namespace Chronik.Cli;
 
 internal static class ExitCodes
@@ -18,9 +20,17 @@ internal static class ExitCodes
 }
 
 /// <summary>A command has failed. The message says why, and what to do.</summary>
-internal class CommandException(string message, int exitCode = ExitCodes.Refused) : Exception(message)
+internal class CommandException(string message, int exitCode = ExitCodes.Refused) : ClientException(message)
 {
-    public int ExitCode { get; } = exitCode;
+    private int ExitCode { get; } = exitCode;
+
+    /// <summary>The exit code after a failure.</summary>
+    public static int ExitCodeOf(Exception failure) => failure switch
+    {
+        CommandException command => command.ExitCode,
+        ClientException { IsMisuse: true } => ExitCodes.Usage,
+        _ => ExitCodes.Refused,
+    };
 
     /// <summary>Throws if anything was refused, with one line for each refusal. Call this after the remaining work is done.</summary>
     public static void ThrowIfAny(IReadOnlyCollection<string> refusals)

@@ -16,6 +16,8 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.Clients;
+using Chronik.Security;
+using Chronik.Server.Api;
 using Chronik.Server.Configuration;
 using Chronik.Server.Discovery;
 using Chronik.Server.Hosting;
@@ -58,6 +60,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly GatewayMetrics _gatewayMetrics;
     private volatile NodeMetrics? _metrics;
     private volatile ClusterPage? _page;
+    private ConsoleApi? _api;
     private readonly CancellationTokenSource _discovering = new();
     private Samples? _samples;
     private NodeStorage? _storage;
@@ -179,6 +182,16 @@ public sealed class ChronikHost : IAsyncDisposable
         return _clients.ServeAsync(connection);
     }
 
+    /// <summary>Serves such a connection with the rights of a user of the console. Its metadata names all brokers.</summary>
+    internal Task ServeAsync(ConnectionContext connection, Client caller)
+    {
+        string[] names = [.. _options.Kafka.Select(listener => listener.Info.Name)];
+        string? shared = Array.Find(names, name => _node!.Metadata.Brokers.Values.All(broker => broker.EndpointOf(name) is not null));
+        connection.Features.Set(InProcess.For(caller));
+        connection.Features.Set(new ListenerInfo(shared ?? names[0], ListenerProtocol.Plaintext));
+        return _clients.ServeAsync(connection);
+    }
+
     /// <summary>Where this node reaches another broker as a client; null when that one does not listen there.</summary>
     internal BrokerEndpoint? EndpointOf(BrokerImage broker) => broker.EndpointOf(_options.Gateway.InterBrokerListener);
 
@@ -218,6 +231,10 @@ public sealed class ChronikHost : IAsyncDisposable
 
     /// <summary>Null while the node is starting.</summary>
     internal ClusterPage? Page => _page;
+
+    /// <summary>Created on first use; null while the node is starting.</summary>
+    internal ConsoleApi? Api =>
+        _page is { } page ? LazyInitializer.EnsureInitialized(ref _api, () => new ConsoleApi(this, _node!, page, _options)) : null;
 
     /// <summary>A problem of a node that serves clients, such as a full disk; null if there is none.</summary>
     internal string? Remark
@@ -337,8 +354,8 @@ public sealed class ChronikHost : IAsyncDisposable
 
         _samples = new Samples(() => Reading.Of(_node, _gatewayMetrics, _storage!), TimeProvider.System);
         ClusterSamples heard = new(TimeProvider.System);
-        _node.Answers = new NodeReporter(this, _node, _storage!, _gatewayMetrics, _samples, heard).AnswerAsync;
         _page = new ClusterPage(_node, heard);
+        _node.Answers = new NodeReporter(this, _node, _storage!, _gatewayMetrics, _samples, heard).AnswerAsync;
         _ = AdmitClientsAsync(system, _node);
         _ = StopWhenRefusedAsync(_node);
         _ = StopWhenLeftAsync(_node);

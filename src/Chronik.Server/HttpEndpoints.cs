@@ -1,3 +1,4 @@
+using Chronik.Server.Api;
 using Chronik.Server.Cluster;
 using Chronik.Server.Hosting;
 using Chronik.Server.Page;
@@ -14,16 +15,23 @@ internal static class HttpEndpoints
     /// <summary>
     /// /health/live: 200 while the process answers. /health/ready: 200 while the node serves clients, with a remark if it cannot write to a
     /// full disk, for example; otherwise 503 with the reason. /metrics: 503 until shortly after the node is ready. For / and /page, see
-    /// <see cref="PageEndpoints"/>. All but /health: 403 under an unknown host name (<see cref="HttpNames"/>), and 401 or 403 without a
-    /// login that may do this (<see cref="HttpLogins"/>).
+    /// <see cref="PageEndpoints"/>; for /api, <see cref="ApiEndpoints"/>. All but /health: 403 under an unknown host name
+    /// (<see cref="HttpNames"/>), and 401 or 403 without a login that may do this (<see cref="HttpLogins"/>).
     /// </summary>
     public static async Task RespondAsync(ChronikHost host, RequestDelegate? scrape, HttpContext context)
     {
+        if (context.Request.Path.StartsWithSegments(ApiEndpoints.Prefix, StringComparison.Ordinal))
+        {
+            await ApiEndpoints.RespondAsync(host, context).ConfigureAwait(false);
+            return;
+        }
+
+        HttpAudience audience = PageEndpoints.IsFile(context.Request.Path) ? HttpAudience.Both : HttpAudience.Operators;
         bool isHealth = context.Request.Path.StartsWithSegments(Health, StringComparison.Ordinal);
         string? refusal = isHealth ? null : await host.Names.RefusalAsync(context.Request).ConfigureAwait(false);
         (int Status, string Reason)? refused = refusal is not null ? (StatusCodes.Status403Forbidden, refusal)
             : isHealth ? null
-            : await host.HttpLogins.RefusalAsync(context).ConfigureAwait(false);
+            : await host.HttpLogins.RefusalAsync(context, audience).ConfigureAwait(false);
         Task answer = refused is var (status, reason) ? RefuseAsync(context, status, reason) : AnswerAsync(host, scrape, context);
         await answer.ConfigureAwait(false);
     }
@@ -48,7 +56,8 @@ internal static class HttpEndpoints
             "/health/ready" when host.Remark is { } remark => (StatusCodes.Status200OK, $"ready, but {remark}"),
             "/health/ready" => (StatusCodes.Status200OK, "ready"),
             Metrics => (StatusCodes.Status503ServiceUnavailable, "the node is starting"),
-            _ => (StatusCodes.Status404NotFound, "There are / for people, /health/live, /health/ready, /metrics and /cluster/status."),
+            _ => (StatusCodes.Status404NotFound,
+                "There are / for people, /api/v1, /health/live, /health/ready, /metrics and /cluster/status."),
         };
         return WriteAsync(context, status, text);
     }

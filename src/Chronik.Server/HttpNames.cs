@@ -17,8 +17,12 @@ internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
     private readonly Lazy<Task<string?>> _fullName = new(FindFullNameAsync);
     private bool _hasLogged;
 
-    /// <summary>True for an IP address, and for a known name of this node. Under these a browser may change the cluster.</summary>
+    /// <summary>True for an IP address, and for a known name of this node. Only these allow records and changes.</summary>
     public bool Has(string host) => IPAddress.TryParse(host, out _) || _names.Contains(host.TrimEnd('.'));
+
+    /// <summary>The refusal of a host name.</summary>
+    public static string Unknown(string host) =>
+        $"{host} is not known as a name of this node: use its IP address, or add the name to chronik.http-hosts";
 
     /// <summary>Why a request is not answered; null when it is.</summary>
     /// <remarks>
@@ -29,7 +33,7 @@ internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
         string host = request.Host.Host;
         if (Has(host) || !host.Contains('.', StringComparison.Ordinal)) return null;
         if (host.TrimEnd('.').Equals(await _fullName.Value.ConfigureAwait(false), StringComparison.OrdinalIgnoreCase)) return null;
-        string refusal = $"{host} is not known as a name of this node: use its IP address, or add the name to chronik.http-hosts";
+        string refusal = Unknown(host);
         if (!Interlocked.Exchange(ref _hasLogged, true))
         {
             string client = $"{request.HttpContext.Connection.RemoteIpAddress}";
@@ -37,6 +41,36 @@ internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
         }
 
         return refusal;
+    }
+
+    /// <summary>Why a request that changes something seems to come from another site; null if it is allowed.</summary>
+    /// <remarks>
+    /// Browsers name the site that such a request comes from, and the host name by which they found this node. They send forms of other
+    /// sites without asking this node first, but only with one of three content types. No endpoint accepts those.
+    /// </remarks>
+    public string? WhyForeign(HttpRequest request)
+    {
+        bool isBrowser = request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
+        if (isBrowser && !Has(request.Host.Host))
+        {
+            return $"a browser asked for {request.Host.Host}, which is not known as a name of this node: "
+                + "use its IP address, or add the name to chronik.http-hosts";
+        }
+
+        if (request.Headers.Origin.Count > 0
+            && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? origin) && origin.Authority == request.Host.Value))
+        {
+            return $"asked by a page of {request.Headers.Origin}, which is not {request.Host}";
+        }
+
+        if (request.Headers["Sec-Fetch-Site"].ToString() is { Length: > 0 } site and not ("same-origin" or "none"))
+        {
+            return $"asked by a page of another site ({site})";
+        }
+
+        return request.ContentType is { } type && !type.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
+            ? $"the content type is {type}; send none, or application/json"
+            : null;
     }
 
     private static HashSet<string> NamesOf(ChronikOptions options)

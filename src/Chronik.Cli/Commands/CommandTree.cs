@@ -41,10 +41,10 @@ internal static class CommandTree
             await terminal.Errors.WriteLineAsync($"chronik: cannot read the input or write the output: {e.Message}");
             return ExitCodes.Refused;
         }
-        catch (Exception e) when (e is CommandException or ConnectionLostException or GroupException)
+        catch (Exception e) when (e is ClientException or ConnectionLostException or GroupException)
         {
             await terminal.Errors.WriteLineAsync($"chronik: {e.Message}");
-            return (e as CommandException)?.ExitCode ?? ExitCodes.Refused;
+            return CommandException.ExitCodeOf(e);
         }
     }
 
@@ -100,11 +100,10 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
             using CancellationTokenSource limit = new(CompletionTime);
             try
             {
-                ClientSecurity? security = common.SecurityOf(context.ParseResult);
-                using KafkaCluster cluster = new(common.BrokersOf(context.ParseResult), security, CompletionTime, limit.Token);
+                using KafkaCluster cluster = new(common.DialerOf(context.ParseResult), CompletionTime, limit.Token);
                 return list(cluster).GetAwaiter().GetResult().ToList();
             }
-            catch (Exception e) when (e is CommandException or ConnectionLostException or OperationCanceledException)
+            catch (Exception e) when (e is ClientException or ConnectionLostException or OperationCanceledException)
             {
                 return []; // Errors would disturb the command line.
             }

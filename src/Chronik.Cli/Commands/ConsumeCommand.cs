@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Chronik.Clients;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Cli;
@@ -42,7 +43,7 @@ internal static class ConsumeCommand
             Position? position = session.Get(from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
             bool isEndless = session.Get(follow) || position == Position.End;
             MetadataResponse.MetadataResponseTopic described = await session.Cluster.TopicAsync(name);
-            int[] wanted = Choose(described, session.Get(partitions));
+            int[] wanted = described.Choose(session.Get(partitions));
             if (position is { } begin) await begin.RequireReachedAsync(session.Cluster, name, wanted);
             RecordFormat format = new()
             {
@@ -75,17 +76,6 @@ internal static class ConsumeCommand
             }
         });
         return command;
-    }
-
-    /// <summary>The partitions given with -p; without -p, all.</summary>
-    /// <exception cref="CommandException">The topic does not have such a partition.</exception>
-    public static int[] Choose(MetadataResponse.MetadataResponseTopic topic, int[]? named)
-    {
-        int[] all = [.. topic.Partitions.Select(one => one.PartitionIndex).Order()];
-        if (named is not { Length: > 0 }) return all;
-        return named.Except(all).ToList() is [int missing, ..]
-            ? throw new CommandException($"{topic.Name} has the partitions 0 to {all.Length - 1}, and no partition {missing}.")
-            : [.. named.Distinct().Order()];
     }
 
     /// <summary>The end of the committed records in each partition.</summary>

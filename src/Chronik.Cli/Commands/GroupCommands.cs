@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -12,7 +13,7 @@ internal static class GroupCommands
 
     public static Command Create(Runner run) => new("group", "Shows consumer groups with their lag, and moves or deletes them")
     {
-        List(run), Describe(run), GroupReset.Create(run), Delete(run),
+        List(run), Describe(run), ResetCommand.Create(run), Delete(run),
     };
 
     /// <summary>Lists the groups of all brokers. Each broker knows only the groups that it coordinates.</summary>
@@ -63,7 +64,7 @@ internal static class GroupCommands
             {
                 if (session.Terminal.IsOutputRead)
                 {
-                    long lag = group.Partitions.Sum(one => one.Lag ?? 0);
+                    string lag = group.Partitions.Any(one => one.Lag is null) ? "unknown" : $"{group.Partitions.Sum(one => one.Lag)}";
                     session.Say($"{group.Group}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
                 }
 
@@ -75,7 +76,11 @@ internal static class GroupCommands
                 session.Say(string.Empty);
                 Table members = new("MEMBER", "READS");
                 foreach (MemberRow member in group.Members)
-                    members.Add(member.Id, member.Partitions.Count > 0 ? string.Join(", ", member.Partitions) : "no partition");
+                {
+                    string reads = member.Partitions.Count > 0 ? string.Join(", ", member.Partitions) : "no partition";
+                    members.Add(member.Id, member.WaitsFor.Count > 0 ? $"{reads}; waits for {string.Join(", ", member.WaitsFor)}" : reads);
+                }
+
                 members.Write(session.Terminal);
             }
         });
@@ -99,7 +104,7 @@ internal static class GroupCommands
                     await DeleteAsync(session.Cluster, name);
                     session.Say($"{name} is deleted");
                 }
-                catch (CommandException e)
+                catch (ClientException e)
                 {
                     refusals.Add(e.Message);
                 }
@@ -115,7 +120,7 @@ internal static class GroupCommands
         bool isAsked = false;
         return cluster.RetryAsync(group, async () =>
         {
-            KafkaConnection coordinator = await cluster.CoordinatorAsync(group);
+            ClientConnection coordinator = await cluster.CoordinatorAsync(group);
             bool isAgain = isAsked;
             isAsked = true;
             DeleteGroupsRequest request = new() { GroupsNames = [group] };

@@ -12,6 +12,7 @@ internal sealed class GroupReading(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RebalancePatience = TimeSpan.FromSeconds(90);
 
     private readonly Patience _patience = session.Cluster.NewPatience(); // For the coordinator.
     private Dictionary<int, long> _committed = [];
@@ -28,15 +29,18 @@ internal sealed class GroupReading(
             {
                 try
                 {
-                    using KafkaConnection coordinator = await session.Cluster.CoordinatorAsync(group, own: true);
-                    address = coordinator.Address;
+                    // The member has a connection of its own, which Ctrl-C does not close.
+                    string found = await session.Cluster.FindCoordinatorAsync(group);
+                    using ClientConnection coordinator =
+                        await session.Dialer.OpenAsync(found, session.Timeout, RebalancePatience, CancellationToken.None);
+                    address = found;
                     member = new GroupMember(coordinator, group, topic, instance: null, CountAsync, member?.Id ?? string.Empty);
                     await ReadAsync(member);
                     return;
                 }
                 catch (GroupException e)
                 {
-                    CommandException refusal = Refusal.Of(group, e.Error);
+                    ClientException refusal = Refusal.Of(group, e.Error);
                     if (!e.Error.IsRetriable()) throw refusal;
                     _patience.Fail(refusal.Message); // Another broker may coordinate the group now.
                 }
@@ -59,8 +63,7 @@ internal sealed class GroupReading(
     {
         try
         {
-            using KafkaConnection coordinator =
-                await KafkaConnection.OpenAsync(address, session.Cluster.Security, TimeToLeave, CancellationToken.None);
+            using ClientConnection coordinator = await session.Dialer.OpenAsync(address, TimeToLeave, CancellationToken.None);
             await new GroupMember(coordinator, group, topic, instance: null, CountAsync, id).LeaveAsync();
         }
         catch (ConnectionLostException)

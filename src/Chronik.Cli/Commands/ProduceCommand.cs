@@ -50,7 +50,7 @@ internal static class ProduceCommand
             ReadOnlyMemory<byte>? fixedKey = session.Get(key) is { } text ? Encoding.UTF8.GetBytes(text) : (ReadOnlyMemory<byte>?)null;
             KeyValuePair<string, byte[]?>[] all =
             [
-                .. (session.Get(headers) ?? []).Select(header => TopicSettings.Split(header, "a header is given as NAME=VALUE"))
+                .. (session.Get(headers) ?? []).Select(header => ConfigCommand.Split(header, "a header is given as NAME=VALUE"))
                     .Select(pair => KeyValuePair.Create(pair.Name, (byte[]?)Encoding.UTF8.GetBytes(pair.Value))),
             ];
             RecordReader reader = session.IsJson
@@ -59,9 +59,8 @@ internal static class ProduceCommand
             int? number = session.Get(partition);
             await using Stream input = session.Get(file) is { } named ? Open(named) : session.Terminal.Input;
             MetadataResponse.MetadataResponseTopic target = await FindOrCreateAsync(session, session.Get(topic));
-            if (number is { } one) ConsumeCommand.Choose(target, [one]);
-            Producer producer =
-                await Producer.OpenAsync(session.Cluster, target, CodecOf(session.Get(compression)!), session.Timeout);
+            if (number is { } one) target.Choose([one]);
+            Producer producer = await Producer.OpenAsync(session.Cluster, target, CodecOf(session.Get(compression)!));
             string end = OperatingSystem.IsWindows() ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
             if (session.Get(file) is null && session.Terminal.IsInputTyped)
                 await session.Terminal.Errors.WriteLineAsync($"Each line is a record. {end} the input.");
@@ -79,11 +78,11 @@ internal static class ProduceCommand
                     progress.Add(1);
                 }, session.Stop);
             }
-            catch (CommandException e)
+            catch (ClientException e)
             {
                 string reason = e.Message[^1] is '.' or '?' ? e.Message : $"{e.Message}.";
                 string doubt = producer.Doubtful > 0 ? $"; the next {producer.Doubtful} may be written or not" : string.Empty;
-                throw new CommandException($"{reason} Records written: {producer.Written}{doubt}.", e.ExitCode);
+                throw new CommandException($"{reason} Records written: {producer.Written}{doubt}.", CommandException.ExitCodeOf(e));
             }
         });
         return command;

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Chronik.Clients;
 
 namespace Chronik.Cli;
 
@@ -38,8 +39,9 @@ internal sealed class CommonOptions
         Recursive = true,
     };
 
-    public string BrokersOf(ParseResult parsed) =>
-        parsed.GetValue(Brokers) ?? Environment.GetEnvironmentVariable(BrokersVariable) ?? DefaultBrokers;
+    /// <exception cref="CommandException">The file of --command-config cannot be used.</exception>
+    public SocketDialer DialerOf(ParseResult parsed) =>
+        new(parsed.GetValue(Brokers) ?? Environment.GetEnvironmentVariable(BrokersVariable) ?? DefaultBrokers, SecurityOf(parsed));
 
     /// <exception cref="CommandException">The file cannot be used.</exception>
     public ClientSecurity? SecurityOf(ParseResult parsed)
@@ -78,7 +80,9 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
 
     public TimeSpan Timeout { get; } = common.TimeoutOf(parsed);
 
-    public KafkaCluster Cluster { get; } = new(common.BrokersOf(parsed), common.SecurityOf(parsed), common.TimeoutOf(parsed), stop);
+    public SocketDialer Dialer { get; } = common.DialerOf(parsed);
+
+    public KafkaCluster Cluster => field ??= new(Dialer, Timeout, stop);
 
     public bool IsJson { get; } = parsed.GetValue(common.Json);
 

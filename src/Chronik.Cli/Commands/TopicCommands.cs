@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -7,13 +8,9 @@ namespace Chronik.Cli;
 /// <summary><c>chronik topic</c>: lists, describes and changes topics.</summary>
 internal static class TopicCommands
 {
-    private const short CreateVersion = 5;
-    private const short DeleteVersion = 5;
-    private const short GrowVersion = 1;
-
     public static Command Create(Runner run) => new("topic", "Lists, describes and changes topics")
     {
-        List(run), Describe(run), Add(run), Delete(run), TopicSettings.Create(run), Grow(run),
+        List(run), Describe(run), Add(run), Empty(run), Delete(run), ConfigCommand.Create(run), Grow(run),
     };
 
     private static Command List(Runner run)
@@ -80,7 +77,7 @@ internal static class TopicCommands
     private static async Task<TopicDetails> DescribeAsync(KafkaCluster cluster, string name)
     {
         MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(name);
-        int[] led = [.. topic.Partitions.Where(partition => partition.LeaderId >= 0).Select(partition => partition.PartitionIndex)];
+        int[] led = topic.Led();
         Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, name, led, PartitionOffsets.Start);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, name, led, PartitionOffsets.End);
         IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(cluster, name);
@@ -88,13 +85,10 @@ internal static class TopicCommands
             name,
             [
                 .. topic.Partitions.OrderBy(one => one.PartitionIndex).Select(one => new PartitionRow(
-                    one.PartitionIndex, one.LeaderId, one.ReplicaNodes, one.IsrNodes, Find(starts, one.PartitionIndex),
-                    Find(ends, one.PartitionIndex))),
+                    one.PartitionIndex, one.LeaderId, one.ReplicaNodes, one.IsrNodes, starts.Find(one.PartitionIndex),
+                    ends.Find(one.PartitionIndex))),
             ],
             [.. settings.Where(setting => setting.Source == "topic")]);
-
-        static long? Find(Dictionary<int, long> offsets, int partition) =>
-            offsets.TryGetValue(partition, out long offset) ? offset : null;
     }
 
     private static Command Add(Runner run)
@@ -103,12 +97,12 @@ internal static class TopicCommands
         Option<int> partitions = new("--partitions", "-p")
         {
             Description = "The number of partitions (the broker's default)",
-            DefaultValueFactory = _ => -1,
+            DefaultValueFactory = _ => TopicChanges.Default,
         };
         Option<short> replicas = new("--replicas", "-r")
         {
             Description = "The replicas of each partition (the broker's default)",
-            DefaultValueFactory = _ => -1,
+            DefaultValueFactory = _ => TopicChanges.Default,
         };
         Option<string[]> settings = new("--config", "-c")
         {
@@ -118,26 +112,28 @@ internal static class TopicCommands
         Command command = new("create", "Creates topics") { names, partitions, replicas, settings };
         run.Set(command, async session =>
         {
-            CreateTopicsResponse answer = await (await session.Cluster.AnyAsync()).AskAsync(new CreateTopicsRequest
-            {
-                TimeoutMs = (int)session.Timeout.TotalMilliseconds,
-                Topics = [.. session.Get(names).Select(name => new CreateTopicsRequest.CreatableTopic
-                {
-                    Name = name,
-                    NumPartitions = session.Get(partitions),
-                    ReplicationFactor = session.Get(replicas),
-                    Configs = [.. (session.Get(settings) ?? []).Select(TopicSettings.Split)
-                        .Select(pair => new CreateTopicsRequest.CreatableTopicConfig { Name = pair.Name, Value = pair.Value })],
-                })],
-            }, CreateVersion);
             List<string> refusals = [];
-            foreach (CreateTopicsResponse.CreatableTopicResult topic in answer.Topics)
+            foreach (CreateTopicsResponse.CreatableTopicResult topic in await TopicChanges.CreateAsync(
+                session.Cluster, session.Get(names), session.Get(partitions), session.Get(replicas),
+                (session.Get(settings) ?? []).Select(ConfigCommand.Split)))
             {
                 if (topic.ErrorCode != 0) refusals.Add(Refusal.Of(topic.Name, (KafkaError)topic.ErrorCode, topic.ErrorMessage).Message);
                 else session.Say($"{topic.Name} is created: partitions {topic.NumPartitions}, replicas {topic.ReplicationFactor}");
             }
 
             CommandException.ThrowIfAny(refusals);
+        });
+        return command;
+    }
+
+    private static Command Empty(Runner run)
+    {
+        Argument<string> name = run.Topic<string>("TOPIC");
+        Command command = new("empty", "Deletes all records of a topic. The topic and its settings stay.") { name };
+        run.Set(command, async session =>
+        {
+            await TopicChanges.EmptyAsync(session.Cluster, session.Get(name));
+            session.Say($"{session.Get(name)} is empty");
         });
         return command;
     }
@@ -149,13 +145,8 @@ internal static class TopicCommands
         Command command = new("delete", "Deletes topics with all their records") { names };
         run.Set(command, async session =>
         {
-            DeleteTopicsResponse answer = await (await session.Cluster.AnyAsync()).AskAsync(new DeleteTopicsRequest
-            {
-                TopicNames = [.. session.Get(names)],
-                TimeoutMs = (int)session.Timeout.TotalMilliseconds,
-            }, DeleteVersion);
             List<string> refusals = [];
-            foreach (DeleteTopicsResponse.DeletableTopicResult topic in answer.Responses)
+            foreach (DeleteTopicsResponse.DeletableTopicResult topic in await TopicChanges.DeleteAsync(session.Cluster, session.Get(names)))
             {
                 if (topic.ErrorCode != 0) refusals.Add(Refusal.Of(topic.Name!, (KafkaError)topic.ErrorCode, topic.ErrorMessage).Message);
                 else session.Say($"{topic.Name} is deleted");
@@ -176,12 +167,7 @@ internal static class TopicCommands
         };
         run.Set(command, async session =>
         {
-            CreatePartitionsResponse answer = await (await session.Cluster.AnyAsync()).AskAsync(new CreatePartitionsRequest
-            {
-                Topics = [new() { Name = session.Get(name), Count = session.Get(count), Assignments = null }],
-                TimeoutMs = (int)session.Timeout.TotalMilliseconds,
-            }, GrowVersion);
-            Refusal.Require(session.Get(name), answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage);
+            await TopicChanges.GrowAsync(session.Cluster, session.Get(name), session.Get(count));
             session.Say($"{session.Get(name)} has {session.Get(count)} partitions");
         });
         return command;

@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Chronik.Model;
+using Chronik.Clients;
 
 namespace Chronik.Cli;
 
@@ -14,26 +14,7 @@ internal sealed record PartitionRow(
 
 internal sealed record TopicDetails(string Name, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<SettingRow> Settings);
 
-/// <param name="Value">Null if the broker keeps the value secret.</param>
-/// <param name="Source">Where the value comes from: topic, broker or default.</param>
-internal sealed record SettingRow(string Name, string? Value, string Source);
-
 internal sealed record GroupRow(string Group, string State);
-
-internal sealed record GroupDetails(string Group, string State, IReadOnlyList<LagRow> Partitions, IReadOnlyList<MemberRow> Members);
-
-/// <param name="Committed">The group's committed offset; null if there is none.</param>
-/// <param name="End">The end of the partition; null if no leader answers.</param>
-/// <param name="Lag">How many records the group has not committed yet.</param>
-/// <param name="Client">The client that reads the partition now.</param>
-internal sealed record LagRow(string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client);
-
-/// <param name="Client">The client's own name.</param>
-/// <param name="Host">The host that the client connects from.</param>
-/// <param name="Partitions">The partitions that the member reads; empty if other members read all of them.</param>
-internal sealed record MemberRow(string Id, string Client, string Host, IReadOnlyList<TopicPartition> Partitions);
-
-internal sealed record ResetRow(string Topic, int Partition, long? From, long To);
 
 /// <summary>The output of --json: names in camelCase, one document for each command.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

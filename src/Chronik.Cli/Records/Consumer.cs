@@ -30,7 +30,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
     /// <param name="from">The first offset to read, by partition.</param>
     /// <param name="ends">The offset to stop at, by partition; null to read without end.</param>
     /// <param name="tick">Called every second. Returns false to stop reading.</param>
-    /// <exception cref="CommandException">A partition could not be read for as long as --timeout.</exception>
+    /// <exception cref="ClientException">A partition could not be read for as long as --timeout.</exception>
     public async Task ReadAsync(
         IReadOnlyDictionary<int, long> from, IReadOnlyDictionary<int, long>? ends, Func<Task<bool>>? tick = null)
     {
@@ -55,9 +55,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
         long ticked = Stopwatch.GetTimestamp();
         while (!HasEnough && _next.Keys.Any(IsOpen))
         {
-            leaders ??= (await cluster.TopicAsync(topic, [.. _next.Keys.Where(IsOpen)])).Partitions
-                .Where(partition => _next.ContainsKey(partition.PartitionIndex))
-                .ToLookup(partition => partition.LeaderId, partition => partition.PartitionIndex);
+            leaders ??= (await cluster.TopicAsync(topic, [.. _next.Keys.Where(IsOpen)])).ByLeader(_next.Keys);
             foreach (IGrouping<int, int> led in leaders.Where(led => !fetches.ContainsKey(led.Key) && led.Any(IsOpen)))
                 fetches[led.Key] = FetchAsync(led.Key, [.. led.Where(IsOpen)]);
             Fetched fetched = await await Task.WhenAny(fetches.Values);
@@ -87,7 +85,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
             topic, partitions.Select(partition => KeyValuePair.Create(partition, _next[partition])), PartitionBytes, AnswerBytes);
         try
         {
-            KafkaConnection leader = await cluster.BrokerAsync(broker, isForFetches: true);
+            ClientConnection leader = await cluster.BrokerAsync(broker, isForFetches: true);
             return new Fetched(broker, partitions, await leader.AskAsync(request, Version), null);
         }
         catch (ConnectionLostException lost)
@@ -118,7 +116,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
                 continue;
             }
 
-            CommandException refusal = Refusal.Of($"{topic}-{number}", error);
+            ClientException refusal = Refusal.Of($"{topic}-{number}", error);
             if (error == KafkaError.OffsetOutOfRange) gone.Add(number);
             else if (!error.IsRetriable()) throw refusal;
             Fail(number, refusal.Message);

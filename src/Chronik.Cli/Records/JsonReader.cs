@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using Chronik.Clients;
 
 namespace Chronik.Cli;
 
@@ -18,7 +19,7 @@ internal sealed class JsonReader : RecordReader
     private long _arrayLine; // The first line of an open array; 0: none.
 
     protected override bool TryRead(
-        ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out CommandException? refusal)
+        ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out ClientException? refusal)
     {
         record = default;
         refusal = null;
@@ -26,7 +27,7 @@ internal sealed class JsonReader : RecordReader
         if (rest.IsEmpty)
         {
             if (isOver && _arrayLine > 0)
-                refusal = new CommandException($"the array in line {_arrayLine} is not closed: the text is incomplete");
+                refusal = new ClientException($"the array in line {_arrayLine} is not closed: the text is incomplete");
             return false;
         }
 
@@ -82,10 +83,10 @@ internal sealed class JsonReader : RecordReader
         return reader.UnreadSequence;
     }
 
-    private CommandException Refuse(string reason, ReadOnlySequence<byte> from)
+    private ClientException Refuse(string reason, ReadOnlySequence<byte> from)
     {
         string text = Encoding.UTF8.GetString(from.Slice(0, Math.Min(from.Length, ShownBytes))).Split('\n', '\r')[0];
-        return new CommandException($"line {Line} is not a record: {reason}. Near: {text}");
+        return new ClientException($"line {Line} is not a record: {reason}. Near: {text}");
     }
 
     private static long Lines(ReadOnlySequence<byte> text)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Chronik.Clients;
 
 namespace Chronik.Cli;
 
@@ -12,7 +13,7 @@ internal sealed class LineReader(string? separator) : RecordReader
     private long _searched; // How many bytes of the line were already searched for its end.
 
     protected override bool TryRead(
-        ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out CommandException? refusal)
+        ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out ClientException? refusal)
     {
         record = default;
         refusal = null;
@@ -40,7 +41,7 @@ internal sealed class LineReader(string? separator) : RecordReader
             {
                 Line++;
                 if (!line.Span.ContainsAnyExcept(" \t\r"u8)) continue; // Skips blank lines.
-                refusal = new CommandException($"line {Line - 1} has no {Separator.Show(separator!)} between key and value");
+                refusal = new ClientException($"line {Line - 1} has no {Separator.Show(separator!)} between key and value");
                 return false;
             }
 

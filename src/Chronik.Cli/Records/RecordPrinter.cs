@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Chronik.Clients;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Cli;

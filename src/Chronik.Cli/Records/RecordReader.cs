@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
+using Chronik.Clients;
 
 namespace Chronik.Cli;
 
@@ -13,20 +14,20 @@ internal abstract class RecordReader
     /// <summary>Passes all records to a producer. Flushes the producer whenever the input pauses.</summary>
     /// <param name="input">The text, in UTF-8.</param>
     /// <param name="take">Adds a record to the producer. The record's bytes are valid until the task completes.</param>
-    /// <exception cref="CommandException">The text contains something that is not a record. All records before it are written.</exception>
+    /// <exception cref="ClientException">The text contains something that is not a record. All records before it are written.</exception>
     public async Task ReadAsync(PipeReader input, Producer producer, Func<NewRecord, ValueTask> take, CancellationToken stop)
     {
         for (bool isOver = false; !isOver;)
         {
             ReadResult read = default;
-            CommandException? refusal = null;
+            ClientException? refusal = null;
             try
             {
                 read = await input.ReadAsync(stop).AsTask().WaitAsync(stop); // A terminal's stream ignores the token.
             }
             catch (DecoderFallbackException)
             {
-                refusal = new CommandException($"line {Line} is damaged, or in another encoding than those before it");
+                refusal = new ClientException($"line {Line} is damaged, or in another encoding than those before it");
             }
 
             isOver = read.IsCompleted;
@@ -45,7 +46,7 @@ internal abstract class RecordReader
     /// <param name="refusal">Set if the text is not a record.</param>
     /// <returns>False if there is no complete record.</returns>
     protected abstract bool TryRead(
-        ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out CommandException? refusal);
+        ref ReadOnlySequence<byte> rest, bool isOver, out NewRecord record, out ClientException? refusal);
 
     /// <summary>The same bytes in a single piece of memory.</summary>
     protected static ReadOnlyMemory<byte> Whole(ReadOnlySequence<byte> bytes) => bytes.IsSingleSegment ? bytes.First : bytes.ToArray();

@@ -3,8 +3,8 @@ using Chronik.Security;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// A feature of connections from the broker's own process, such as those of an application that hosts it. They may do everything. No client
-/// that connects through a port can have it.
+/// A feature of connections from the broker's own process, such as those of an application that hosts it. They may do everything, unless
+/// they act for a user of the console. No client that connects through a port can have it.
 /// </summary>
 internal sealed class InProcess
 {
@@ -19,4 +19,9 @@ internal sealed class InProcess
     private InProcess()
     {
     }
+
+    /// <summary>The user whose rights and quotas count; null for the process itself.</summary>
+    public Client? Caller { get; private init; }
+
+    public static InProcess For(Client caller) => new() { Caller = caller };
 }

@@ -263,7 +263,7 @@ internal sealed class KafkaConnection
 
     private Client Identify(ConnectionContext context)
     {
-        if (context.Features.Get<InProcess>() is not null) return new Client(InProcess.Principal, InProcess.Host);
+        if (context.Features.Get<InProcess>() is { } own) return own.Caller ?? new Client(InProcess.Principal, InProcess.Host);
         string host = context.RemoteEndPoint is IPEndPoint { Address: { } address } ? Client.HostOf(address.GetAddressBytes()) : "unknown";
 
         // On a listener with logins, only these tell the client's identity.

@@ -36,7 +36,7 @@ internal static class ClusterEndpoints
 
     public static async Task RespondAsync(ClusterOperator? cluster, ClusterRestore? restore, HttpNames names, HttpContext context)
     {
-        if (!HttpMethods.IsGet(context.Request.Method) && WhyForeign(context.Request, names) is { } foreign)
+        if (!HttpMethods.IsGet(context.Request.Method) && names.WhyForeign(context.Request) is { } foreign)
         {
             await RefuseAsync(context, foreign).ConfigureAwait(false);
             return;
@@ -89,36 +89,6 @@ internal static class ClusterEndpoints
                 "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
                 + "/cluster/balance, /cluster/moves, /cluster/level and /cluster/restore."),
         };
-    }
-
-    /// <summary>Why a request that changes something seems to come from another site; null if it is allowed.</summary>
-    /// <remarks>
-    /// Browsers name the site that such a request comes from, and the host name by which they found this node. They send forms of other
-    /// sites without asking this node first, but only with one of three content types. No endpoint accepts those.
-    /// </remarks>
-    private static string? WhyForeign(HttpRequest request, HttpNames names)
-    {
-        bool isBrowser = request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
-        if (isBrowser && !names.Has(request.Host.Host))
-        {
-            return $"a browser asked for {request.Host.Host}, which is not known as a name of this node: "
-                + "use its IP address, or add the name to chronik.http-hosts";
-        }
-
-        if (request.Headers.Origin.Count > 0
-            && !(Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? origin) && origin.Authority == request.Host.Value))
-        {
-            return $"asked by a page of {request.Headers.Origin}, which is not {request.Host}";
-        }
-
-        if (request.Headers["Sec-Fetch-Site"].ToString() is { Length: > 0 } site and not ("same-origin" or "none"))
-        {
-            return $"asked by a page of another site ({site})";
-        }
-
-        return request.ContentType is { } type && !type.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
-            ? $"the content type is {type}; send none, or application/json"
-            : null;
     }
 
     private static async Task StatusAsync(ClusterOperator cluster, HttpContext context) => await WriteAsync(

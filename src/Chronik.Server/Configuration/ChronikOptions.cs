@@ -6,6 +6,7 @@ using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Server.Api;
 using Chronik.Storage;
 
 namespace Chronik.Server.Configuration;
@@ -27,6 +28,9 @@ public sealed record ChronikOptions
 
     /// <summary>Further names under which the HTTP port answers. Key: <c>chronik.http-hosts</c>.</summary>
     public IReadOnlyList<string> HttpHosts { get; init; } = [];
+
+    /// <summary>The limits of the console's searches. Section: <c>chronik.console</c>.</summary>
+    internal SearchLimits Searches { get; init; } = SearchLimits.Default;
 
     /// <summary>The file with the first password of <c>User:admin</c>; null for none. Key: <c>chronik.admin-password-file</c>.</summary>
     public string? AdminPasswordFile { get; init; }

@@ -12,6 +12,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
+using Chronik.Server.Api;
 using Chronik.Server.Configuration.Hocon;
 using Chronik.Server.Hosting;
 using Chronik.Storage;
@@ -54,6 +55,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Kafka = listeners,
             Http = Http(tls, logins),
             HttpHosts = HttpHosts(),
+            Searches = new SearchLimits(
+                Int(SearchLimits.AtOnceKey, 1, 1000), Size(SearchLimits.BytesKey, MiB), Duration(SearchLimits.TimeKey)),
             AdminPasswordFile = AdminPasswordFile(),
             LogLevel = LevelOfLog(),
             LogsJson = LogsJson(),

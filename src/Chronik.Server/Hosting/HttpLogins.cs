@@ -14,8 +14,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Chronik.Server.Hosting;
 
 /// <summary>
-/// Asks HTTP clients for a login where the rights of Kafka clients are checked. Who may describe the cluster may read; who may alter it may
-/// send commands.
+/// Finds out who sends an HTTP request, and asks for a login where one is needed. Where rights are checked, an operator needs Describe on
+/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="KafkaEntrance"/>).
 /// </summary>
 internal sealed class HttpLogins(ChronikOptions options)
 {
@@ -23,7 +23,7 @@ internal sealed class HttpLogins(ChronikOptions options)
 
     private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Checking a password takes 2 ms, and the cluster's page asks every second.</summary>
+    /// <summary>Checking a password takes 2 ms, and the console asks every second.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, Known> _known = new();
@@ -33,27 +33,52 @@ internal sealed class HttpLogins(ChronikOptions options)
     /// <summary>The node is ready: it knows users and rights.</summary>
     public void Begin(GatewayServices services) => _services = services;
 
-    /// <summary>Why a request is not answered, with the status; null when it is.</summary>
-    public async ValueTask<(int Status, string Reason)?> RefusalAsync(HttpContext context)
+    /// <summary>Why a request is not answered, with the status; null when it is. Sets the request's <see cref="HttpCaller"/>.</summary>
+    public async ValueTask<(int Status, string Reason)?> RefusalAsync(HttpContext context, HttpAudience audience)
     {
-        if (options.Gateway.Access.Mode != AccessMode.On) return null;
-        if (_services is not { } services) return (StatusCodes.Status503ServiceUnavailable, "the node is starting");
+        bool hasRights = options.Gateway.Access.Mode == AccessMode.On;
+        if (!hasRights && audience == HttpAudience.Operators) return null;
+        if (_services is not { } services)
+            return hasRights || audience == HttpAudience.Clients ? (StatusCodes.Status503ServiceUnavailable, "the node is starting") : null;
         IPAddress? address = context.Connection.RemoteIpAddress;
-        if (options.Http.Tls is null && address is not null && !IPAddress.IsLoopback(address))
+        bool isNear = address is null || IPAddress.IsLoopback(address);
+        bool isPrivate = isNear || options.Http.Tls is not null;
+        if (hasRights && !isPrivate)
             return (StatusCodes.Status403Forbidden, "a password could be read on its way: set chronik.http = https://HOST:PORT");
-        Client client = new(Principal.Anonymous, address is null ? "unknown" : Client.HostOf(address.GetAddressBytes()));
-        if (AuthenticationHeaderValue.TryParse(context.Request.Headers.Authorization, out AuthenticationHeaderValue? login)
-            && login is { Scheme: "Basic", Parameter: { } token })
+
+        // Without users, a password in the request is that of a proxy.
+        bool takesPasswords = isPrivate && KafkaEntrance.TakesPasswords(options);
+        string? certified = CertifiedUser(context);
+        Client client = new(
+            certified is null ? Principal.Anonymous : Principal.OfUser(certified),
+            address is null ? "unknown" : Client.HostOf(address.GetAddressBytes()));
+        string? token = hasRights || takesPasswords ? BasicToken(context.Request) : null;
+        if (token is not null)
         {
             if (await LogInAsync(services, client, token).ConfigureAwait(false) is not { } principal) return AskForLogin(context);
             client = client with { Principal = principal };
         }
-        else if (context.Features.Get<ITlsConnectionFeature>() is TlsSession { ClientName: { } name })
-        {
-            string? user = options.Http.Info.Names is { } rules ? rules.Map(name) : name;
-            if (user is not null) client = client with { Principal = Principal.OfUser(user) };
-        }
 
+        string? closed = KafkaEntrance.WhyClosed(
+            options, new HttpArrival(isNear, context.Connection.LocalIpAddress, token is not null, certified is not null));
+        context.Features.Set(new HttpCaller(client, services.Access, closed));
+        if (audience != HttpAudience.Operators && closed is null) return null;
+        if (audience == HttpAudience.Clients)
+            return takesPasswords && token is null ? AskForLogin(context) : (StatusCodes.Status403Forbidden, closed!);
+        return hasRights ? RefuseOperator(context, services, client) : null;
+    }
+
+    private string? CertifiedUser(HttpContext context) => context.Features.Get<ITlsConnectionFeature>() is TlsSession { ClientName: { } name }
+        ? options.Http.Info.Names is { } rules ? rules.Map(name) : name
+        : null;
+
+    private static string? BasicToken(HttpRequest request) =>
+        AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out AuthenticationHeaderValue? login) && login.Scheme == "Basic"
+            ? login.Parameter
+            : null;
+
+    private static (int Status, string Reason)? RefuseOperator(HttpContext context, GatewayServices services, Client client)
+    {
         bool reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         AclOperation operation = reads ? AclOperation.Describe : AclOperation.Alter;
         bool isAnonymous = client.Principal == Principal.Anonymous;

@@ -10,6 +10,8 @@ internal sealed record NodeQuestion
     public const string Partitions = "partitions";
     public const string Groups = "groups";
     public const string Heard = "heard";
+    public const string Logs = "logs";
+    public const string Relay = "relay";
 
     /// <summary>The subject: one of the constants.</summary>
     public required string About { get; init; }
@@ -28,13 +30,40 @@ internal sealed record NodeQuestion
 
     /// <summary>How many of the newest samples to return; null for all.</summary>
     public int? Newest { get; init; }
+
+    /// <summary>The topics whose logs to describe; null for all.</summary>
+    public IReadOnlyCollection<string>? Topics { get; init; }
+
+    /// <summary>For lists of logs and groups that need several answers: the last name of the previous answer; empty at first.</summary>
+    public string? After { get; init; }
+
+    public RelayPiece? Piece { get; init; }
 }
+
+internal enum RelayAction
+{
+    Write,
+
+    /// <summary>Write, and then return the next piece of the answer.</summary>
+    Read,
+    Close,
+}
+
+/// <summary>A step of a Kafka connection that a console has to another node.</summary>
+/// <param name="Id">Names the connection.</param>
+/// <param name="Bytes">The next bytes of a request.</param>
+/// <param name="User">The user of the console. Only the first piece has it, and opens the connection.</param>
+/// <param name="Host">That user's address.</param>
+internal sealed record RelayPiece(Guid Id, RelayAction Action, byte[] Bytes, string? User = null, string? Host = null);
 
 internal readonly record struct PartitionKey(Guid Topic, int Partition);
 
 /// <summary>A node's answer. Only the part that was asked for is set.</summary>
 internal sealed record NodeAnswer
 {
+    /// <summary>A list ends at about this size, because nodes refuse answers of more than 1 MiB.</summary>
+    public const int BytesMax = 600_000;
+
     public NodeReport? Self { get; init; }
 
     public IReadOnlyList<LedReport>? Partitions { get; init; }
@@ -43,7 +72,18 @@ internal sealed record NodeAnswer
 
     /// <summary>The samples that the node has collected from all nodes.</summary>
     public IReadOnlyList<HeardNode>? Heard { get; init; }
+
+    public LogList? Logs { get; init; }
+
+    /// <summary>The next bytes of a relayed connection.</summary>
+    public byte[]? Relayed { get; init; }
 }
+
+/// <param name="Next">The last topic, if more follow.</param>
+internal sealed record LogList(IReadOnlyList<TopicLogs> Topics, string? Next);
+
+/// <param name="Figures">Four numbers for each partition that the node leads: the partition, its start, its end and its bytes.</param>
+internal sealed record TopicLogs(string Name, IReadOnlyList<long> Figures);
 
 internal sealed record NodeReport
 {
@@ -104,16 +144,48 @@ internal sealed record LedReport(
 internal sealed record FollowerReport(int Node, long Lag);
 
 /// <summary>Some of a node's groups, and the number of all of them.</summary>
-internal sealed record GroupList(int Total, IReadOnlyList<GroupReport> Groups);
+internal sealed record GroupList(int Total, IReadOnlyList<GroupReport> Groups)
+{
+    /// <summary>The last id, if more groups follow.</summary>
+    public string? Next { get; init; }
+
+    /// <summary>How many coordinators have listed their groups; null from old versions.</summary>
+    public int? Coordinators { get; init; }
+}
 
 /// <param name="State">The state, such as Stable.</param>
+/// <param name="Members">How many members the group has; null if unknown.</param>
 /// <param name="Coordinator">The node that coordinates the group.</param>
 /// <param name="Lag">Records after the group's committed offsets, in all partitions; null if unknown.</param>
 /// <param name="Worst">The partition with the largest lag.</param>
 /// <param name="WorstLag">The lag in that partition.</param>
 /// <param name="Partitions">How many partitions have a committed offset.</param>
 internal sealed record GroupReport(
-    string Id, string State, int Members, int Coordinator, long? Lag, string? Worst, long WorstLag, int Partitions);
+    string Id, string State, int? Members, int Coordinator, long? Lag, string? Worst, long WorstLag, int Partitions)
+{
+    /// <summary>classic, consumer, share or streams; null from old versions.</summary>
+    public string? Kind { get; init; }
+
+    /// <summary>The topics that the group reads; null from old versions.</summary>
+    public IReadOnlyList<TopicLag>? Topics { get; init; }
+
+    /// <summary>The same group with these topics, and with the sums of their figures.</summary>
+    public GroupReport With(IReadOnlyList<TopicLag> topics)
+    {
+        TopicLag? worst = topics.MaxBy(topic => topic.WorstLag);
+        return this with
+        {
+            Topics = topics,
+            Lag = worst is null || topics.Any(topic => topic.Lag is null) ? null : topics.Sum(topic => topic.Lag),
+            Worst = worst is null ? null : $"{worst.Topic}-{worst.Worst}",
+            WorstLag = worst?.WorstLag ?? 0,
+            Partitions = topics.Sum(topic => topic.Partitions),
+        };
+    }
+}
+
+/// <summary>A group's lag in one topic. The figures mean the same as those of the whole group.</summary>
+internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLag, int Partitions);
 
 /// <summary>The cluster, as the node that answers knows it.</summary>
 internal sealed record ClusterReport
@@ -144,7 +216,11 @@ internal sealed record ProblemCounts(int Topics, int All, int Leaderless, int Un
 /// <param name="Why">Why the node is not up, or that it is draining.</param>
 /// <param name="HeardAt">When the node last answered, in seconds since 1970; null if it has not since this node started.</param>
 /// <param name="Report">The node's own report; null if it does not answer.</param>
-internal sealed record NodeRow(int Id, string Address, string? Rack, string State, string? Why, long? HeardAt, NodeReport? Report);
+internal sealed record NodeRow(int Id, string Address, string? Rack, string State, string? Why, long? HeardAt, NodeReport? Report)
+{
+    /// <summary>draining, leaving or standby; null for a node in normal use.</summary>
+    public string? Use { get; init; }
+}
 
 /// <param name="Total">How many partitions there are on all pages.</param>
 /// <param name="Offset">How many were skipped.</param>
@@ -177,7 +253,11 @@ internal sealed record PartitionRow
 }
 
 /// <summary>One page of the groups, and the nodes whose groups are missing because they did not answer.</summary>
-internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupReport> Rows, IReadOnlyList<int> Silent);
+internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupReport> Rows, IReadOnlyList<int> Silent)
+{
+    /// <summary>True if groups may be missing, because a coordinator has no node, is loading, or did not answer.</summary>
+    public bool IsIncomplete { get; init; }
+}
 
 /// <summary>The JSON between the page and nodes, and between nodes.</summary>
 [JsonSourceGenerationOptions(

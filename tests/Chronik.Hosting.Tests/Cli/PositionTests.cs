@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Clients;
 
 namespace Chronik.Cli.Tests;
 
@@ -38,7 +39,7 @@ public sealed class PositionTests(BrokerFixture chronik) : IClassFixture<BrokerF
     [InlineData("Friday")]
     [InlineData("")]
     public void Other_date_formats_are_refused(string text) => Assert.Contains(
-        "such as 2026-12-24T18:00", Assert.Throws<CommandException>(() => Position.Parse(text, DateTimeOffset.Now)).Message,
+        "such as 2026-12-24T18:00", Assert.Throws<ClientException>(() => Position.Parse(text, DateTimeOffset.Now)).Message,
         StringComparison.Ordinal);
 
     [Fact]

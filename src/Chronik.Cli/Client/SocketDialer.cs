@@ -1,0 +1,107 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Chronik.Clients;
+using Chronik.Protocol;
+using Chronik.Protocol.Clients;
+
+namespace Chronik.Cli;
+
+/// <summary>Connects a command to brokers through their ports.</summary>
+/// <param name="brokers">The first brokers to ask: HOST:PORT, separated by commas.</param>
+/// <param name="security">The login and TLS; null for neither.</param>
+internal sealed class SocketDialer(string brokers, ClientSecurity? security) : IDialer
+{
+    private const string ClientId = "chronik-cli";
+    private const int DefaultPort = 9092;
+    private const int AttemptsToConnect = 3; // Leaves time to try several brokers within the timeout.
+
+    public IEnumerable<string> First => brokers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    public string AdviceForFirst => $"Start one with `chronik`, or name another with -b HOST:PORT or in {CommonOptions.BrokersVariable}.";
+
+    public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
+
+    public string AddressOf(int id, string host, int port) => $"{host}:{port}";
+
+    public Task<ClientConnection> OpenAsync(string address, TimeSpan patience, CancellationToken stop) =>
+        OpenAsync(address, patience, patience, stop);
+
+    /// <param name="address">HOST:PORT, or HOST; may begin with PLAINTEXT://, or another protocol.</param>
+    /// <param name="patience">Connecting may take a third of this time.</param>
+    /// <param name="answerPatience">How long to wait for an answer.</param>
+    /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
+    /// <exception cref="CommandException">The broker refuses the login, or its certificate is refused.</exception>
+    public async Task<ClientConnection> OpenAsync(string address, TimeSpan patience, TimeSpan answerPatience, CancellationToken stop)
+    {
+        (string host, int port) = Parse(address);
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        TimeSpan most = patience / AttemptsToConnect;
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(most);
+        try
+        {
+            await socket.ConnectAsync(host, port, limit.Token);
+            Stream stream = new NetworkStream(socket, ownsSocket: true);
+            if (security?.HasTls == true) stream = await SecureAsync(address, stream, security.TlsFor(host), limit.Token);
+            if (security?.Login is { } login) await LogInAsync(address, stream, login, limit.Token);
+            return new ClientConnection(address, ClientId, stream, stream, answerPatience, stop) { PatienceOption = "--timeout" };
+        }
+        catch (CommandException)
+        {
+            socket.Dispose();
+            throw;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            socket.Dispose();
+            stop.ThrowIfCancellationRequested();
+            string reason = e is SocketException
+                ? e.Message
+                : string.Create(CultureInfo.InvariantCulture, $"no connection within {most.TotalSeconds:0.#} s (a third of --timeout)");
+            throw new ConnectionLostException(null, $"{address}: {reason}");
+        }
+    }
+
+    private static async Task LogInAsync(string address, Stream stream, SaslCredentials login, CancellationToken stop)
+    {
+        try
+        {
+            if (await SaslLogin.LogInAsync(stream, login, ClientId, stop) is { } refusal)
+                throw new CommandException($"{address} refuses the login of {login}: {refusal}");
+        }
+        catch (Exception e) when (e is IOException or ProtocolException)
+        {
+            throw new CommandException($"{address}: the login failed: {e.Message} Check security.protocol.");
+        }
+    }
+
+    private static async Task<Stream> SecureAsync(
+        string address, Stream plain, SslClientAuthenticationOptions options, CancellationToken stop)
+    {
+        SslStream tls = new(plain);
+        try
+        {
+            await tls.AuthenticateAsClientAsync(options, stop);
+            return tls;
+        }
+        catch (Exception e) when (e is AuthenticationException or IOException)
+        {
+            await tls.DisposeAsync();
+            throw new CommandException(
+                $"{address}: no TLS: {e.Message} Check security.protocol, and the authority in ssl.truststore.location.");
+        }
+    }
+
+    private static (string Host, int Port) Parse(string address)
+    {
+        // Addresses in Kafka's settings begin with a protocol.
+        if (address.IndexOf("://", StringComparison.Ordinal) is > 0 and int scheme) address = address[(scheme + 3)..];
+        int colon = address.LastIndexOf(':');
+        if (colon < 0 || address.EndsWith(']')) return (address.Trim('[', ']'), DefaultPort);
+        return ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port)
+            ? (address[..colon].Trim('[', ']'), port)
+            : throw new CommandException($"{address}: write a broker as HOST:PORT", ExitCodes.Usage);
+    }
+}

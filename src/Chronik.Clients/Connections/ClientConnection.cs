@@ -1,0 +1,75 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using Chronik.Protocol;
+
+namespace Chronik.Clients;
+
+/// <summary>A connection to a broker. Handles one request at a time.</summary>
+/// <param name="requests">Takes the requests. The connection closes both streams.</param>
+/// <param name="answers">Has the answers; may be the same stream.</param>
+/// <param name="patience">How long to wait for an answer.</param>
+internal sealed class ClientConnection(
+    string address, string clientId, Stream requests, Stream answers, TimeSpan patience, CancellationToken stop)
+    : IKafkaConnection, IDisposable
+{
+    private const int LargestAnswer = 1 << 29;
+
+    private readonly KafkaWriter _writer = new();
+    private byte[] _frame = new byte[4096];
+
+    public string Address => address;
+
+    /// <summary>The option that sets the time limit, for messages; null if the user cannot set it.</summary>
+    public string? PatienceOption { get; init; }
+
+    /// <summary>Sends a request, and returns the answer. Its bytes and records are valid until the next request.</summary>
+    /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
+    /// <exception cref="ClientException">The answer is not that of a Kafka broker.</exception>
+    public async Task<TResponse> AskAsync<TResponse>(IRequestMessage<TResponse> request, short version)
+        where TResponse : IResponseMessage
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(patience);
+        try
+        {
+            _writer.Clear();
+            RequestFrame.Write(_writer, request, version, 0, clientId);
+            foreach (ResponseChunk chunk in _writer.Chunks)
+                await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit.Token);
+            int size = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
+            if (size is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {size} bytes");
+            ReadOnlyMemory<byte> frame = await ReceiveAsync(size, limit.Token);
+            return (TResponse)RequestDecoder.ReadResponse(request.ApiKey, version, frame, out _, maxElements: int.MaxValue);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            string option = PatienceOption is null ? string.Empty : $" ({PatienceOption})";
+            throw new ConnectionLostException(
+                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {patience.TotalSeconds} s{option}"));
+        }
+        catch (IOException e)
+        {
+            throw new ConnectionLostException(this, $"{Address}: the connection was lost: {(e.InnerException ?? e).Message}");
+        }
+        catch (ProtocolException e)
+        {
+            throw new ClientException($"{Address} does not answer as a Kafka broker ({e.Message}). Is this the port for Kafka clients?");
+        }
+    }
+
+    public void Dispose()
+    {
+        requests.Dispose();
+        answers.Dispose();
+        _writer.Dispose();
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReceiveAsync(int count, CancellationToken limit)
+    {
+        if (_frame.Length < count) _frame = new byte[Math.Max(count, Math.Min(LargestAnswer, _frame.Length * 2))];
+        Memory<byte> frame = _frame.AsMemory(0, count);
+        return await answers.ReadAtLeastAsync(frame, count, throwOnEndOfStream: false, limit) == count
+            ? frame
+            : throw new EndOfStreamException("the broker has closed it");
+    }
+}

@@ -1,0 +1,184 @@
+using System.Collections.Concurrent;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>
+/// The cluster that a client works with. Connects to each broker when it is first needed. Until a broker has answered once, a failure ends
+/// the work. After that, failures are retried, also with other brokers.
+/// </summary>
+/// <param name="patience">How long to wait for an answer, and how long to retry.</param>
+internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, CancellationToken stop) : IDisposable
+{
+    // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
+    private const short MetadataVersion = 7;
+    private const short CoordinatorVersion = 2;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    // A connection handles one request at a time, and a fetch may wait for records. So fetches have their own connections.
+    private readonly ConcurrentDictionary<(string Address, bool IsForFetches), ClientConnection> _connections = new();
+    private readonly ConcurrentDictionary<int, string> _addresses = new();
+    private ClientConnection? _any;
+    private bool _hasAnswered;
+    private string? _lost; // This address has just failed, so it is tried last.
+
+    public CancellationToken Stop => stop;
+
+    /// <summary>The time limit that requests name.</summary>
+    public int TimeoutMs => (int)patience.TotalMilliseconds;
+
+    /// <summary>A time limit for retries.</summary>
+    public Patience NewPatience() => new(patience);
+
+    /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
+    public async Task<ClientConnection> AnyAsync()
+    {
+        if (_any is not null) return _any;
+        List<string> reasons = [];
+        foreach (string address in dialer.First.Concat(_addresses.Values).Distinct().OrderBy(address => address == _lost))
+        {
+            try
+            {
+                return _any = await dialer.OpenAsync(address, patience, stop);
+            }
+            catch (ConnectionLostException e)
+            {
+                reasons.Add(e.Message);
+            }
+        }
+
+        throw new ConnectionLostException(null, $"no broker answers. {string.Join("; ", reasons)}. {dialer.AdviceForFirst}");
+    }
+
+    /// <summary>Sends a request to any broker, and retries it. Only for requests that change nothing.</summary>
+    public Task<TResponse> AskAnyAsync<TResponse>(IRequestMessage<TResponse> request, short version)
+        where TResponse : IResponseMessage =>
+        RetryAsync(string.Empty, async () => (await (await AnyAsync()).AskAsync(request, version), KafkaError.None));
+
+    /// <param name="isForFetches">Whether to use the broker's connection for fetches.</param>
+    /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
+    public Task<ClientConnection> BrokerAsync(int id, bool isForFetches = false) => _addresses.TryGetValue(id, out string? address)
+        ? ConnectAsync(address, isForFetches)
+        : throw new ConnectionLostException(null, $"broker {id} is not in the cluster at the moment");
+
+    public async Task<IReadOnlyList<int>> BrokersAsync() => [.. (await MetadataAsync([])).Brokers.Select(broker => broker.NodeId)];
+
+    /// <param name="topics">The names of the topics; null for all.</param>
+    /// <param name="create">Whether the broker may create missing topics.</param>
+    public async Task<MetadataResponse> MetadataAsync(IEnumerable<string>? topics, bool create = false)
+    {
+        MetadataResponse answer = await AskAnyAsync(new MetadataRequest
+        {
+            Topics = topics?.Select(name => new MetadataRequest.MetadataRequestTopic { Name = name }).ToList(),
+            AllowAutoTopicCreation = create,
+        }, MetadataVersion);
+        foreach (MetadataResponse.MetadataResponseBroker broker in answer.Brokers)
+            _addresses[broker.NodeId] = dialer.AddressOf(broker.NodeId, broker.Host, broker.Port);
+        return answer;
+    }
+
+    /// <param name="used">Partitions that must have a leader; waits until they do.</param>
+    /// <exception cref="ClientException">The topic does not exist, or a partition still has no leader.</exception>
+    public Task<MetadataResponse.MetadataResponseTopic> TopicAsync(string name, IReadOnlyCollection<int>? used = null) =>
+        RetryAsync(name, async () =>
+        {
+            MetadataResponse.MetadataResponseTopic topic = (await MetadataAsync([name])).Topics[0];
+            if (topic.ErrorCode != 0) return (topic, (KafkaError)topic.ErrorCode);
+            Dictionary<int, MetadataResponse.MetadataResponsePartition> all = topic.Partitions.ToDictionary(one => one.PartitionIndex);
+            foreach (int number in used ?? [])
+            {
+                MetadataResponse.MetadataResponsePartition? partition = all.GetValueOrDefault(number);
+                if (partition is { LeaderId: >= 0 }) continue;
+                return (topic, partition is null or { ErrorCode: 0 } ? KafkaError.LeaderNotAvailable : (KafkaError)partition.ErrorCode);
+            }
+
+            return (topic, KafkaError.None);
+        });
+
+    /// <summary>The address of a group's coordinator.</summary>
+    public Task<string> FindCoordinatorAsync(string group) => RetryAsync(group, async () =>
+    {
+        FindCoordinatorResponse found = await (await AnyAsync()).AskAsync(new FindCoordinatorRequest { Key = group }, CoordinatorVersion);
+        return (dialer.AddressOf(found.NodeId, found.Host, found.Port), (KafkaError)found.ErrorCode);
+    });
+
+    /// <exception cref="ConnectionLostException">The coordinator is not reachable.</exception>
+    public async Task<ClientConnection> CoordinatorAsync(string group) => await ConnectAsync(await FindCoordinatorAsync(group));
+
+    /// <summary>Sends a request to a group's coordinator, and retries it.</summary>
+    /// <param name="errorOf">Finds the error in an answer.</param>
+    public Task<TResponse> AskCoordinatorAsync<TResponse>(
+        string group, IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
+        where TResponse : IResponseMessage => RetryAsync(group, async () =>
+        {
+            TResponse answer = await (await CoordinatorAsync(group)).AskAsync(request, version);
+            return (answer, (KafkaError)errorOf(answer));
+        });
+
+    /// <summary>Retries while the error is temporary, or the broker is not reachable.</summary>
+    /// <param name="subject">The topic, partition or group, for error messages.</param>
+    /// <param name="attempt">Returns an answer and its error.</param>
+    /// <exception cref="ClientException">The error is permanent, or lasts too long.</exception>
+    public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt)
+    {
+        Patience left = NewPatience();
+        while (true)
+        {
+            try
+            {
+                (T answer, KafkaError error) = await attempt();
+                _hasAnswered = true;
+                if (error == KafkaError.None) return answer;
+                ClientException refusal = Refusal.Of(subject, error);
+                if (!error.IsRetriable()) throw refusal;
+                left.Fail(refusal.Message);
+            }
+            catch (ConnectionLostException lost) when (_hasAnswered)
+            {
+                Forget(lost);
+                left.Fail(lost.Message);
+            }
+
+            await Task.Delay(Pause, stop);
+        }
+    }
+
+    /// <summary>Drops a lost connection. The next request opens a new one.</summary>
+    public void Forget(ConnectionLostException lost)
+    {
+        if (lost.Connection is not { } connection) return;
+        foreach (KeyValuePair<(string Address, bool IsForFetches), ClientConnection> open in _connections)
+        {
+            if (open.Value == connection) _connections.TryRemove(open);
+        }
+
+        if (_any == connection)
+        {
+            _any = null;
+            _lost = connection.Address;
+        }
+
+        connection.Dispose();
+    }
+
+    public void Dispose()
+    {
+        _any?.Dispose();
+        foreach (ClientConnection connection in _connections.Values) connection.Dispose();
+    }
+
+    private async Task<ClientConnection> ConnectAsync(string address, bool isForFetches = false)
+    {
+        if (_connections.TryGetValue((address, isForFetches), out ClientConnection? open)) return open;
+        try
+        {
+            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, patience, stop);
+        }
+        catch (ConnectionLostException e)
+        {
+            throw new ConnectionLostException(null, $"{e.Message}. {dialer.AdviceForNamed}");
+        }
+    }
+}

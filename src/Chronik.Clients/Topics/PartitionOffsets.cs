@@ -1,0 +1,57 @@
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>Finds the start and the end of partitions, or the offset at a time.</summary>
+internal static class PartitionOffsets
+{
+    public const long End = -1;
+    public const long Start = -2;
+
+    private const short Version = 5;
+
+    /// <summary>Asks the leaders for offsets.</summary>
+    /// <param name="timestamp">
+    /// <see cref="Start"/>, <see cref="End"/>, or milliseconds since 1970 for the first record from then on.
+    /// </param>
+    /// <param name="isCommitted">Whether the end is before the first open transaction.</param>
+    /// <returns>The offset for each partition; -1 if it has no record from that time on.</returns>
+    public static Task<Dictionary<int, long>> ListAsync(
+        KafkaCluster cluster, string topic, IReadOnlyCollection<int> partitions, long timestamp, bool isCommitted = false) =>
+        partitions.Count == 0 ? Task.FromResult(new Dictionary<int, long>()) : cluster.RetryAsync(topic, async () =>
+        {
+            Dictionary<int, long> offsets = [];
+            foreach (IGrouping<int, int> led in (await cluster.TopicAsync(topic, partitions)).ByLeader(partitions))
+            {
+                ListOffsetsResponse answer = await (await cluster.BrokerAsync(led.Key)).AskAsync(new ListOffsetsRequest
+                {
+                    ReplicaId = -1,
+                    IsolationLevel = isCommitted ? (sbyte)1 : (sbyte)0,
+                    Topics =
+                    [
+                        new()
+                        {
+                            Name = topic,
+                            Partitions = [.. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition
+                            {
+                                PartitionIndex = partition,
+                                Timestamp = timestamp,
+                            })],
+                        },
+                    ],
+                }, Version);
+                foreach (ListOffsetsResponse.ListOffsetsPartitionResponse partition in answer.Topics.SelectMany(one => one.Partitions))
+                {
+                    if (partition.ErrorCode != 0) return (offsets, Refusal.OfLeader(partition.ErrorCode));
+                    offsets[partition.PartitionIndex] = partition.Offset;
+                }
+            }
+
+            return (offsets, KafkaError.None);
+        });
+
+    /// <summary>The offset of a partition; null if it is unknown.</summary>
+    public static long? Find<TPartition>(this Dictionary<TPartition, long> offsets, TPartition partition)
+        where TPartition : notnull => offsets.TryGetValue(partition, out long offset) ? offset : null;
+}

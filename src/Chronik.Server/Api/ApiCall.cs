@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Security;
+using Chronik.Server.Hosting;
+using Chronik.Server.Page;
+
+namespace Chronik.Server.Api;
+
+/// <summary>One request to the API: its parameters, its caller, and a Kafka client with that caller's rights.</summary>
+/// <param name="path">The values of the placeholders in the route's path.</param>
+internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDictionary<string, string> path) : IDisposable
+{
+    /// <summary>How long a read waits for a broker. An election ends well within this time.</summary>
+    public static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(5);
+
+    private const int PackedFromBytes = 1024;
+
+    private static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(30);
+
+    private KafkaCluster? _cluster;
+
+    public ConsoleApi Api => api;
+
+    public HttpContext Context => context;
+
+    public HttpCaller Caller { get; } = HttpCaller.Of(context);
+
+    public MetadataImage Metadata => api.Node.Metadata;
+
+    /// <summary>True if a change is only to be described.</summary>
+    public bool IsDry => Flag("dry-run");
+
+    /// <summary>Connects on first use. Its work ends when the caller goes away.</summary>
+    public KafkaCluster Cluster => _cluster ??= api.Connect(Caller.Client, Patience, context.RequestAborted);
+
+    public TimeSpan Patience { get; init; } = ChangePatience;
+
+    public ListQuery List => new(Text("filter") ?? "", Text("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
+
+    /// <summary>A placeholder of the path.</summary>
+    public string this[string name] => path[name];
+
+    /// <summary>A parameter; null if it is missing or empty.</summary>
+    public string? Text(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
+
+    public int? Number(string name) => Text(name) is { } text ? Parse<int>(name, text) : null;
+
+    public T NumberInPath<T>(string name)
+        where T : struct, System.Numerics.IBinaryInteger<T> => Parse<T>(name, path[name]);
+
+    /// <summary>A parameter without a value is refused: it must not turn a dry run into a change.</summary>
+    public bool Flag(string name) => context.Request.Query.ContainsKey(name) && Choice(name, null, "true", "false") == "true";
+
+    /// <summary>A parameter with one of a few values.</summary>
+    /// <param name="otherwise">The value of a missing parameter.</param>
+    public string Choice(string name, string? otherwise, params string[] values) => (Text(name) ?? otherwise) is { } text
+        && (text == otherwise || values.Contains(text))
+            ? text
+            : throw ApiException.Misuse($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
+
+    /// <summary>The topic that the path names, if the caller has a right on it.</summary>
+    /// <exception cref="ApiException">The right is missing.</exception>
+    /// <exception cref="ClientException">The topic does not exist. Only callers with the right learn that.</exception>
+    public TopicImage Topic(AclOperation needed)
+    {
+        string name = path["topic"];
+        Require(needed, AclResource.Topic(name));
+        return Metadata.Topics.GetValueOrDefault(name) ?? throw Refusal.Of(name, KafkaError.UnknownTopicOrPartition);
+    }
+
+    /// <summary>Refuses the request, with a line in the audit log, unless the caller has a right.</summary>
+    public void Require(AclOperation operation, AclResource resource)
+    {
+        if (Caller.Access?.Allows(Caller.Client, operation, resource.Type, resource.Name) != false) return;
+        string subject = resource == AclResource.Cluster ? "the cluster" : $"{resource.Type.Text().ToLowerInvariant()} {resource.Name}";
+        throw new ApiException(
+            StatusCodes.Status403Forbidden, $"{Caller.Client.Principal} needs the right {operation} on {subject}", resource.Error);
+    }
+
+    public bool May(AclOperation operation, AclResource resource) => Caller.May(operation, resource.Type, resource.Name);
+
+    /// <summary>The operations that the caller may carry out on a resource. The console hides the others.</summary>
+    public IReadOnlyList<string> OperationsOn(AclResource resource) =>
+        [.. Authorizer.OperationsOf(resource.Type).ToArray().Where(operation => May(operation, resource)).Select(one => $"{one}")];
+
+    public async Task<T> ReadAsync<T>(JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return await JsonSerializer.DeserializeAsync(context.Request.Body, type, context.RequestAborted)
+                ?? throw new JsonException("it is null");
+        }
+        catch (JsonException e)
+        {
+            throw ApiException.Misuse($"the body is not understood: {e.Message}");
+        }
+    }
+
+    public static Task WriteAsync<T>(HttpContext context, T value, JsonTypeInfo<T> type) =>
+        WriteAsync(context, JsonSerializer.SerializeToUtf8Bytes(value, type));
+
+    public static Task WriteAsync(HttpContext context, byte[] json)
+    {
+        if (json.Length >= PackedFromBytes && PageFiles.TakesGzip(context.Request))
+        {
+            json = PageFiles.Gzip(json, CompressionLevel.Fastest);
+            context.Response.Headers.ContentEncoding = "gzip";
+        }
+
+        context.Response.ContentType = "application/json; charset=utf-8";
+        context.Response.ContentLength = json.Length;
+        return context.Response.Body.WriteAsync(json, context.RequestAborted).AsTask();
+    }
+
+    public void Dispose() => _cluster?.Dispose();
+
+    private static T Parse<T>(string name, string text)
+        where T : struct, System.Numerics.IBinaryInteger<T> => T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out T number)
+            ? number
+            : throw ApiException.Misuse($"{name}={text}: must be a whole number from 0");
+}

@@ -1,0 +1,114 @@
+using Chronik.Clients;
+using Chronik.Server.Hosting;
+using Chronik.Server.Page;
+using static Chronik.Server.Api.ApiRoute;
+
+namespace Chronik.Server.Api;
+
+/// <summary>All routes below /api/v1. A route is for the callers that a Kafka port would serve, unless it names another audience.</summary>
+internal static class ApiRoutes
+{
+    private const string Lines = "application/x-ndjson";
+
+    private static readonly ApiParameter Internal = new("internal", "boolean", "true: also the topics that brokers use themselves");
+    private static readonly ApiParameter Problems = new("problems", "boolean", "true: only partitions with problems");
+    private static readonly ApiParameter GroupId = new("id", "string", "The group's id, if a path cannot hold it. It replaces {group}");
+
+    private static readonly ApiParameter[] Paging =
+    [
+        new("filter", "string", "Only rows whose name contains this text"),
+        new("offset", "integer", "How many rows to skip"),
+        new("limit", "integer", $"How many rows to return: {ListQuery.Rows} by default, {ListQuery.RowsMax} at most"),
+    ];
+
+    private static readonly ApiParameter[] Formats =
+    [
+        new("key", "string", $"The format of keys: {string.Join(", ", ValueFormats.All)}. By default, each key's bytes decide"),
+        new("value", "string", "The format of values, as for keys"),
+    ];
+
+    private static readonly ApiParameter[] Search =
+    [
+        new("from", "string", $"The start of the range: {Position.Forms}; or a bookmark of an earlier answer. By default start"),
+        new("to", "string", "The end of the range, in the same forms. By default end"),
+        Order("oldest (the default) or newest: which records come first"),
+        new("filter", "string", $"Only matching records: {RecordFilter.Forms}"),
+        new("partition", "integer", "Only this partition"),
+        new("limit", "integer", $"How many records to return: {RecordsApi.Records} by default, {RecordsApi.RecordsMax} at most"),
+        .. Formats,
+    ];
+
+    public static IReadOnlyList<ApiRoute> All { get; } = [.. OfCluster(), .. OfTopics(), .. OfRecords(), .. OfGroups()];
+
+    private static ApiParameter Order(string orders) => new("order", "string", orders);
+
+    private static ApiRoute[] OfCluster() =>
+    [
+        new("GET", "openapi.json", "This document", call => ApiCall.WriteAsync(call.Context, OpenApi.Document))
+        {
+            Audience = HttpAudience.Both,
+        },
+        Get("session", "The caller, and its rights on the cluster", ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync)
+            with { Audience = HttpAudience.Both },
+        Get("cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",
+            PageJson.Default.ClusterReport, call => call.Api.Page.ClusterAsync()) with { Audience = HttpAudience.Operators },
+        Get("nodes", "The nodes", ApiJson.Default.IReadOnlyListNodeRow, async call => (await call.Api.Page.ClusterAsync()).Nodes)
+            with { Audience = HttpAudience.Operators },
+        Change("POST", "nodes/{node}/drain", "Move all replicas of a node to other nodes", call => ClusterApi.DrainAsync(call, true)),
+        Change("DELETE", "nodes/{node}/drain", "Use a drained node again", call => ClusterApi.DrainAsync(call, false)),
+        Get("partitions", "The partitions of all topics", PageJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
+            [.. Paging, Order("name (the default), lag or size"), Problems, Internal]) with { Audience = HttpAudience.Operators },
+        Get("rights", "The access control list, and the users", ApiJson.Default.RightsPage, RightsApi.RightsAsync, Paging),
+        Get("quotas", "The quotas of users, clients and addresses", ApiJson.Default.QuotaPage, RightsApi.QuotasAsync, Paging),
+    ];
+
+    private static ApiRoute[] OfTopics() =>
+    [
+        Get("topics", "The topics", ApiJson.Default.TopicPage, TopicsApi.ListAsync,
+            [.. Paging, Order("name (the default), partitions, records or size"), Internal]),
+        Change("POST", "topics", "Create a topic", ApiJson.Default.TopicCreation, TopicChangesApi.CreateAsync),
+        Get("topics/{topic}", "A topic, and the caller's rights on it", ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),
+        Change("DELETE", "topics/{topic}", "Delete a topic with its records", TopicChangesApi.DeleteAsync),
+        Get("topics/{topic}/partitions", "The partitions of a topic", PageJson.Default.PartitionPage, TopicsApi.PartitionsAsync,
+            [.. Paging, Problems]),
+        Change("POST", "topics/{topic}/partitions", "Add partitions", ApiJson.Default.TopicGrowth, TopicChangesApi.GrowAsync),
+        Get("topics/{topic}/settings", "The settings of a topic", ApiJson.Default.IReadOnlyListSettingRow, TopicsApi.SettingsAsync),
+        Change("PATCH", "topics/{topic}/settings", "Change settings. Null gives a setting its default",
+            ApiJson.Default.DictionaryStringString, TopicChangesApi.AlterAsync),
+    ];
+
+    private static ApiRoute[] OfRecords() =>
+    [
+        new("GET", "topics/{topic}/records", "Search records. Each line has a record or the progress; the last one says why it ended",
+            call => RecordsApi.SearchAsync(call, null)) { Parameters = Search, Answer = ApiJson.Default.SearchLine, ContentType = Lines },
+        new("POST", "topics/{topic}/search", "The same search, with the range in the body: bookmarks of many partitions are long",
+            async call => await RecordsApi.SearchAsync(call, await call.ReadAsync(ApiJson.Default.SearchRange)))
+        {
+            Parameters = Search,
+            Body = ApiJson.Default.SearchRange,
+            Answer = ApiJson.Default.SearchLine,
+            ContentType = Lines,
+        },
+        Change("POST", "topics/{topic}/records", "Write a record. The body is an object as `chronik produce --json` reads it",
+            ApiJson.Default.JsonElement, RecordsApi.WriteAsync, new ApiParameter("partition", "integer", "By default the key decides")),
+        Change("DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
+        Get("topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
+            ApiJson.Default.ShownRecord, RecordsApi.OneAsync, Formats),
+        new("GET", "topics/{topic}/records/{partition}/{offset}/{part}",
+            "Download a record's key or value, or the whole record as `chronik consume --json` prints it", RecordsApi.DownloadAsync)
+        {
+            ContentType = "application/octet-stream",
+        },
+    ];
+
+    private static ApiRoute[] OfGroups() =>
+    [
+        Get("groups", "The groups with their lag", PageJson.Default.GroupPage, GroupsApi.ListAsync,
+            [.. Paging, Order("name (the default) or lag"), new("topic", "string", "Only groups that read this topic, with their lag there")])
+            with { Audience = HttpAudience.Both },
+        Get("groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
+            ApiJson.Default.GroupAnswer, GroupsApi.DescribeAsync, [.. Paging, Order("name (the default) or lag"), GroupId]),
+        Change("POST", "groups/{group}/reset", "Change the offsets of a group without members", ApiJson.Default.OffsetReset,
+            GroupsApi.ResetAsync, GroupId),
+    ];
+}

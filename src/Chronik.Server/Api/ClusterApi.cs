@@ -1,0 +1,60 @@
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Server.Api;
+
+/// <summary>The caller's session, and changes of nodes.</summary>
+internal static class ClusterApi
+{
+    public static Task<SessionAnswer> SessionAsync(ApiCall call)
+    {
+        NodeId self = call.Api.Node.Id;
+        string? kafka = call.Metadata.Brokers.GetValueOrDefault(self)?.Endpoints.Select(one => $"{one.Host}:{one.Port}").FirstOrDefault();
+        bool mayCreate = call.May(AclOperation.Create, AclResource.Cluster)
+            || call.Caller.Access!.AllowsAny(call.Caller.Client, AclOperation.Create, AclResourceType.Topic);
+        return Task.FromResult(new SessionAnswer(
+            call.Caller.Client.Principal.Text, self.Value, kafka, call.OperationsOn(AclResource.Cluster), mayCreate,
+            call.Caller.WhyNoClient));
+    }
+
+    /// <param name="drains">False to use the node again.</param>
+    public static async Task<Change> DrainAsync(ApiCall call, bool drains)
+    {
+        call.Require(AclOperation.Alter, AclResource.Cluster);
+        NodeId id = new(call.NumberInPath<int>("node"));
+        MetadataImage image = call.Metadata;
+        if (!image.Brokers.ContainsKey(id))
+            throw new ApiException(StatusCodes.Status404NotFound, $"No node has the id {id}.", KafkaError.BrokerIdNotRegistered);
+        Change change = drains ? DescribeDrain(image, id) : new Change(
+            $"Use node {id} again. Moves away from it are cancelled, and it gets replicas and leaders again.",
+            Words.Command("cluster", "drain", $"{id}", "--cancel"));
+        if (call.IsDry) return change;
+        ItemResult result = await call.Api.Node.Operator.DrainAsync(id, drains);
+        Refusal.Require($"node {id}", (short)result.Error, result.Message);
+        call.Api.Page.NoteChange();
+        return change;
+    }
+
+    private static Change DescribeDrain(MetadataImage image, NodeId id)
+    {
+        HashSet<NodeId> others = [.. image.Brokers.Values.Where(other => other.Id != id && other.IsOpen).Select(other => other.Id)];
+        if (others.Count == 0)
+        {
+            throw new ApiException(
+                StatusCodes.Status409Conflict, $"No other node is live and in use, so the replicas of node {id} cannot move.",
+                KafkaError.PolicyViolation);
+        }
+
+        PartitionImage[] held = [.. image.Topics.Values.SelectMany(topic => topic.Partitions).Where(one => one.Replicas.Contains(id))];
+        int stuck = held.Count(partition => others.All(partition.Replicas.Contains));
+        return new Change(
+            $"Drain node {id}. Other nodes take over its leaderships and its {Words.Count(held.Length, "replica")}. It gets no new ones, "
+            + "and keeps running. Clients follow by themselves.", Words.Command("cluster", "drain", $"{id}"))
+        {
+            Warnings = stuck == 0 ? [] :
+                [$"{Words.Count(stuck, "replica")} cannot move until you add a node: all other nodes have these partitions already."],
+        };
+    }
+}

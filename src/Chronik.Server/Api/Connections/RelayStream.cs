@@ -1,0 +1,86 @@
+using Chronik.Broker;
+using Chronik.Model;
+using Chronik.Security;
+using Chronik.Server.Page;
+
+namespace Chronik.Server.Api;
+
+/// <summary>
+/// A Kafka connection to another node, which serves it in the caller's name (<see cref="Relays"/>). The bytes travel in questions between
+/// nodes, so the console needs no Kafka port and no login there.
+/// </summary>
+internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller, TimeSpan patience) : Stream
+{
+    private readonly Guid _id = Guid.NewGuid();
+    private readonly MemoryStream _unsent = new();
+    private ReadOnlyMemory<byte> _unread;
+    private bool _isOpen;
+
+    public override bool CanRead => true;
+
+    public override bool CanWrite => true;
+
+    public override bool CanSeek => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    /// <summary>Keeps the last piece of a request back. It leaves with the question for the answer.</summary>
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        while (!buffer.IsEmpty)
+        {
+            if (_unsent.Length == Relays.PieceBytes) await SendAsync(RelayAction.Write, cancellationToken);
+            int count = Math.Min(buffer.Length, Relays.PieceBytes - (int)_unsent.Length);
+            _unsent.Write(buffer.Span[..count]);
+            buffer = buffer[count..];
+        }
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (_unread.IsEmpty) _unread = await SendAsync(RelayAction.Read, cancellationToken);
+        int count = Math.Min(buffer.Length, _unread.Length);
+        _unread[..count].CopyTo(buffer);
+        _unread = _unread[count..];
+        return count;
+    }
+
+    public override void Flush()
+    {
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    protected override void Dispose(bool disposing)
+    {
+        // If this question is lost, the other node closes the connection when it has been idle.
+        if (_isOpen) _ = AskAsync(new RelayPiece(_id, RelayAction.Close, []));
+        _isOpen = false;
+        base.Dispose(disposing);
+    }
+
+    private async Task<byte[]> SendAsync(RelayAction action, CancellationToken stop)
+    {
+        RelayPiece piece = new(_id, action, _unsent.ToArray());
+        if (!_isOpen) piece = piece with { User = caller.Principal.Name, Host = caller.Host };
+        _isOpen = true;
+        _unsent.SetLength(0);
+        NodeReply reply = await AskAsync(piece).WaitAsync(stop);
+        return reply.Answer?.Relayed ?? throw new IOException(reply.Why ?? "its version is too old for the console");
+    }
+
+    private Task<NodeReply> AskAsync(RelayPiece piece) =>
+        node.QuestionAsync(other, new NodeQuestion { About = NodeQuestion.Relay, Piece = piece }, patience);
+}

@@ -1,0 +1,117 @@
+using System.Globalization;
+using Chronik.Clients;
+using Chronik.Model;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Says why a group is behind, and what helps. The most important finding comes first.</summary>
+internal static class GroupFindings
+{
+    private const string Good = "good";
+    private const string Note = "note";
+    private const string Warn = "warn";
+    private const int SkewFrom = 100; // A smaller lag is normal between two commits.
+    private const long TrendMinMs = 15_000; // Three times the usual interval of commits.
+    private const long TrendMaxMs = 60_000;
+
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
+
+    public static IReadOnlyList<Finding> Of(GroupDetails group, LagPast past)
+    {
+        long lag = group.Partitions.Sum(row => row.Lag ?? 0);
+        bool isWorking = group is { Members.Count: > 0, State: "Stable" };
+        Finding?[] all = isWorking
+            ? [Unknown(group), Unread(group), Stuck(group, past), Trend(past.Samples), Skew(group, lag), Idle(group)]
+            : [group.Members.Count == 0 ? Empty(lag) : Rebalance(group), Unknown(group)];
+        List<Finding> found = [.. all.OfType<Finding>()];
+        if (isWorking && found.TrueForAll(finding => finding.Level == Note))
+        {
+            found.Insert(0, lag == 0
+                ? new Finding(Good, "The group has read everything.")
+                : new Finding(Note, $"The group has members, and {Words.Count(lag, "record")} left to read."));
+        }
+
+        return found;
+    }
+
+    private static Finding Empty(long lag) => lag == 0
+        ? new Finding(Note, "No consumer of this group is running.")
+        : new Finding(
+            Warn, $"No consumer of this group is running, so it has {Words.Count(lag, "record")} left to read.",
+            "Start its consumers: they continue at the committed offsets. To skip or repeat records, reset the offsets first.");
+
+    private static Finding Rebalance(GroupDetails group)
+    {
+        Dictionary<string, string> names = group.Members.DistinctBy(one => one.Id).ToDictionary(one => one.Id, NameOf);
+        MemberRow[] waiting = [.. group.Members.Where(member => member.WaitsFor.Count > 0)];
+        string waits = waiting.Length == 0 ? "" : $" {Words.Some(waiting.Select(NameOf))} {(waiting.Length == 1 ? "waits" : "wait")} for "
+            + $"{Words.Some(waiting.SelectMany(member => member.WaitsFor).Distinct().Select(id => names[id]))}.";
+        const string Slow = "If this lasts, a member does not poll. It is removed after max.poll.interval.ms.";
+        return group.State switch
+        {
+            "PreparingRebalance" => new(Warn, $"The group rebalances: all members must join again.{waits}", Slow),
+            "CompletingRebalance" =>
+                new(Warn, "The group rebalances: all members wait for the one that assigns the partitions.", "If this lasts, read its log."),
+            "NotReady" => new(Warn, "The application waits for topics that are missing.", "Its log names them."),
+            _ => new(Warn, $"The group rebalances: partitions move between members, and the others are read on.{waits}", Slow),
+        };
+    }
+
+    private static Finding? Unknown(GroupDetails group) => NamesOf(group.Partitions.Where(row => row.Lag is null)) is { Length: > 0 } names
+        ? new Finding(Warn, $"The lag of {names} is unknown.", "Check that these partitions have leaders.")
+        : null;
+
+    private static Finding? Unread(GroupDetails group) =>
+        NamesOf(group.Partitions.Where(row => row is { Lag: > 0, Client: null })) is { Length: > 0 } names
+            ? new Finding(Warn, $"No member reads {names}.", "Check the topics that the members subscribe to.")
+            : null;
+
+    private static Finding? Stuck(GroupDetails group, LagPast past)
+    {
+        LagRow[] stuck = [.. group.Partitions.Where(row => StandingOf(row) > StuckAfter)];
+        return stuck.Length == 0 ? null : new Finding(
+            Warn,
+            $"{Words.Some(stuck.Select(row => row.Client!).Distinct())} has committed nothing in {NamesOf(stuck)} for "
+            + $"{Words.Duration(stuck.Min(StandingOf))}, although records wait.",
+            "The consumer may hang, or fail at one record again and again. Open the next record of that partition, and read its log.");
+
+        TimeSpan StandingOf(LagRow row) => past.Standing.GetValueOrDefault(new TopicPartition(row.Topic, row.Partition));
+    }
+
+    private static Finding? Trend(IReadOnlyList<LagSample> samples)
+    {
+        if (samples is not [.., { Lag: >= SkewFrom and { } lag, End: { } end } now]) return null;
+        if (samples.First(sample => now.Time - sample.Time <= TrendMaxMs) is not { Lag: { } lagThen, End: { } endThen } then
+            || now.Time - then.Time < TrendMinMs) return null;
+        double seconds = (now.Time - then.Time) / 1000.0;
+        double written = (end - endThen) / seconds;
+        double read = written - ((lag - lagThen) / seconds);
+        if (written < 0 || read <= 0) return null; // The group was reset, or it stands still.
+        string rates = string.Create(CultureInfo.InvariantCulture, $"it reads {read:#,0.#} records a second, and {written:#,0.#} arrive");
+
+        // Members commit every few seconds, so the lag of a group that keeps up goes up and down by that much.
+        if (lag <= written * TrendMinMs / 1000) return new Finding(Good, $"The group keeps up: {rates}.");
+        return read > written
+            ? new Finding(
+                Note, $"The group catches up: {rates}. At this rate it needs "
+                + $"{Words.Duration(TimeSpan.FromSeconds(Math.Min(lag / (read - written), int.MaxValue)))}.")
+            : new Finding(Warn, $"The group does not catch up: {rates}.", "Add members, up to one for each partition, or make them faster.");
+    }
+
+    private static Finding? Skew(GroupDetails group, long lag) =>
+        lag >= SkewFrom && group.Partitions.Count > 2 && group.Partitions.MaxBy(row => row.Lag) is { } worst && worst.Lag > lag * 0.8
+            ? new Finding(
+                Note, $"{worst.Topic}-{worst.Partition} has {worst.Lag * 100 / lag} % of the lag.",
+                "Either one key has most records, or the member that reads this partition is slow.")
+            : null;
+
+    private static Finding? Idle(GroupDetails group) =>
+        group.Partitions.Count > 0 && group.Members.Where(member => member.Partitions.Count == 0).Select(NameOf).ToList() is [_, ..] idle
+            ? new Finding(
+                Note, $"Without a partition: {Words.Some(idle)}.", "Only one member reads a partition. More members need more partitions.")
+            : null;
+
+    private static string NameOf(MemberRow member) => $"{member.Client}{member.Host}";
+
+    private static string NamesOf(IEnumerable<LagRow> rows) => Words.Some(rows.Select(row => $"{row.Topic}-{row.Partition}"));
+}

@@ -1,0 +1,92 @@
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Server.Page;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Lists, describes and resets groups.</summary>
+internal static class GroupsApi
+{
+    private const int RangesMax = 20;
+
+    public static Task<GroupPage> ListAsync(ApiCall call) => call.Api.Page.Groups.PageAsync(
+        call.List with { Order = call.Choice("order", "name", "name", "lag") }, call.Text("topic"), call.Caller.Sees);
+
+    public static async Task<GroupAnswer> DescribeAsync(ApiCall call)
+    {
+        ListQuery query = call.List;
+        bool isRanked = call.Choice("order", "name", "name", "lag") == "lag";
+        GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
+        LagPast past = call.Api.Lags.Watch(call.Caller.Client, group);
+        Dictionary<TopicPartition, long?> lags = group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
+        LagRow[] rows = [.. group.Partitions.Where(row => query.Matches($"{row.Topic}-{row.Partition}"))];
+        IEnumerable<MemberSummary> members = group.Members
+            .OrderBy(member => member.WaitsFor.Count == 0).ThenBy(member => member.Partitions.Count > 0)
+            .ThenBy(member => member.Id, StringComparer.Ordinal).Take(ListQuery.RowsMax)
+            .Select(member => new MemberSummary(
+                member.Id, member.Client, member.Host.TrimStart('/'), InShort(member.Partitions),
+                Total(member.Partitions.Select(one => lags.GetValueOrDefault(one))), member.WaitsFor));
+        return new GroupAnswer(
+            group.Group, group.Kind, group.State, Total(lags.Values), [.. group.Partitions.Select(row => row.Topic).Distinct()],
+            GroupFindings.Of(group, past), group.Members.Count, [.. members], rows.Length, query.Offset,
+            query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows), past.Samples,
+            call.OperationsOn(AclResource.Group(group.Group)));
+    }
+
+    public static async Task<Change> ResetAsync(ApiCall call, OffsetReset asked)
+    {
+        string id = IdOf(call, AclOperation.Read);
+        GroupReset reset = await GroupReset.PlanAsync(
+            call.Cluster, id, Position.Parse(asked.To, DateTimeOffset.Now), asked.Topic is { } named ? [named] : null,
+            asked.Partition is { } one ? [one] : null);
+
+        // The broker would refuse some topics, and commit the others.
+        foreach (string topic in reset.Rows.Select(row => row.Topic).Distinct()) call.Require(AclOperation.Read, AclResource.Topic(topic));
+        if (!call.IsDry) await reset.ApplyAsync(call.Cluster);
+        List<string> command = ["group", "reset", id, "--to", asked.To];
+        if (asked.Topic is not null) command.AddRange("-t", asked.Topic);
+        if (asked.Partition is not null) command.AddRange("-p", $"{asked.Partition}");
+        long again = reset.Rows.Sum(row => Math.Max(0, row.From - row.To ?? 0));
+        long skipped = reset.Rows.Sum(row => Math.Max(0, row.To - row.From ?? 0));
+        List<string> warnings = [];
+        if (again > 0) warnings.Add($"The group will read {Words.Count(again, "record")} again.");
+        if (skipped > 0) warnings.Add($"The group will skip {Words.Count(skipped, "record")}.");
+        int moved = reset.Rows.Count(row => row.From != row.To);
+        return new Change(
+            moved == 0 ? $"The group {id} is at this position already." : $"Move the group {id} in {Words.Count(moved, "partition")}.",
+            Words.Command([.. command, "--execute"]))
+        {
+            Warnings = warnings,
+            Offsets = reset.Rows,
+        };
+    }
+
+    /// <summary>The sum of some figures; null if there are none, or if one is unknown.</summary>
+    public static long? Total(IEnumerable<long?> figures) => figures.DefaultIfEmpty().Aggregate((sum, figure) => sum + figure);
+
+    private static string IdOf(ApiCall call, AclOperation needed)
+    {
+        string id = call.Context.Request.Query.ContainsKey("id") ? call.Text("id") ?? "" : call["group"];
+        call.Require(needed, AclResource.Group(id));
+
+        // Asking for a coordinator would create this topic.
+        return call.Metadata.Topics.ContainsKey(TopicNames.ConsumerOffsets) ? id : throw Refusal.Of(id, KafkaError.GroupIdNotFound);
+    }
+
+    /// <summary>Partitions as ranges, such as "orders 0–2, 5; returns 1".</summary>
+    private static string InShort(IEnumerable<TopicPartition> partitions)
+    {
+        IEnumerable<string> topics = partitions.GroupBy(one => one.Topic, one => one.Partition).OrderBy(one => one.Key, StringComparer.Ordinal)
+            .Select(topic =>
+            {
+                // Within a range, the number minus its place in the list is the same.
+                IEnumerable<string> ranges = topic.Order().Index().GroupBy(one => one.Item - one.Index, one => one.Item)
+                    .Select(range => range.Count() == 1 ? $"{range.First()}" : $"{range.First()}–{range.Last()}");
+                return $"{topic.Key} {Words.Some(ranges, RangesMax)}";
+            });
+        string[] all = [.. topics];
+        return string.Join("; ", all.Take(RangesMax)) + (all.Length > RangesMax ? $"; {all.Length - RangesMax} more topics" : "");
+    }
+}

@@ -1,0 +1,28 @@
+using System.Globalization;
+
+namespace Chronik.Server.Api;
+
+/// <summary>An offset for each partition, as text: <c>0@15,2@7</c>. A partition that it does not name is at its start.</summary>
+internal static class Bookmark
+{
+    public static string Write(IEnumerable<KeyValuePair<int, long>> offsets) =>
+        string.Join(',', offsets.Where(one => one.Value > 0).OrderBy(one => one.Key).Select(one => $"{one.Key}@{one.Value}").DefaultIfEmpty("0@0"));
+
+    /// <summary>Null if the text is a position instead.</summary>
+    /// <exception cref="ApiException">The text is neither.</exception>
+    public static Dictionary<int, long>? Read(string text)
+    {
+        if (!text.Contains('@', StringComparison.Ordinal)) return null;
+        Dictionary<int, long> offsets = [];
+        foreach (string one in text.Split(','))
+        {
+            if (one.Split('@') is not [string partition, string offset]
+                || !int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+                || !long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out long at))
+                throw ApiException.Misuse($"{one} is not part of a bookmark, such as 0@15,2@7");
+            offsets[number] = at;
+        }
+
+        return offsets;
+    }
+}

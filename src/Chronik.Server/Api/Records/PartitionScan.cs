@@ -1,0 +1,136 @@
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Server.Api;
+
+/// <summary>The terms that all partitions of a search share.</summary>
+/// <param name="Ahead">How many found records a partition keeps before the search takes them.</param>
+internal sealed record ScanTerms(RecordFilter Filter, RecordViewer Viewer, bool IsNewestFirst, int Ahead);
+
+/// <summary>
+/// One partition of a search: the range that is left, and the records that were found but not yet taken. It decides where to fetch, and
+/// reads the answers.
+/// </summary>
+/// <remarks>
+/// A log can only be read forwards. For the newest records first, the scan reads a window at the end of the range, then the one before it.
+/// Windows grow while few records match.
+/// </remarks>
+/// <param name="low">The first offset of the range.</param>
+/// <param name="high">The offset after the range.</param>
+/// <param name="stable">The last stable offset.</param>
+internal sealed class PartitionScan(ScanTerms terms, int partition, long low, long high, long stable)
+{
+    private const int WindowGrowth = 8;
+    private const int WindowFetchesMax = 4;
+
+    private readonly Queue<ShownRecord> _window = new(); // The newest matches of the current window.
+    private long _low = low;
+    private long _high = high;
+    private long _width = terms.Ahead;
+    private long _from = terms.IsNewestFirst ? Math.Max(low, high - terms.Ahead) : low; // The start of the current window.
+    private long _at = terms.IsNewestFirst ? Math.Max(low, high - terms.Ahead) : low;
+    private long _windowBytes;
+    private long _windowOffsets;
+    private long? _windowTime;
+    private bool _hasDropped;
+
+    public int Partition => partition;
+
+    /// <summary>The found records, in the order of the search.</summary>
+    public Queue<ShownRecord> Found { get; } = new();
+
+    /// <summary>The timestamp of the last record that was read; null before the first one.</summary>
+    public long? Time { get; private set; }
+
+    /// <summary>True while the scan has nothing to give, but could find more.</summary>
+    public bool IsHungry => Found.Count == 0 && _low < _high;
+
+    /// <summary>The offset to fetch next.</summary>
+    public long At => _at;
+
+    public bool IsStable => _at < stable;
+
+    /// <summary>Where another search continues, so that no record is missed or repeated.</summary>
+    public long Mark => Found.TryPeek(out ShownRecord? next) ? next.Offset + (terms.IsNewestFirst ? 1 : 0) : terms.IsNewestFirst ? _high : _low;
+
+    /// <summary>How many offsets are left after <see cref="Mark"/>.</summary>
+    public long Left => Math.Max(0, terms.IsNewestFirst ? Mark - _low : _high - Mark);
+
+    /// <summary>The records before an offset were deleted while the search ran.</summary>
+    public void SkipTo(long start)
+    {
+        _low = Math.Min(_high, Math.Max(_low, start));
+        BeginWindow();
+    }
+
+    /// <summary>Reads the answer to a fetch at <see cref="At"/>. Returns false if it has no batch.</summary>
+    /// <param name="fetchBytes">How many bytes the next fetch may return.</param>
+    public bool Take(FetchResponse.PartitionData answer, int fetchBytes)
+    {
+        bool hasBatch = false;
+        for (FetchedBatches batches = new(answer); _at < _high && batches.MoveNext();)
+        {
+            hasBatch = true;
+            RecordBatchView batch = batches.Batch;
+
+            // The batch is here anyway. Reading all of it saves fetching it again for the next window.
+            if (terms.IsNewestFirst && _at == _from && !terms.Filter.IsEmpty) _from = _at = Math.Clamp(batch.BaseOffset.Value, _low, _at);
+            _windowBytes += batch.Size;
+            _windowOffsets += batch.LastOffsetDelta + 1L;
+            if (!Read(batch, batches.IsHidden)) break;
+            _at = Math.Clamp(batch.NextOffset.Value, _at, _high);
+        }
+
+        if (!terms.IsNewestFirst) _low = _at;
+        else if (_at == _high) EndWindow(fetchBytes);
+        else if (hasBatch && _high - _from > WindowFetchesMax * (_at - _from)) Narrow();
+        return hasBatch;
+    }
+
+    // Returns false if enough records were found.
+    private bool Read(in RecordBatchView batch, bool isHidden)
+    {
+        if (batch.IsControl && !terms.Filter.IsEmpty) return true;
+        foreach (RecordView record in batch.Records())
+        {
+            long offset = record.Offset.Value;
+            if (offset < _at) continue;
+            if (offset >= _high) break;
+            if (Found.Count == terms.Ahead) return false;
+            _at = offset + 1;
+            if (terms.IsNewestFirst) _windowTime ??= record.Timestamp;
+            else Time = record.Timestamp;
+            if (!terms.Filter.Matches(record)) continue;
+            (terms.IsNewestFirst ? _window : Found).Enqueue(terms.Viewer.Show(partition, batch, record, isHidden, stable));
+            if (_window.Count > terms.Ahead) _hasDropped = _window.TryDequeue(out _);
+        }
+
+        return true;
+    }
+
+    private void EndWindow(int fetchBytes)
+    {
+        (_high, Time) = _hasDropped ? (_window.Peek().Offset, _window.Peek().Timestamp) : (_from, _windowTime ?? Time);
+        foreach (ShownRecord record in _window.Reverse()) Found.Enqueue(record);
+
+        // The next window should fit into one fetch.
+        long fitting = (long)(0.8 * fetchBytes * Math.Max(1, _windowOffsets) / Math.Max(1, _windowBytes));
+        _width = Math.Max(1, Math.Min(fitting, _window.Count < terms.Ahead ? _width * WindowGrowth : _width));
+        if (_windowTime is null) _width = Math.Max(_width, Math.Min(2 * (_at - _from), long.MaxValue / WindowGrowth)); // Compacted.
+        BeginWindow();
+    }
+
+    // The records are larger than expected. The newest ones should not wait for a long window.
+    private void Narrow()
+    {
+        _width = Math.Max(1, _at - _from);
+        BeginWindow();
+    }
+
+    private void BeginWindow()
+    {
+        _from = _at = terms.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
+        _window.Clear();
+        (_windowBytes, _windowOffsets, _windowTime, _hasDropped) = (0, 0, null, false);
+    }
+}

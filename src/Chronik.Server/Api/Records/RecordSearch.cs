@@ -1,0 +1,203 @@
+using System.Diagnostics;
+using System.Globalization;
+using Chronik.Clients;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Server.Api;
+
+/// <summary>A request for a search.</summary>
+/// <param name="From">A position or a bookmark.</param>
+/// <param name="To">A position or a bookmark.</param>
+/// <param name="Partition">Null for all partitions.</param>
+/// <param name="Records">The most records to return.</param>
+internal sealed record SearchOrder(
+    string Topic, string From, string To, int? Partition, bool IsNewestFirst, int Records, RecordFilter Filter, RecordViewer Viewer);
+
+/// <summary>
+/// Searches the partitions of a topic, and merges their records by time. It fetches only from the partitions that could have the next
+/// record, one fetch at a time. When a limit ends the search, the records found so far are returned, and a bookmark says where to continue.
+/// </summary>
+internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, SearchLimits limits)
+{
+    private const int AheadOfAll = 4000; // Limits the memory for found records, however many partitions there are.
+    private const int FirstFetchBytes = 16 << 10;
+    private const int FetchBytesMax = 512 << 10;
+    private const int PartitionsAtOnce = 200;
+
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(2);
+
+    private readonly long _began = Stopwatch.GetTimestamp();
+    private readonly Dictionary<int, PartitionScan> _scans = [];
+    private readonly SortedSet<int> _unavailable = [];
+    private readonly Dictionary<int, long> _failingSince = [];
+    private Dictionary<int, int> _leaders = [];
+    private Dictionary<int, long> _lows = [];
+    private Dictionary<int, long> _highs = [];
+    private int _fetchBytes = FirstFetchBytes;
+    private long _offsets;
+    private long _bytes;
+
+    /// <summary>Finds the range in each partition.</summary>
+    /// <exception cref="ClientException">The topic, the partition or a position does not exist.</exception>
+    public async Task PrepareAsync()
+    {
+        MetadataResponse.MetadataResponseTopic topic = await LeadersAsync();
+        int[] wanted = topic.Choose(order.Partition is { } one ? [one] : null);
+        int[] led = [.. wanted.Intersect(topic.Led())];
+        _unavailable.UnionWith(wanted.Except(led));
+        Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, order.Topic, led, PartitionOffsets.Start);
+        Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, order.Topic, led, PartitionOffsets.End);
+        _lows = await ResolveAsync(order.From);
+        _highs = await ResolveAsync(order.To);
+        int[] open = [.. led.Where(partition => _lows[partition] < _highs[partition])];
+        Dictionary<int, long> stable = await PartitionOffsets.ListAsync(cluster, order.Topic, open, PartitionOffsets.End, isCommitted: true);
+        ScanTerms terms = new(order.Filter, order.Viewer, order.IsNewestFirst, Math.Clamp(AheadOfAll / (open.Length + 1), 1, order.Records));
+        foreach (int i in open) _scans[i] = new PartitionScan(terms, i, _lows[i], _highs[i], stable[i]);
+        _offsets = _scans.Values.Sum(scan => scan.Left);
+
+        // A partition without a leader keeps its place in the bookmarks.
+        foreach (int partition in _unavailable.Where(_lows.ContainsKey)) _highs.TryAdd(partition, _lows[partition]);
+
+        async Task<Dictionary<int, long>> ResolveAsync(string text)
+        {
+            if (Bookmark.Read(text) is { } marks)
+            {
+                foreach (int partition in led) marks[partition] = Math.Clamp(marks.GetValueOrDefault(partition), starts[partition], ends[partition]);
+                return marks;
+            }
+
+            Position position = Position.Parse(text, DateTimeOffset.Now);
+            if (position == Position.Start || position == Position.End) return new(position == Position.Start ? starts : ends);
+            await position.RequireReachedAsync(cluster, order.Topic, led);
+            return await position.ResolveAsync(cluster, order.Topic, led);
+        }
+    }
+
+    /// <summary>Returns records and lines of progress. The last line says why the search has ended.</summary>
+    public async IAsyncEnumerable<SearchLine> RunAsync()
+    {
+        (string Ended, string? Why)? end = null;
+        long told = 0;
+        for (int count = 0; count < order.Records;)
+        {
+            PartitionScan? best = _scans.Values.Where(scan => scan.Found.Count > 0).MinBy(scan => Rank(scan.Found.Peek().Timestamp));
+            PartitionScan[] hungry = end is null ? Hungry(best) : [];
+            if (hungry.Length > 0)
+            {
+                if (Stopwatch.GetElapsedTime(told) > ProgressInterval)
+                {
+                    told = Stopwatch.GetTimestamp();
+                    yield return new SearchLine(Progress: Progress());
+                }
+
+                end = await TryFetchAsync(hungry);
+                continue;
+            }
+
+            if (best is null) break;
+            count++;
+            yield return new SearchLine(best.Found.Dequeue());
+        }
+
+        bool isDone = _scans.Values.All(scan => scan.Left == 0 || _unavailable.Contains(scan.Partition));
+        (string ended, string? why) = isDone ? ("done", null) : end ?? ("records", $"limit = {order.Records}");
+        yield return new SearchLine(Progress: Progress() with { Ended = ended, Why = why });
+    }
+
+    // Smaller ranks come first.
+    private long Rank(long timestamp) => order.IsNewestFirst ? ~timestamp : timestamp;
+
+    /// <summary>The partitions that may still find a record that comes before the best one so far.</summary>
+    private PartitionScan[] Hungry(PartitionScan? best)
+    {
+        long rank = best is null ? long.MaxValue : Rank(best.Found.Peek().Timestamp);
+        return
+        [
+            .. _scans.Values.Where(scan => scan.IsHungry && !_unavailable.Contains(scan.Partition) && (best is null || RankOf(scan) < rank))
+                .OrderBy(RankOf).Take(PartitionsAtOnce),
+        ];
+
+        long RankOf(PartitionScan scan) => scan.Time is { } time ? Rank(time) : long.MinValue;
+    }
+
+    /// <summary>Fetches once for some partitions. Returns why the search must end; null if it may go on.</summary>
+    private async Task<(string Ended, string? Why)?> TryFetchAsync(PartitionScan[] hungry)
+    {
+        try
+        {
+            bool hasMoved = false;
+            foreach (IGrouping<(int Leader, bool IsStable), PartitionScan> led in hungry.GroupBy(scan => (_leaders.GetValueOrDefault(scan.Partition, -1), scan.IsStable)))
+                hasMoved |= await FetchAsync(led.Key.Leader, led.Key.IsStable, [.. led]);
+            _fetchBytes = Math.Min(FetchBytesMax, 2 * _fetchBytes);
+            if (!hasMoved) await Task.Delay(Pause, cluster.Stop);
+            if (hungry.Any(scan => _failingSince.ContainsKey(scan.Partition))) await LeadersAsync();
+        }
+        catch (Exception e) when (e is ClientException or ConnectionLostException or Protocol.ProtocolException)
+        {
+            return ("error", e.Message);
+        }
+
+        if (_bytes >= limits.Bytes) return ("bytes", $"{SearchLimits.BytesKey} = {Words.Size(limits.Bytes)}");
+        return Stopwatch.GetElapsedTime(_began) < limits.Time
+            ? null
+            : ("time", string.Create(CultureInfo.InvariantCulture, $"{SearchLimits.TimeKey} = {limits.Time.TotalSeconds} s"));
+    }
+
+    // Returns false if no partition has got further.
+    private async Task<bool> FetchAsync(int leader, bool isStable, PartitionScan[] scans)
+    {
+        bool hasMoved = false;
+        List<int> deleted = [];
+        try
+        {
+            foreach (FetchResponse.PartitionData answer in await FetchedBatches.FetchAsync(
+                cluster, leader, order.Topic, scans.Select(scan => KeyValuePair.Create(scan.Partition, scan.At)), isStable, _fetchBytes))
+            {
+                KafkaError error = Refusal.OfLeader(answer.ErrorCode);
+                _bytes += FetchedBatches.BytesOf(answer).Length;
+                if (error == KafkaError.OffsetOutOfRange) deleted.Add(answer.PartitionIndex);
+                else if (error.IsRetriable()) Fail(answer.PartitionIndex);
+                else if (error != KafkaError.None) throw Refusal.Of($"{order.Topic}-{answer.PartitionIndex}", error);
+                else if (_scans[answer.PartitionIndex].Take(answer, _fetchBytes))
+                {
+                    hasMoved = true;
+                    _failingSince.Remove(answer.PartitionIndex);
+                }
+            }
+        }
+        catch (ConnectionLostException lost)
+        {
+            cluster.Forget(lost);
+            foreach (PartitionScan scan in scans) Fail(scan.Partition);
+        }
+
+        foreach ((int partition, long start) in await PartitionOffsets.ListAsync(cluster, order.Topic, deleted, PartitionOffsets.Start))
+            _scans[partition].SkipTo(start);
+        return hasMoved;
+    }
+
+    // A partition gets the time for an election. Then the search goes on without it.
+    private void Fail(int partition)
+    {
+        _failingSince.TryAdd(partition, Stopwatch.GetTimestamp());
+        if (Stopwatch.GetElapsedTime(_failingSince[partition]) > LeaderPatience) _unavailable.Add(partition);
+    }
+
+    private async Task<MetadataResponse.MetadataResponseTopic> LeadersAsync()
+    {
+        MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(order.Topic);
+        _leaders = topic.Partitions.ToDictionary(one => one.PartitionIndex, one => one.LeaderId);
+        return topic;
+    }
+
+    private SearchProgress Progress()
+    {
+        Dictionary<int, long> next = new(order.IsNewestFirst ? _highs : _lows);
+        foreach (PartitionScan scan in _scans.Values) next[scan.Partition] = scan.Mark;
+        long left = _scans.Values.Sum(scan => scan.Left);
+        return new SearchProgress(_offsets - left, left, _bytes, Bookmark.Write(next), Bookmark.Write(_highs), [.. _unavailable]);
+    }
+}

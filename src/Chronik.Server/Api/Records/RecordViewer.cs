@@ -1,0 +1,42 @@
+using System.Text;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Makes records ready to show. Long keys and values are cut here, so that they never reach a browser's page.</summary>
+/// <param name="keyFormat">One of <see cref="ValueFormats.All"/>, or auto.</param>
+/// <param name="valueFormat">The same for values.</param>
+/// <param name="isOpened">True for a single record, false for a row of a list.</param>
+internal sealed class RecordViewer(string keyFormat, string valueFormat, bool isOpened)
+{
+    private readonly ValueFormats _formats = new();
+    private readonly int _textBytes = isOpened ? 64 << 10 : 300;
+    private readonly int _headerBytes = isOpened ? 1024 : 60;
+    private readonly int _headers = isOpened ? 100 : 4;
+
+    /// <param name="isHidden">True if consumers with read_committed pass over the batch.</param>
+    /// <param name="stable">The last stable offset of the partition.</param>
+    public ShownRecord Show(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable)
+    {
+        ShownRecord shown = new(partition, record.Offset.Value, record.Timestamp);
+        if (batch.IsControl) return shown with { Marker = TransactionMarkers.Read(batch) is { IsCommit: true } ? "commit" : "abort" };
+        List<ShownHeader> headers = [];
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (headers.Count == _headers) break;
+            headers.Add(new ShownHeader(
+                Encoding.UTF8.GetString(ValueFormats.Beginning(header.Key, _headerBytes)),
+                header.IsValueNull ? null : _formats.Show(header.Value, ValueFormats.Auto, _headerBytes, hasLines: false)));
+        }
+
+        return shown with
+        {
+            Key = record.IsKeyNull ? null : _formats.Show(record.Key, keyFormat, _textBytes, isOpened),
+            Value = record.IsValueNull ? null : _formats.Show(record.Value, valueFormat, _textBytes, isOpened),
+            Headers = headers,
+            HeaderCount = record.HeaderCount,
+            Transaction = !batch.IsTransactional ? null : record.Offset.Value >= stable ? "pending" : isHidden ? "aborted" : "committed",
+        };
+    }
+}

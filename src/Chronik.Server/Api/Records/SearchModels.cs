@@ -1,0 +1,59 @@
+using System.Text.Json.Serialization;
+
+namespace Chronik.Server.Api;
+
+/// <summary>A key or a value as text that is ready to show. Browsers never parse it, so large numbers stay exact.</summary>
+/// <param name="Format">One of <see cref="ValueFormats.All"/>.</param>
+/// <param name="Bytes">The size of the whole key or value.</param>
+/// <param name="IsCut">True if the text is only the beginning.</param>
+internal sealed record ShownValue(string Format, string Text, int Bytes, bool IsCut);
+
+/// <param name="Value">Null for a header without a value.</param>
+internal sealed record ShownHeader(string Name, ShownValue? Value);
+
+/// <param name="Timestamp">In milliseconds since 1970; -1 for none.</param>
+internal sealed record ShownRecord(int Partition, long Offset, long Timestamp)
+{
+    /// <summary>Null for a record without a key.</summary>
+    public ShownValue? Key { get; init; }
+
+    /// <summary>Null for a tombstone, which deletes its key from a compacted topic.</summary>
+    public ShownValue? Value { get; init; }
+
+    /// <summary>The first headers.</summary>
+    public IReadOnlyList<ShownHeader> Headers { get; init; } = [];
+
+    public int HeaderCount { get; init; }
+
+    /// <summary>
+    /// committed or aborted; pending behind the first open transaction, where consumers with read_committed wait. Null outside transactions.
+    /// </summary>
+    public string? Transaction { get; init; }
+
+    /// <summary>commit or abort for the marker that ends a transaction; null for a record of a client.</summary>
+    public string? Marker { get; init; }
+}
+
+/// <summary>The range of a search, as positions or bookmarks. Null leaves the parameter of the same name in force.</summary>
+internal sealed record SearchRange(string? From = null, string? To = null);
+
+/// <summary>How far a search has read.</summary>
+/// <param name="Read">How many offsets are done.</param>
+/// <param name="Left">How many offsets of the range are left.</param>
+/// <param name="Bytes">How many bytes the search has fetched.</param>
+/// <param name="Next">The bookmark to continue with: as from if the oldest records come first, otherwise as to.</param>
+/// <param name="End">The bookmark of the range's end. As from, it gives the records that have arrived since.</param>
+/// <param name="Unavailable">The partitions that could not be read. Their records are missing, also in the counts.</param>
+internal sealed record SearchProgress(long Read, long Left, long Bytes, string Next, string End, IReadOnlyList<int> Unavailable)
+{
+    /// <summary>Why the search has ended: done, records, bytes, time or error. Null while it runs.</summary>
+    public string? Ended { get; init; }
+
+    /// <summary>The limit that has ended the search, with its key; or the error.</summary>
+    public string? Why { get; init; }
+}
+
+/// <summary>A line of a search's answer. It has one of its two fields.</summary>
+internal sealed record SearchLine(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] ShownRecord? Record = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] SearchProgress? Progress = null);

@@ -1,0 +1,185 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Turns the bytes of keys and values into text. Numbers are big-endian, as Kafka's serializers write them.</summary>
+internal sealed class ValueFormats
+{
+    public const string Auto = "auto";
+    public const string Text = "text";
+    public const string Json = "json";
+    public const string MessagePack = "msgpack";
+    public const string Integer = "int";
+    public const string Float = "float";
+    public const string Uuid = "uuid";
+    public const string Hex = "hex";
+
+    /// <summary>The most bytes of a letter in UTF-8.</summary>
+    public const int LetterBytesMax = 4;
+
+    private const int UuidBytes = 16;
+    private const int HexRow = 16;
+
+    public static readonly string[] All = [Text, Json, MessagePack, Integer, Float, Uuid, Hex];
+
+    // Control characters, except for tabs and ends of lines.
+    private static readonly SearchValues<byte> Controls =
+        SearchValues.Create([.. Enumerable.Range(0, 0x20).Where(one => one is not ('\t' or '\n' or '\r')).Select(one => (byte)one), 0x7f]);
+
+    private readonly ArrayBufferWriter<byte> _unpacked = new();
+    private readonly ArrayBufferWriter<byte> _laidOut = new();
+
+    public static bool IsText(ReadOnlySpan<byte> bytes) => !bytes.ContainsAny(Controls) && Utf8.IsValid(bytes);
+
+    /// <summary>True if the bytes begin like an object or an array.</summary>
+    public static bool IsLikelyJson(ReadOnlySpan<byte> bytes) => bytes.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..];
+
+    /// <summary>The format of bytes that are no text, by their length: a number or a UUID. Null for other lengths.</summary>
+    public static string? FormatByLength(ReadOnlySpan<byte> bytes) => bytes.Length switch
+    {
+        2 or 4 => Integer,
+
+        // As integers, these bytes would be above 4e18.
+        8 => Math.Abs(BinaryPrimitives.ReadDoubleBigEndian(bytes)) is > 1e-9 and < 1e15 ? Float : Integer,
+        UuidBytes => Uuid,
+        _ => null,
+    };
+
+    /// <summary>Writes a number or a UUID in UTF-8. Returns false if the bytes do not have the length of that format.</summary>
+    public static bool TryScalar(ReadOnlySpan<byte> bytes, string? format, Span<byte> text, out int length)
+    {
+        length = 0;
+        CultureInfo plain = CultureInfo.InvariantCulture;
+        return (format, bytes.Length) switch
+        {
+            (Integer, 1) => ((sbyte)bytes[0]).TryFormat(text, out length, default, plain),
+            (Integer, 2) => BinaryPrimitives.ReadInt16BigEndian(bytes).TryFormat(text, out length, default, plain),
+            (Integer, 4) => BinaryPrimitives.ReadInt32BigEndian(bytes).TryFormat(text, out length, default, plain),
+            (Integer, 8) => BinaryPrimitives.ReadInt64BigEndian(bytes).TryFormat(text, out length, default, plain),
+            (Float, 4) => BinaryPrimitives.ReadSingleBigEndian(bytes).TryFormat(text, out length, default, plain),
+            (Float, 8) => BinaryPrimitives.ReadDoubleBigEndian(bytes).TryFormat(text, out length, default, plain),
+            (Uuid, UuidBytes) => new Guid(bytes, bigEndian: true).TryFormat(text, out length),
+            _ => false,
+        };
+    }
+
+    /// <summary>The first bytes of UTF-8, without half a letter at their end.</summary>
+    public static ReadOnlySpan<byte> Beginning(ReadOnlySpan<byte> text, int most)
+    {
+        if (text.Length <= most) return text;
+        int end = most;
+        while (end > 0 && most - end < LetterBytesMax && (text[end] & 0xc0) == 0x80) end--;
+        return text[..end];
+    }
+
+    /// <param name="format">The wanted format. If the bytes do not fit it, they choose one themselves.</param>
+    /// <param name="most">The text is cut after about this many bytes.</param>
+    /// <param name="hasLines">True to lay JSON and hex out in lines, false for one line.</param>
+    public ShownValue Show(ReadOnlySpan<byte> bytes, string format, int most, bool hasLines)
+    {
+        if (format == Auto) return Guess(bytes, most, hasLines);
+        if (format == Text) return Cut(Text, bytes, bytes.Length, most);
+        if (format == Hex) return ShowHex(bytes, most, hasLines);
+        if (format == Json && IsJson(bytes)) return ShowJson(Json, bytes, bytes.Length, most, hasLines);
+        return (format == MessagePack ? ShowMessagePack(bytes, most, hasLines) : ShowScalar(bytes, format)) ?? Guess(bytes, most, hasLines);
+    }
+
+    private ShownValue Guess(ReadOnlySpan<byte> bytes, int most, bool hasLines)
+    {
+        if (IsText(bytes))
+        {
+            return IsLikelyJson(bytes) && IsJson(bytes)
+                ? ShowJson(Json, bytes, bytes.Length, most, hasLines)
+                : Cut(Text, bytes, bytes.Length, most);
+        }
+
+        return (MessagePackJson.IsLikely(bytes) ? ShowMessagePack(bytes, most, hasLines) : null)
+            ?? ShowScalar(bytes, FormatByLength(bytes)) ?? ShowHex(bytes, most, hasLines);
+    }
+
+    private static bool IsJson(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            Utf8JsonReader reader = new(bytes);
+            return reader.Read() && reader.TrySkip() && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    private static ShownValue? ShowScalar(ReadOnlySpan<byte> bytes, string? format)
+    {
+        Span<byte> text = stackalloc byte[64];
+        return TryScalar(bytes, format, text, out int length) ? Cut(format!, text[..length], bytes.Length, length) : null;
+    }
+
+    private ShownValue? ShowMessagePack(ReadOnlySpan<byte> bytes, int most, bool hasLines) =>
+        MessagePackJson.TryConvert(bytes, _unpacked, most + 1) ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, most, hasLines) : null;
+
+    /// <summary>Changes only the white space, so numbers and escapes stay as the producer wrote them.</summary>
+    private ShownValue ShowJson(string format, ReadOnlySpan<byte> json, int bytes, int most, bool hasLines)
+    {
+        _laidOut.ResetWrittenCount();
+        int depth = 0;
+        bool isInText = false;
+        byte before = 0;
+        for (int i = 0; i < json.Length && _laidOut.WrittenCount <= most; i++)
+        {
+            byte letter = json[i];
+            if (isInText)
+            {
+                int length = letter == '\\' && i + 1 < json.Length ? 2 : 1;
+                _laidOut.Write(json.Slice(i, length));
+                i += length - 1;
+                isInText = letter != '"';
+                continue;
+            }
+
+            if (letter is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n') continue;
+            bool opens = before is (byte)'{' or (byte)'[';
+            bool closes = letter is (byte)'}' or (byte)']';
+            if (opens != closes) depth += opens ? 1 : -1;
+            if (hasLines && (opens != closes || before == ',')) NewLine(depth);
+            else if (before is (byte)',' or (byte)':') _laidOut.Write(" "u8);
+            _laidOut.Write(json.Slice(i, 1));
+            (isInText, before) = (letter == '"', letter);
+        }
+
+        return Cut(format, _laidOut.WrittenSpan, bytes, most);
+    }
+
+    private void NewLine(int depth)
+    {
+        _laidOut.Write("\n"u8);
+        for (int i = 0; i < depth; i++) _laidOut.Write("  "u8);
+    }
+
+    private static ShownValue ShowHex(ReadOnlySpan<byte> bytes, int most, bool hasLines)
+    {
+        StringBuilder text = new();
+        int at = 0;
+        for (; at < bytes.Length && text.Length < most; at += HexRow)
+        {
+            ReadOnlySpan<byte> row = bytes.Slice(at, Math.Min(HexRow, bytes.Length - at));
+            if (hasLines) text.Append(CultureInfo.InvariantCulture, $"{at:x6}  ");
+            foreach (byte one in row) text.Append(CultureInfo.InvariantCulture, $"{one:x2} ");
+            if (!hasLines) continue;
+            text.Append(' ', 1 + (3 * (HexRow - row.Length)));
+            foreach (byte one in row) text.Append(one is >= 0x20 and < 0x7f ? (char)one : '.');
+            text.Append('\n');
+        }
+
+        return new ShownValue(Hex, text.ToString(0, Math.Max(0, text.Length - 1)), bytes.Length, at < bytes.Length);
+    }
+
+    private static ShownValue Cut(string format, ReadOnlySpan<byte> text, int bytes, int most) =>
+        new(format, Encoding.UTF8.GetString(Beginning(text, most)), bytes, text.Length > most);
+}

@@ -1,0 +1,45 @@
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Server.Page;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Lists rules, users and quotas. The caller needs the rights that Kafka's requests for them need.</summary>
+internal static class RightsApi
+{
+    public static Task<RightsPage> RightsAsync(ApiCall call)
+    {
+        call.Require(AclOperation.Describe, AclResource.Cluster);
+        ListQuery query = call.List;
+        AccessSettings access = call.Api.Options.Gateway.Access;
+        SecurityImage security = call.Metadata.Security;
+        AclRule[] rules =
+        [
+            .. security.Acls.Select(new AclFilter()).Where(rule => query.Matches(rule.Principal) || query.Matches(rule.ResourceName))
+                .OrderBy(rule => rule.Principal, StringComparer.Ordinal).ThenBy(rule => rule.ResourceType)
+                .ThenBy(rule => rule.ResourceName, StringComparer.Ordinal).ThenBy(rule => rule.Operation),
+        ];
+        string[] users = [.. security.Credentials.Keys.Select(user => user.Name).Distinct().Where(query.Matches).Order(StringComparer.Ordinal)];
+        return Task.FromResult(new RightsPage(
+            $"{access.Mode}".ToLowerInvariant(),
+            call.May(AclOperation.DescribeConfigs, AclResource.Cluster) ? [.. access.SuperUsers.Select(user => user.Text)] : null,
+            users.Length, [.. users.Take(ListQuery.RowsMax)], rules.Length, query.Offset,
+            [
+                .. query.PageOf(rules).Select(rule => new RuleRow(
+                    rule.Principal, rule.Permission.Text(), rule.Operation.Text(), rule.ResourceType.Text(), rule.PatternType.Text(),
+                    rule.ResourceName, rule.Host)),
+            ]));
+    }
+
+    public static Task<QuotaPage> QuotasAsync(ApiCall call)
+    {
+        call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
+        ListQuery query = call.List;
+        QuotaRow[] quotas =
+        [
+            .. call.Metadata.Security.Quotas.Where(one => query.Matches($"{one.Key.User} {one.Key.ClientId} {one.Key.Address}"))
+                .OrderBy(one => one.Key).Select(one => new QuotaRow(one.Key.User, one.Key.ClientId, one.Key.Address, one.Value)),
+        ];
+        return Task.FromResult(new QuotaPage(quotas.Length, query.Offset, query.PageOf(quotas)));
+    }
+}

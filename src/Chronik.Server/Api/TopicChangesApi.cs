@@ -1,0 +1,122 @@
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Server.Page;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Changes topics with the requests of a Kafka client, and says what each change does.</summary>
+internal static class TopicChangesApi
+{
+    private static readonly string[] DeletingSettings = ["cleanup.policy", "retention.ms", "retention.bytes"];
+
+    public static async Task<Change> CreateAsync(ApiCall call, TopicCreation topic)
+    {
+        (string Name, string Value)[] settings =
+            [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, one.Value!))];
+        if (TopicNames.Refusal(topic.Name) is not null) throw Refusal.Of(topic.Name, KafkaError.InvalidTopicException);
+        CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(
+            call.Cluster, [topic.Name], topic.Partitions ?? TopicChanges.Default, topic.Replicas ?? TopicChanges.Default, settings,
+            call.IsDry))[0];
+        Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
+        List<string> command = ["topic", "create", topic.Name];
+        if (topic.Partitions is { } partitions) command.AddRange("-p", $"{partitions}");
+        if (topic.Replicas is { } replicas) command.AddRange("-r", $"{replicas}");
+        foreach ((string name, string value) in settings) command.AddRange("-c", $"{name}={value}");
+
+        // The broker names the numbers only to callers that may read the topic's settings.
+        string shape = result.NumPartitions < 0 ? ""
+            : $" with {Words.Count(result.NumPartitions, "partition")} and {Words.Count(result.ReplicationFactor, "replica")} of each";
+        return new Change($"Create the topic {topic.Name}{shape}.", Words.Command(command))
+        {
+            Warnings = result.ReplicationFactor == 1 && call.Metadata.Brokers.Count > 1
+                ? ["With 1 replica, a partition is not available while its node is down."]
+                : [],
+        };
+    }
+
+    public static async Task<Change> GrowAsync(ApiCall call, TopicGrowth growth)
+    {
+        TopicImage topic = call.Topic(AclOperation.Alter);
+        await TopicChanges.GrowAsync(call.Cluster, topic.Name, growth.Count, call.IsDry);
+        return new Change(
+            $"Give {topic.Name} {Words.Count(growth.Count, "partition")} instead of {topic.Partitions.Length}.",
+            Words.Command("topic", "partitions", topic.Name, $"{growth.Count}"))
+        {
+            Warnings = ["You cannot remove partitions again. New records may go to another partition than older ones with the same key."],
+        };
+    }
+
+    public static async Task<Change> AlterAsync(ApiCall call, Dictionary<string, string?> changes)
+    {
+        string topic = call.Topic(AclOperation.AlterConfigs).Name;
+        if (changes.Count == 0) throw ApiException.Misuse("name a setting, such as {\"retention.ms\": \"3600000\"}");
+        Dictionary<string, string?> before = (await TopicSettings.ReadAsync(call.Cluster, topic)).ToDictionary(one => one.Name, one => one.Value);
+        await TopicSettings.AlterAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)), call.IsDry);
+        IEnumerable<string> steps =
+            changes.Select(one => $"{one.Key} from {before.GetValueOrDefault(one.Key) ?? "nothing"} to {one.Value ?? "its default"}");
+        IEnumerable<string> arguments = changes.SelectMany(one => one.Value is null ? ["--reset", one.Key] : new[] { $"{one.Key}={one.Value}" });
+        return new Change($"In {topic}, change {string.Join(", and ", steps)}.", Words.Command(["topic", "config", topic, .. arguments]))
+        {
+            Warnings = changes.Keys.Intersect(DeletingSettings).Any()
+                ? ["The broker soon deletes the records that the new value no longer keeps. You cannot get them back."]
+                : [],
+        };
+    }
+
+    public static async Task<Change> EmptyAsync(ApiCall call)
+    {
+        TopicImage topic = OwnTopic(call, call.Topic(AclOperation.Delete));
+        if (TopicConfigs.Parse(call.Metadata, topic, call.Api.Node.Id, call.Api.Node.Settings) is { IsCompacted: true, IsDeleted: false })
+            throw TopicChanges.OnlyCompacted(topic.Name);
+        Change change = new(
+            $"Delete {await ContentsAsync(call, topic)} of {topic.Name}. The topic and its settings stay, and offsets count on.",
+            Words.Command("topic", "empty", topic.Name))
+        {
+            Warnings = await LossesAsync(call, topic),
+        };
+        if (!call.IsDry) await TopicChanges.EmptyAsync(call.Cluster, topic.Name);
+        return change;
+    }
+
+    public static async Task<Change> DeleteAsync(ApiCall call)
+    {
+        // As in Kafka, Delete on the cluster allows deleting every topic.
+        if (!call.May(AclOperation.Delete, AclResource.Cluster)) call.Require(AclOperation.Delete, AclResource.Topic(call["topic"]));
+        TopicImage topic = OwnTopic(
+            call, call.Metadata.Topics.GetValueOrDefault(call["topic"]) ?? throw Refusal.Of(call["topic"], KafkaError.UnknownTopicOrPartition));
+        Change change = new(
+            $"Delete the topic {topic.Name} with {await ContentsAsync(call, topic)}. Groups lose their offsets in it.",
+            Words.Command("topic", "delete", topic.Name))
+        {
+            Warnings = await LossesAsync(call, topic),
+        };
+        if (call.IsDry) return change;
+        DeleteTopicsResponse.DeletableTopicResult result = (await TopicChanges.DeleteAsync(call.Cluster, [topic.Name]))[0];
+        Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
+        return change;
+    }
+
+    private static TopicImage OwnTopic(ApiCall call, TopicImage topic) => TopicNames.IsInternal(topic.Name)
+        ? throw ApiException.Misuse($"{call["topic"]} belongs to the brokers: its records cannot be deleted here")
+        : topic;
+
+    private static async Task<string> ContentsAsync(ApiCall call, TopicImage topic) =>
+        call.Caller.Sees(AclResourceType.Topic, topic.Name) && await TopicsApi.SummarizeAsync(call, topic) is { Records: { } records } summary
+            ? Words.Count(records, "record") + (summary.Bytes is > 0 and { } bytes && records > 0 ? $" ({Words.Size(bytes)})" : "")
+            : "all records";
+
+    private static async Task<IReadOnlyList<string>> LossesAsync(ApiCall call, TopicImage topic)
+    {
+        GroupPage readers = await call.Api.Page.Groups.PageAsync(new ListQuery("", "lag", 0, 3), topic.Name, call.Caller.Sees);
+        List<string> warnings = ["You cannot undo this."];
+        IEnumerable<string> names =
+            readers.Rows.Select(group => group.Lag is > 0 and { } lag ? $"{group.Id} ({Words.Count(lag, "unread record")})" : group.Id);
+        string more = readers.Total > readers.Rows.Count ? $" and {readers.Total - readers.Rows.Count} more" : "";
+        if (readers.Total > 0) warnings.Add($"The topic is read by {Words.Count(readers.Total, "group")}: {string.Join(", ", names)}{more}.");
+        if (readers.IsIncomplete) warnings.Add("Some groups are not known at the moment. They may read the topic, too.");
+        return warnings;
+    }
+}

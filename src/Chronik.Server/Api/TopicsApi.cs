@@ -1,0 +1,73 @@
+using Chronik.Broker.Partitions;
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Server.Page;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Lists and describes topics from this node's metadata. Leaders are asked only about the rows that are shown.</summary>
+internal static class TopicsApi
+{
+    public static async Task<TopicPage> ListAsync(ApiCall call)
+    {
+        ListQuery query = call.List;
+        string order = call.Choice("order", "name", "name", "partitions", "records", "size");
+        if (order == "size") call.Require(AclOperation.Describe, AclResource.Cluster);
+        bool isWhole = call.Flag("internal");
+        TopicImage[] seen =
+            [.. call.Metadata.Topics.Values.Where(topic => query.Matches(topic.Name) && call.Caller.Sees(AclResourceType.Topic, topic.Name))];
+        TopicImage[] shown = [.. seen.Where(topic => isWhole || !TopicNames.IsInternal(topic.Name))];
+        Dictionary<string, LogFigures?[]>? logs = order is "records" or "size" ? await call.Api.AllLogs.GetAsync() : null;
+        IReadOnlyList<TopicImage> page = query.PageOf(shown.OrderByDescending(topic => order switch
+        {
+            "partitions" => topic.Partitions.Length,
+            "records" => RecordsOf(logs!.GetValueOrDefault(topic.Name)) ?? -1,
+            "size" => logs!.GetValueOrDefault(topic.Name).Sum(log => log.Size) ?? -1,
+            _ => TopicNames.IsInternal(topic.Name) ? 0 : 1,
+        }).ThenBy(topic => topic.Name, StringComparer.Ordinal));
+        logs ??= await ClusterLogs.CollectAsync(call.Api.Node, [.. page.Select(topic => topic.Name)]);
+        return new TopicPage(shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs))], seen.Length - shown.Length);
+    }
+
+    public static async Task<TopicAnswer> DescribeAsync(ApiCall call)
+    {
+        TopicImage topic = call.Topic(AclOperation.Describe);
+        return new TopicAnswer(await SummarizeAsync(call, topic), call.OperationsOn(AclResource.Topic(topic.Name)));
+    }
+
+    public static async Task<TopicSummary> SummarizeAsync(ApiCall call, TopicImage topic) =>
+        Summarize(call, topic, await ClusterLogs.CollectAsync(call.Api.Node, [topic.Name]));
+
+    public static Task<IReadOnlyList<SettingRow>> SettingsAsync(ApiCall call) =>
+        TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
+
+    /// <summary>Describe on the cluster shows all partitions with their sizes, as Kafka's DescribeLogDirs does.</summary>
+    public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.Page.PartitionsAsync(
+        call.List with { Order = call.Choice("order", "name", "name", "lag", "size") }, call.Flag("problems"), call.Flag("internal"));
+
+    /// <summary>Without Describe on the cluster, sizes are -1, and followers are left out.</summary>
+    public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
+    {
+        string topic = call.Topic(AclOperation.Describe).Name;
+        PartitionPage page = await call.Api.Page.PartitionsAsync(call.List, call.Flag("problems"), isWhole: true, name => name == topic);
+        return SeesSizes(call) ? page : page with
+        {
+            Rows = [.. page.Rows.Select(row => row with { Led = row.Led is { } led ? led with { Size = -1, Followers = [] } : null })],
+        };
+    }
+
+    private static TopicSummary Summarize(ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs)
+    {
+        LogFigures?[]? own = logs.GetValueOrDefault(topic.Name);
+        (PartitionProblem trouble, int troubled) = call.Api.Page.TroubleOf(call.Metadata, topic);
+        return new TopicSummary(
+            topic.Name, topic.Partitions.Length, topic.Partitions[0].Target.Length, RecordsOf(own),
+            SeesSizes(call) ? own.Sum(log => log.Size) : null, trouble, trouble == PartitionProblem.None ? 0 : troubled,
+            TopicNames.IsInternal(topic.Name));
+    }
+
+    private static long? RecordsOf(LogFigures?[]? logs) => logs.Sum(log => log.End - log.Start);
+
+    private static bool SeesSizes(ApiCall call) => call.May(AclOperation.Describe, AclResource.Cluster);
+}

@@ -1,0 +1,73 @@
+using Chronik.Broker;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Server.Page;
+
+/// <summary>The groups of all nodes. Filters, sorts and pages them here, so that thousands of groups cost the browser nothing.</summary>
+internal sealed class ClusterGroups
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // A node describes all its groups first.
+
+    private readonly ChronikNode _node;
+    private readonly Recent<Census> _census;
+
+    /// <param name="own">The groups of this node.</param>
+    public ClusterGroups(ChronikNode node, NodeGroups own) =>
+        (_node, _census) = (node, new(() => CollectAsync(own), TimeSpan.FromSeconds(0.5)));
+
+    /// <summary>Returns one page of the groups.</summary>
+    /// <param name="query">The filter is a part of the id. The order is lag; anything else sorts by id.</param>
+    /// <param name="topic">Only the groups that read this topic, with their lag there; null for all.</param>
+    /// <param name="sees">Whether the caller may see a group or a topic.</param>
+    public async Task<GroupPage> PageAsync(ListQuery query, string? topic, Func<AclResourceType, string, bool> sees)
+    {
+        Census census = await _census.GetAsync().ConfigureAwait(false);
+        List<GroupReport> groups =
+        [
+            .. census.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
+                .Select(group => group.Topics?.All(IsShown) == false ? group.With([.. group.Topics.Where(IsShown)]) : group)
+                .Where(group => topic is null || group.Topics is { Count: > 0 }),
+        ];
+
+        // The census is sorted by id, and this sort keeps that order.
+        IEnumerable<GroupReport> sorted = query.Order == "lag" ? groups.OrderByDescending(group => group.Lag ?? -1) : groups;
+        return new GroupPage(groups.Count, query.Offset, query.PageOf(sorted), census.Silent) { IsIncomplete = census.IsIncomplete };
+
+        bool IsShown(TopicLag read) => (topic is null || read.Topic == topic) && sees(AclResourceType.Topic, read.Topic);
+    }
+
+    private async Task<Census> CollectAsync(NodeGroups own)
+    {
+        MetadataImage image = _node.Metadata;
+        if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets)) return new Census([], [], false);
+        NodeId[] nodes = [.. image.Brokers.Keys];
+        GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
+            id == _node.Id ? await own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
+        bool isWhole = lists.All(list => list is null || list.Groups.Count >= list.Total)
+            && lists.Sum(list => list is null ? 0 : list.Coordinators ?? offsets.Partitions.Length) >= offsets.Partitions.Length;
+
+        // While a coordinator moves, two nodes may report its groups.
+        return new Census(
+            [.. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)],
+            [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isWhole);
+    }
+
+    /// <summary>All groups of another node; null if it does not answer.</summary>
+    private async Task<GroupList?> OfAsync(NodeId id)
+    {
+        List<GroupReport> groups = [];
+        for (string after = ""; ;)
+        {
+            NodeQuestion question = new() { About = NodeQuestion.Groups, Most = NodeReporter.Most, After = after };
+            if ((await _node.QuestionAsync(id, question, Patience).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
+            groups.AddRange(list.Groups);
+
+            // Groups come and go between two answers. Only a node of an older version leaves groups out.
+            if (list.Next is null) return list with { Groups = groups, Total = list.Coordinators is null ? list.Total : groups.Count };
+            after = list.Next;
+        }
+    }
+
+    private sealed record Census(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete);
+}

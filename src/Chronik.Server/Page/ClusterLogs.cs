@@ -1,0 +1,88 @@
+using Chronik.Broker;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Server.Page;
+
+/// <summary>The first offset, the end and the bytes of a partition, as its leader has them.</summary>
+internal readonly record struct LogFigures(long Start, long End, long Size);
+
+/// <summary>Collects the figures of many partitions with one question to each node.</summary>
+internal static class ClusterLogs
+{
+    private const int Figures = 4; // The partition, its start, its end and its size.
+    private const int FigureBytes = 12;
+    private const int TopicBytes = 30;
+    private const int NamesMax = 200; // For more topics, the question is about all.
+
+    /// <summary>The figures of each partition, by topic. A partition is null if no leader has answered.</summary>
+    /// <param name="topics">Null for all topics.</param>
+    public static async Task<Dictionary<string, LogFigures?[]>> CollectAsync(ChronikNode node, IReadOnlyCollection<string>? topics)
+    {
+        MetadataImage image = node.Metadata;
+        Dictionary<string, LogFigures?[]> logs = (topics ?? image.Topics.Keys).Where(image.Topics.ContainsKey)
+            .ToDictionary(name => name, name => new LogFigures?[image.Topics[name].Partitions.Length]);
+        if (logs.Count == 0) return logs;
+        NodeQuestion first = new() { About = NodeQuestion.Logs, Topics = topics is { Count: <= NamesMax } ? topics : null };
+        await Task.WhenAll(image.Brokers.Keys.Select(async id =>
+        {
+            for (string? after = ""; after is not null;)
+            {
+                LogList? list = id == node.Id
+                    ? OfNode(node, first.Topics, after)
+                    : (await node.QuestionAsync(id, first with { After = after }).ConfigureAwait(false)).Answer?.Logs;
+                lock (logs)
+                {
+                    foreach (TopicLogs topic in list?.Topics ?? []) Fill(logs.GetValueOrDefault(topic.Name) ?? [], topic.Figures);
+                }
+
+                after = list?.Next;
+            }
+        })).ConfigureAwait(false);
+        return logs;
+    }
+
+    /// <summary>The partitions that this node leads, as many as fit into one answer.</summary>
+    /// <param name="topics">Null for all topics.</param>
+    /// <param name="after">The answer begins after the topic with this name.</param>
+    public static LogList OfNode(ChronikNode node, IReadOnlyCollection<string>? topics, string after)
+    {
+        MetadataImage image = node.Metadata;
+        List<TopicLogs> found = [];
+        long bytes = 0;
+        foreach (string name in (topics ?? image.Topics.Keys).Where(one => string.CompareOrdinal(one, after) > 0)
+            .Order(StringComparer.Ordinal))
+        {
+            if (!image.Topics.TryGetValue(name, out TopicImage? topic)) continue;
+            List<long> figures = [];
+            for (int i = 0; i < topic.Partitions.Length; i++)
+            {
+                if (node.Find(topic.Id, i)?.View is { IsLeader: true } view)
+                    figures.AddRange(i, view.LogStartOffset.Value, view.HighWatermark.Value, view.Log.SizeBytes);
+            }
+
+            if (figures.Count == 0) continue;
+            bytes += TopicBytes + name.Length + (FigureBytes * figures.Count);
+            if (bytes > NodeAnswer.BytesMax && found.Count > 0) return new LogList(found, found[^1].Name);
+            found.Add(new TopicLogs(name, figures));
+        }
+
+        return new LogList(found, null);
+    }
+
+    /// <summary>The sum of a figure over all partitions; null if one of them is unknown.</summary>
+    public static long? Sum(this LogFigures?[]? logs, Func<LogFigures, long> figure) =>
+        logs is null || Array.Exists(logs, log => log is null) ? null : logs.Select(log => figure(log!.Value)).Sum();
+
+    public static LogFigures? Find(this Dictionary<string, LogFigures?[]> logs, TopicPartition partition) =>
+        logs.TryGetValue(partition.Topic, out LogFigures?[]? all) && partition.Partition < all.Length ? all[partition.Partition] : null;
+
+    // Another node may know more partitions than this one.
+    private static void Fill(LogFigures?[] logs, IReadOnlyList<long> figures)
+    {
+        for (int i = 0; i + Figures <= figures.Count; i += Figures)
+        {
+            if (figures[i] < logs.Length) logs[figures[i]] = new LogFigures(figures[i + 1], figures[i + 2], figures[i + 3]);
+        }
+    }
+}

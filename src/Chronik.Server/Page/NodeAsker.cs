@@ -1,0 +1,33 @@
+using System.Text.Json;
+using Chronik.Broker;
+using Chronik.Model;
+
+namespace Chronik.Server.Page;
+
+/// <summary>A node's answer, or the reason why there is none.</summary>
+internal readonly record struct NodeReply(NodeId Node, NodeAnswer? Answer, string? Why);
+
+/// <summary>Sends questions to the <see cref="NodeReporter"/> of any node, also of this one.</summary>
+internal static class NodeAsker
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
+
+    public static bool IsThere(this ChronikNode node, NodeId id) => id == node.Id || node.IsReachable(id);
+
+    public static Task<NodeReply[]> QuestionAllAsync(this ChronikNode node, Func<NodeId, NodeQuestion> question) =>
+        Task.WhenAll(node.Metadata.Brokers.Keys.Select(id => node.QuestionAsync(id, question(id))));
+
+    public static async Task<NodeReply> QuestionAsync(this ChronikNode node, NodeId id, NodeQuestion question, TimeSpan? patience = null)
+    {
+        (JsonElement? answer, string? why) = await node.AskAsync(
+            id, JsonSerializer.SerializeToElement(question, PageJson.Default.NodeQuestion), patience ?? Patience).ConfigureAwait(false);
+        try
+        {
+            return new NodeReply(id, answer?.Deserialize(PageJson.Default.NodeAnswer), why);
+        }
+        catch (JsonException)
+        {
+            return new NodeReply(id, null, "its answer is not understood");
+        }
+    }
+}

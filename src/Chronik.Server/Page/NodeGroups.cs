@@ -1,0 +1,159 @@
+using Chronik.Broker;
+using Chronik.Clients;
+using Chronik.Groups;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Server.Page;
+
+/// <summary>The groups that this node coordinates, with their lag. Asks the coordinators directly.</summary>
+internal sealed class NodeGroups
+{
+    private const short ListVersion = 5;
+    private const short DescribeVersion = 5;
+    private const short OffsetFetchVersion = 7;
+    private const short ShareVersion = 1;
+    private const int GroupBytes = 200;
+    private const int TopicBytes = 100;
+    private const int EscapeBytes = 6; // JSON may write a letter of an id as \uXXXX.
+    private const int AtOnce = 32; // Heartbeats wait behind these requests.
+
+    private static readonly TimeSpan SharePatience = TimeSpan.FromSeconds(1); // The coordinator asks the leaders of partitions.
+    private static readonly RequestOrigin Origin = new("page", "/localhost");
+
+    private readonly ChronikNode _node;
+    private readonly Recent<GroupList> _all;
+
+    public NodeGroups(ChronikNode node) => (_node, _all) = (node, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
+
+    /// <summary>All groups, by id.</summary>
+    public Task<GroupList> AllAsync() => _all.GetAsync();
+
+    /// <summary>As many groups as fit into one answer. Nodes of older versions ask with a filter, and only for the first groups.</summary>
+    public async Task<GroupList> AnswerAsync(NodeQuestion asked)
+    {
+        GroupList all = await AllAsync().ConfigureAwait(false);
+        List<GroupReport> matching = [.. all.Groups.Where(group => group.Id.Contains(asked.Filter, StringComparison.OrdinalIgnoreCase))];
+        List<GroupReport> some = [];
+        long bytes = 0;
+        foreach (GroupReport group in asked.After is { } after
+            ? matching.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0)
+            : matching.Take(Math.Min(asked.Most, NodeReporter.Most)))
+        {
+            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(topic => TopicBytes + (2 * topic.Topic.Length));
+            if (bytes > NodeAnswer.BytesMax && some.Count > 0) return all with { Total = matching.Count, Groups = some, Next = some[^1].Id };
+            some.Add(group);
+        }
+
+        return all with { Total = matching.Count, Groups = some };
+    }
+
+    private async Task<GroupList> CollectAsync()
+    {
+        ListGroupsResponse[] answers =
+        [
+            .. (await _node.AskAllGroupCoordinatorsAsync(new ListGroupsRequest(), ListVersion, Origin).ConfigureAwait(false))
+                .OfType<ListGroupsResponse>(),
+        ];
+        List<Described> groups = [];
+        foreach (ListGroupsResponse.ListedGroup[] some in answers.SelectMany(answer => answer.Groups)
+            .OrderBy(group => group.GroupId, StringComparer.Ordinal).Chunk(AtOnce))
+            groups.AddRange(await Task.WhenAll(some.Select(DescribeAsync)).ConfigureAwait(false));
+        Dictionary<string, LogFigures?[]> logs =
+            await ClusterLogs.CollectAsync(_node, groups.SelectMany(group => group.Topics).ToHashSet()).ConfigureAwait(false);
+        return new GroupList(groups.Count, [.. groups.Select(group => Report(group, logs))])
+        {
+            Coordinators = answers.Count(answer => answer.ErrorCode == 0),
+        };
+    }
+
+    private async Task<Described> DescribeAsync(ListGroupsResponse.ListedGroup group)
+    {
+        GroupRoster? roster = group.GroupState == "Empty"
+            ? new GroupRoster(group.GroupType, group.GroupState, [])
+            : await RosterAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
+        GroupProgress? progress = await ProgressAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
+        IEnumerable<string> assigned = (roster?.Members ?? []).SelectMany(member => member.Partitions).Select(one => one.Topic);
+        return new Described(group, roster?.Members.Count, progress, [.. assigned.Union(progress?.Topics ?? [])]);
+    }
+
+    private async Task<GroupRoster?> RosterAsync(string id, string kind)
+    {
+        (IRequestMessage request, short version) = kind switch
+        {
+            GroupRoster.Consumer => ((IRequestMessage)new ConsumerGroupDescribeRequest { GroupIds = [id] }, (short)0),
+            GroupRoster.Share => (new ShareGroupDescribeRequest { GroupIds = [id] }, ShareVersion),
+            GroupRoster.Streams => (new StreamsGroupDescribeRequest { GroupIds = [id] }, (short)0),
+            _ => (new DescribeGroupsRequest { Groups = [id] }, DescribeVersion),
+        };
+        return await _node.AskGroupCoordinatorAsync(id, request, version, Origin).ConfigureAwait(false) switch
+        {
+            ConsumerGroupDescribeResponse { Groups: [{ ErrorCode: 0 } group] } => GroupRoster.Of(group),
+            ShareGroupDescribeResponse { Groups: [{ ErrorCode: 0 } group] } => GroupRoster.Of(group),
+            StreamsGroupDescribeResponse { Groups: [{ ErrorCode: 0 } group] } => GroupRoster.Of(group),
+            DescribeGroupsResponse { Groups: [{ ErrorCode: 0 } group] } => GroupRoster.Of(group),
+            _ => null,
+        };
+    }
+
+    private async Task<GroupProgress?> ProgressAsync(string id, string kind)
+    {
+        if (kind != GroupRoster.Share)
+        {
+            OffsetFetchRequest fetch = new() { GroupId = id, Topics = null };
+            return await _node.AskGroupCoordinatorAsync(id, fetch, OffsetFetchVersion, Origin).ConfigureAwait(false)
+                is OffsetFetchResponse { ErrorCode: 0 } offsets ? GroupProgress.Of(offsets) : null;
+        }
+
+        try
+        {
+            DescribeShareGroupOffsetsRequest describe = new() { Groups = [new() { GroupId = id, Topics = null }] };
+            return await _node.AskGroupCoordinatorAsync(id, describe, ShareVersion, Origin).WaitAsync(SharePatience).ConfigureAwait(false)
+                is DescribeShareGroupOffsetsResponse { Groups: [{ ErrorCode: 0 }] } shares ? GroupProgress.Of(shares) : null;
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private GroupReport Report(Described group, Dictionary<string, LogFigures?[]> logs)
+    {
+        GroupReport report = new(group.Listed.GroupId, group.Listed.GroupState, group.Members, _node.Id.Value, null, null, 0, 0)
+        {
+            Kind = group.Listed.GroupType,
+        };
+        return report.With([.. group.Topics.Where(logs.ContainsKey).Select(topic => LagOf(topic, group.Progress, logs[topic]))]);
+    }
+
+    private TopicLag LagOf(string topic, GroupProgress? progress, LogFigures?[] logs)
+    {
+        long? sum = 0;
+        (int worst, long worstLag, int committed) = (0, 0, 0);
+        for (int i = 0; i < logs.Length; i++)
+        {
+            TopicPartition partition = new(topic, i);
+            LogFigures? log = logs[i] ?? OfOwnReplica(partition);
+            long? lag = progress?.LagOf(partition, log?.Start, log?.End);
+            sum += lag;
+            if (lag > worstLag) (worst, worstLag) = (i, lag.Value);
+            if (progress?.Committed.ContainsKey(partition) == true) committed++;
+        }
+
+        return new TopicLag(topic, sum, worst, worstLag, committed);
+    }
+
+    /// <summary>A leader of an older version does not answer the question. A replica that follows it is recent enough.</summary>
+    private LogFigures? OfOwnReplica(TopicPartition name) =>
+        _node.Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic)
+        && _node.Locate(topic.Id, name.Partition) is { Leader.IsSome: true } location && location.Isr.Contains(_node.Id)
+        && _node.Find(topic.Id, name.Partition)?.View is { } view
+            ? new LogFigures(view.LogStartOffset.Value, view.HighWatermark.Value, view.Log.SizeBytes)
+            : null;
+
+    /// <param name="Members">Null if the coordinator did not answer.</param>
+    /// <param name="Progress">Null if the coordinator did not answer.</param>
+    private sealed record Described(ListGroupsResponse.ListedGroup Listed, int? Members, GroupProgress? Progress, string[] Topics);
+}

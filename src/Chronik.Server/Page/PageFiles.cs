@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+using System.IO.Compression;
+using System.Security.Cryptography;
+using Microsoft.Net.Http.Headers;
+
+namespace Chronik.Server.Page;
+
+/// <summary>The files of the folder Web. They are in the executable. Each is read and compressed when a browser first asks for it.</summary>
+internal static class PageFiles
+{
+    private const string Folder = "page/";
+
+    private static readonly ConcurrentDictionary<string, PageFile> Loaded = new();
+
+    /// <summary>Sends a file, or 304 if the browser has it already. Returns false if there is no such file.</summary>
+    public static async Task<bool> TrySendAsync(string name, HttpContext context)
+    {
+        if ((Loaded.GetValueOrDefault(name) ?? Load(name)) is not { } file) return false;
+        HttpResponse response = context.Response;
+        response.Headers.ETag = file.Tag;
+        response.Headers.Vary = HeaderNames.AcceptEncoding;
+        if (context.Request.Headers.IfNoneMatch.ToString().Contains(file.Tag, StringComparison.Ordinal))
+        {
+            response.StatusCode = StatusCodes.Status304NotModified;
+            return true;
+        }
+
+        bool isPacked = TakesGzip(context.Request);
+        if (isPacked) response.Headers.ContentEncoding = "gzip";
+        byte[] bytes = isPacked ? file.Packed : file.Plain;
+        response.ContentType = file.Type;
+        response.ContentLength = bytes.Length;
+        await response.Body.WriteAsync(bytes, context.RequestAborted).ConfigureAwait(false);
+        return true;
+    }
+
+    public static bool TakesGzip(HttpRequest request) =>
+        request.GetTypedHeaders().AcceptEncoding.Any(encoding => encoding.Value == "gzip" && encoding.Quality is null or > 0);
+
+    public static byte[] Gzip(byte[] plain, CompressionLevel level)
+    {
+        using MemoryStream packed = new();
+        using (GZipStream gzip = new(packed, level, leaveOpen: true)) gzip.Write(plain);
+        return packed.ToArray();
+    }
+
+    private static PageFile? Load(string name)
+    {
+        if (name.Length > 100 || name.Contains('\0', StringComparison.Ordinal)) return null;
+        using Stream? stream = typeof(PageFiles).Assembly.GetManifestResourceStream(Folder + name);
+        if (stream is null) return null;
+        byte[] plain = new byte[stream.Length];
+        stream.ReadExactly(plain);
+        string type = Path.GetExtension(name) switch
+        {
+            ".html" => "text/html; charset=utf-8",
+            ".css" => "text/css; charset=utf-8",
+            ".svg" => "image/svg+xml",
+            _ => "text/javascript; charset=utf-8",
+        };
+
+        // The tag is weak, because the plain and the compressed bytes share it.
+        string tag = $"W/\"{Convert.ToHexStringLower(SHA256.HashData(plain), 0, 8)}\"";
+        return Loaded[name] = new PageFile(type, tag, plain, Gzip(plain, CompressionLevel.Optimal));
+    }
+
+    private sealed record PageFile(string Type, string Tag, byte[] Plain, byte[] Packed);
+}

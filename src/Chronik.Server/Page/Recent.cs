@@ -1,0 +1,36 @@
+namespace Chronik.Server.Page;
+
+/// <summary>A value that takes work to collect. All callers share it for a short time. Thread-safe.</summary>
+/// <param name="age">How long the value is used. A value that took long lives longer, so that collecting takes a fifth of the time.</param>
+internal sealed class Recent<T>(Func<Task<T>> collect, TimeSpan age)
+{
+    private const int RestFactor = 4;
+
+    private readonly Lock _lock = new();
+    private Task<T>? _value;
+    private long _untilMs;
+
+    public Task<T> GetAsync()
+    {
+        lock (_lock)
+        {
+            if (_value is null || (_value.IsCompleted && Environment.TickCount64 >= _untilMs)) _value = Task.Run(CollectAsync);
+            return _value;
+        }
+    }
+
+    /// <summary>Makes the next caller collect the value again, because a change has outdated it.</summary>
+    public void Forget()
+    {
+        lock (_lock) _value = null;
+    }
+
+    private async Task<T> CollectAsync()
+    {
+        long began = Environment.TickCount64;
+        T value = await collect().ConfigureAwait(false);
+        long now = Environment.TickCount64;
+        lock (_lock) _untilMs = now + Math.Max((long)age.TotalMilliseconds, RestFactor * (now - began));
+        return value;
+    }
+}

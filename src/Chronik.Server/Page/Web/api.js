@@ -1,0 +1,78 @@
+// Requests to /api/v1. Addresses are relative, because a proxy may serve the page below a path.
+import { useEffect, useState } from './preact.js';
+import { query } from './address.js';
+
+export const urlOf = (path, params) => 'api/v1/' + path + query(params);
+
+export const topicPath = name => 'topics/' + encodeURIComponent(name);
+
+/** Browsers and proxies change paths with slashes and dots, and a group's id may have any letters. */
+export const groupPlace = (id, below = '') =>
+  /^\w[\w.-]*$/.test(id) ? { path: `groups/${id}${below}`, params: {} } : { path: `groups/-${below}`, params: { id } };
+
+/** Sends a request. Throws an error with the broker's reason, and with the status if there is one. */
+export async function request({ method = 'GET', path, params, body, signal }) {
+  let answer;
+  try {
+    // An address with a user and a password cannot be the base of a request.
+    const url = new URL(urlOf(path, params), location.origin + location.pathname);
+    const json = body === undefined ? {} : { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+    answer = await fetch(url, { method, signal, ...json });
+  } catch (failure) {
+    throw signal?.aborted ? failure : new Error('The broker does not answer. If it is part of a cluster, open another node.');
+  }
+  if (answer.ok) return answer;
+  const refusal = await answer.json().catch(() => ({}));
+  throw Object.assign(new Error(refusal.message ?? `The broker answers with status ${answer.status}.`), { status: answer.status });
+}
+
+export const ask = async asked => (await request(asked)).json();
+
+/** The lines of an answer, as many at a time as have arrived. */
+export async function* lines(asked) {
+  const reader = (await request(asked)).body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = '', piece; !(piece = await reader.read()).done;) {
+    const whole = (rest + piece.value).split('\n');
+    rest = whole.pop();
+    yield whole.map(line => JSON.parse(line));
+  }
+}
+
+/** Makes all views ask again, after a change. */
+export const refresh = () => dispatchEvent(new Event('refresh'));
+
+/**
+ * Asks again and again while the tab is visible. Returns { data, error, at }. The last data stays beside a temporary error, and while other
+ * parameters are loading. A path of null asks nothing.
+ */
+export function usePolled(path, params, seconds = 3) {
+  const [state, setState] = useState({});
+  useEffect(() => {
+    if (path === null) return;
+    let timer, running;
+    const load = async () => {
+      clearTimeout(timer);
+      running?.abort();
+      const { signal } = running = new AbortController();
+      try {
+        const data = await ask({ path, params, signal });
+        if (!signal.aborted) setState({ path, data, at: Date.now() });
+      } catch (error) {
+        if (!signal.aborted) setState(old => old.path === path && !(error.status < 500) ? { ...old, error } : { path, error });
+        if (error.status === 401) return; // Each request would ask for the password again.
+      }
+      if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), seconds * 1000);
+    };
+    const wake = () => document.hidden || load();
+    load();
+    addEventListener('refresh', load);
+    addEventListener('visibilitychange', wake);
+    return () => {
+      clearTimeout(timer);
+      running.abort();
+      removeEventListener('refresh', load);
+      removeEventListener('visibilitychange', wake);
+    };
+  }, [path, query(params)]);
+  return state.path === path ? state : {};
+}

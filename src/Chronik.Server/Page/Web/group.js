@@ -1,0 +1,72 @@
+// One group: why it is behind, its lag over time, its partitions and its members.
+import { html } from './preact.js';
+import { link } from './address.js';
+import { groupPlace, usePolled } from './api.js';
+import { Opener } from './change.js';
+import { Chart } from './charts.js';
+import { count, known, plural } from './format.js';
+import { GroupState } from './groups.js';
+import { Badge, Figure, Heading, Loaded, Pager, Section, Soft, Table } from './parts.js';
+import { ResetDialog } from './reset.js';
+
+function Partitions({ group, order }) {
+  const top = Math.max(1, ...group.rows.map(row => row.lag ?? 0));
+  const records = row => link(['topics', row.topic], { partition: row.partition, from: row.lag > 0 ? row.committed ?? 'start' : null });
+  const lag = row => html`
+    ${row.lag > 0 && html`<span class="bar" style=${{ width: `${Math.max(2, 64 * row.lag / top)}px` }} />`}<${Figure} value=${row.lag} />`;
+  return html`
+    <${Table} name="Partitions" rows=${group.rows} keyOf=${row => `${row.topic}-${row.partition}`} order=${order}
+      nothing="The group reads no partition." columns=${[
+        {
+          title: 'Partition', kind: 'name', order: 'name',
+          cell: row => html`<a href=${records(row)} title="The records that the group reads next">${row.topic}-${row.partition}</a>`,
+        },
+        group.kind !== 'share' && { title: 'Read by', cell: row => row.client ?? html`<${Soft}>no member<//>` },
+        {
+          title: group.kind === 'share' ? 'First unfinished' : 'Committed', kind: 'n',
+          cell: row => known(row.committed) ? count(row.committed) : html`<${Soft}>${known(row.lag) ? 'nothing' : 'unknown'}<//>`,
+        },
+        { title: 'End', kind: 'n', cell: row => html`<${Figure} value=${row.end} />` },
+        { title: 'Lag', kind: 'n', order: 'lag', cell: lag },
+      ]} />
+    <${Pager} page=${group} />`;
+}
+
+function Members({ group }) {
+  const nameOf = id => group.members.find(member => member.id === id)?.client ?? id;
+  const reads = member => html`
+    ${member.reads || html`<${Badge}>no partition<//>`}
+    ${member.waitsFor.length > 0 && html` <${Badge} kind="warn">waits for ${member.waitsFor.map(nameOf).join(', ')}<//>`}`;
+  return html`
+    <${Table} name="Members" rows=${group.members} keyOf=${member => member.id} nothing="No consumer is running." columns=${[
+      { title: 'Client', kind: 'name', cell: member => html`${member.client}<br /><small class="soft">${member.id}</small>` },
+      { title: 'Host', cell: member => member.host },
+      { title: 'Reads', cell: reads },
+      { title: 'Lag', kind: 'n', cell: member => member.reads ? html`<${Figure} value=${member.lag} />` : count(null) },
+    ]} />
+    ${group.memberCount > group.members.length && html`<p class="soft">These are the first of ${plural(group.memberCount, 'member')}.</p>`}`;
+}
+
+export function Group({ parts: [, id], params }) {
+  const { path, params: named } = groupPlace(id);
+  const order = params.order ?? 'lag';
+  const answer = usePolled(path, { ...named, order, offset: params.offset }, 2);
+  const group = answer.data;
+  const marks = group && html`<${GroupState} state=${group.state} /><${Badge} title="The kind of group">${group.kind}<//>`;
+  return html`
+    <${Heading} title=${id} above=${{ name: 'Groups', href: link(['groups']) }} beside=${marks}>
+      ${group?.may.includes('Read') && group.topics.length > 0 && html`
+        <${Opener} label="Reset offsets">${close => html`<${ResetDialog} group=${group} onClose=${close} />`}<//>`}
+    <//>
+    <${Loaded} of=${answer}>${() => html`
+      <div class="pair story">
+        <div class="findings">
+          ${group.findings.map(one => html`<div class="notice ${one.level}"><b>${one.text}</b>${one.advice && html`<p>${one.advice}</p>`}</div>`)}
+        </div>
+        <${Chart} title="Lag, in records" form=${count} times=${group.history.map(one => one.time)}
+          series=${[{ values: group.history.map(one => one.lag) }]} />
+      </div>
+      <${Section} title="Partitions"><${Partitions} group=${group} order=${order} /><//>
+      <${Section} title="Members"><${Members} group=${group} /><//>`}
+    <//>`;
+}

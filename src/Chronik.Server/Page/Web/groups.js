@@ -1,0 +1,46 @@
+// The list of groups.
+import { html } from './preact.js';
+import { link } from './address.js';
+import { usePolled } from './api.js';
+import { count } from './format.js';
+import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Table } from './parts.js';
+
+/** The state in Kafka's word, as its tools show it. */
+export function GroupState({ state }) {
+  const [kind, title] = state === 'Stable' ? ['good', 'The members work'] : state === 'Empty' ? ['', 'No consumer is running'] : ['warn'];
+  return html`<${Badge} kind=${kind} title=${title}>${state}<//>`;
+}
+
+function topicsOf({ topics = [] }) {
+  const links = topics.slice(0, 3).map((one, i) => [i ? ', ' : '', html`<a class="within" href=${link(['topics', one.topic])}>${one.topic}</a>`]);
+  return [links, topics.length > 3 && html`<${Soft}> and ${count(topics.length - 3)} more<//>`];
+}
+
+export function GroupTable({ page, order, isShort, nothing = 'No consumer has joined a group yet.' }) {
+  const silent = page.silent.length ? `node ${page.silent.join(', ')} does not answer` : 'a coordinator is not available at the moment';
+  return html`
+    ${page.isIncomplete && html`<p class="notice warn">Some groups may be missing: ${silent}.</p>`}
+    <${Table} name="Groups" rows=${page.rows} keyOf=${group => group.id} order=${order} nothing=${page.isIncomplete ? 'No group is known.' : nothing}
+      columns=${[
+        { title: 'Group', kind: 'name', order: 'name', cell: group => html`<a href=${link(['groups', group.id])}>${group.id || '(empty id)'}</a>` },
+        { title: 'State', kind: 'plain', cell: group => html`<${GroupState} state=${group.state} />` },
+        !isShort && { title: 'Kind', cell: group => group.kind },
+        !isShort && { title: 'Reads', cell: topicsOf },
+        !isShort && { title: 'Members', kind: 'n', cell: group => html`<${Figure} value=${group.members} />` },
+        {
+          title: 'Lag', kind: 'n', order: 'lag', hint: 'Records that the group has yet to read',
+          cell: group => group.topics?.length === 0 ? count(null) : html`<${Figure} value=${group.lag} />`,
+        },
+      ]} />`;
+}
+
+export function Groups({ params }) {
+  const { filter, order = 'lag', offset } = params;
+  const page = usePolled('groups', { filter, order, offset });
+  return html`
+    <${Heading} title="Groups" />
+    <div class="tools"><${Filter} value=${filter} label="Filter by id" /></div>
+    <${Loaded} of=${page}>${data => html`
+      <${GroupTable} page=${data} order=${order} nothing=${filter ? 'No group has such an id.' : undefined} /><${Pager} page=${data} />`}
+    <//>`;
+}

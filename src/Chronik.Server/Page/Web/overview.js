@@ -1,0 +1,66 @@
+// The first page: how the cluster is, and the ways to its topics and groups. A fresh broker helps with the first record.
+import { html } from './preact.js';
+import { link } from './address.js';
+import { usePolled } from './api.js';
+import { ClusterCharts } from './charts.js';
+import { count } from './format.js';
+import { GroupTable } from './groups.js';
+import { Health } from './health.js';
+import { Command, Facts, Figure, Heading, Loaded, Section, Soft } from './parts.js';
+import { CreateTopic, TopicTable } from './topics.js';
+
+function Welcome({ session }) {
+  return html`
+    <section class="card welcome" aria-label="First steps">
+      <h2>Your broker is running. Send it a first record.</h2>
+      <div class="ways">
+        <div>
+          <h3>Here</h3>
+          <p>Records live in topics. Create one, and the console helps you with the record.</p>
+          <${CreateTopic} label="Create your first topic" />
+        </div>
+        <div>
+          <h3>In a terminal</h3>
+          <p>This creates the topic, too. The record appears here at once.</p>
+          <${Command} text="echo hello | chronik produce greetings -b ${session.kafka}" />
+        </div>
+        <div>
+          <h3>From your program</h3>
+          <p>Any Kafka client works. Give it this setting.</p>
+          <${Command} text="bootstrap.servers=${session.kafka}" />
+        </div>
+      </div>
+    </section>`;
+}
+
+export function Overview({ session, cluster }) {
+  const topics = usePolled(session.refusal ? null : 'topics', { order: 'records', limit: 5 });
+  const groups = usePolled('groups', { order: 'lag', limit: 5 }, 5);
+  const report = cluster.data;
+  const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
+  const all = (name, what) => html`<a href=${link([name])}>All ${what}</a>`;
+  const groupCount = groups.data && (groups.data.isIncomplete ? 'at least ' : '') + count(groups.data.total);
+  return html`
+    <${Heading} title="Overview">${report && html`<${Soft}>Cluster ${report.clusterId}, seen by node ${report.self}<//>`}<//>
+    ${session.isOperator && html`<${Loaded} of=${cluster}>${() => html`<${Health} cluster=${report} />`}<//>`}
+    ${isFresh ? html`<${Welcome} session=${session} />` : html`
+      <${Facts} facts=${[
+        !session.refusal && { name: 'Topics', href: link(['topics']), value: count(topics.data?.total) },
+        { name: 'Groups', href: link(['groups']), value: groupCount ?? count(null) },
+        report && { name: 'Partitions', href: link(['partitions']), value: html`<${Figure} value=${report.partitions.all} />` },
+        report && {
+          name: 'Nodes up', href: link(['nodes']), value: `${report.nodes.filter(one => one.state === 'up').length} of ${report.nodes.length}`,
+        },
+      ]} />
+      <div class="pair">
+        <${Section} title="Largest topics" beside=${!session.refusal && all('topics', 'topics')}>
+          ${session.refusal
+            ? html`<p class="card nothing">Topics and records are not shown: ${session.refusal}.</p>`
+            : html`<${Loaded} of=${topics}>${page => html`<${TopicTable} page=${page} isShort />`}<//>`}
+        <//>
+        <${Section} title="Groups with most lag" beside=${all('groups', 'groups')}>
+          <${Loaded} of=${groups}>${page => html`<${GroupTable} page=${page} isShort />`}<//>
+        <//>
+      </div>`}
+    ${report && html`<${Section} title="Activity"><${ClusterCharts} samples=${report.samples} /><//>`}`;
+}

@@ -1,0 +1,69 @@
+// The partitions of the whole cluster, or of one topic.
+import { html } from './preact.js';
+import { link } from './address.js';
+import { topicPath, usePolled } from './api.js';
+import { bytes, plural } from './format.js';
+import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Switch, Table } from './parts.js';
+
+const troubles = {
+  None: ['good', 'in sync'], Moving: ['note', 'moving'], UnderReplicated: ['warn', 'under-replicated'], UnderMinIsr: ['bad', 'not writable'],
+  Leaderless: ['bad', 'not available'],
+};
+
+/** The state of a partition, or the worst one of a topic. */
+export function Trouble({ trouble, before = '' }) {
+  const [kind, word] = troubles[trouble] ?? ['warn', trouble];
+  return html`<${Badge} kind=${kind}>${before}${word}<//>`;
+}
+
+/** The replicas, the preferred leader first. */
+const replicas = row => row.replicas.map((id, i) =>
+  [i ? ', ' : '', row.isr.includes(id) ? id : html`<s title="not in sync">${id}</s><span class="unseen"> (not in sync)</span>`]);
+
+// Only users with Describe on the cluster get sizes and followers.
+const figures = row => row.led?.size >= 0 ? row.led : null;
+const lagOf = row => figures(row) && Math.max(0, ...row.led.followers.map(follower => follower.lag));
+
+function PartitionTable({ page, topic, order, nothing }) {
+  const records = row => link(['topics', row.topic], { partition: row.partition });
+  return html`
+    <${Table} name="Partitions" rows=${page.rows} keyOf=${row => `${row.topic}-${row.partition}`} order=${order} nothing=${nothing} columns=${[
+      {
+        title: 'Partition', kind: 'name', order: 'name',
+        cell: row => html`<a href=${records(row)}>${topic ? `Partition ${row.partition}` : `${row.topic}-${row.partition}`}</a>`,
+      },
+      { title: 'State', kind: 'plain', cell: row => html`<${Trouble} trouble=${row.trouble} /> <${Soft}>${row.why}<//>` },
+      { title: 'Leader', cell: row => row.leader < 0 ? 'none' : `node ${row.leader}` },
+      { title: 'Replicas', cell: replicas },
+      {
+        title: 'Replica lag', kind: 'n', order: 'lag', hint: 'Records that the slowest replica has yet to copy',
+        cell: row => html`<${Figure} value=${lagOf(row)} />`,
+      },
+      { title: 'Start', kind: 'n', hint: 'The first offset', cell: row => html`<${Figure} value=${row.led?.start} />` },
+      { title: 'End', kind: 'n', hint: 'The offset of the next record', cell: row => html`<${Figure} value=${row.led?.end} />` },
+      { title: 'Size', kind: 'n', order: 'size', cell: row => html`<${Figure} value=${figures(row)?.size} form=${bytes} />` },
+    ]} />
+    <${Pager} page=${page} />`;
+}
+
+export function TopicPartitions({ name, params, children }) {
+  const page = usePolled(topicPath(name) + '/partitions', { offset: params.offset, problems: params.problems });
+  return html`
+    <div class="tools between"><${Switch} name="problems" params=${params}>Only with problems<//>${children}</div>
+    <${Loaded} of=${page}>${data => html`<${PartitionTable} page=${data} topic=${name} nothing="No partition has a problem." />`}<//>`;
+}
+
+export function Partitions({ params }) {
+  const { filter, offset, problems, internal } = params;
+  const order = problems ? null : params.order ?? 'name'; // The broker finds problems only in the order of names.
+  const page = usePolled('partitions', { filter, order, offset, problems, internal });
+  const nothing = problems ? 'No partition has a problem.' : filter ? 'No partition has such a name.' : 'There is no topic yet.';
+  return html`
+    <${Heading} title="Partitions" />
+    <div class="tools">
+      <${Filter} value=${filter} label="Filter by name" />
+      <${Switch} name="problems" params=${params}>Only with problems<//>
+      <${Switch} name="internal" params=${params}>Internal topics${page.data?.hidden > 0 && ` (${plural(page.data.hidden, 'partition')})`}<//>
+    </div>
+    <${Loaded} of=${page}>${data => html`<${PartitionTable} page=${data} order=${order} nothing=${nothing} />`}<//>`;
+}

@@ -1,0 +1,70 @@
+// Who may do what, and how much: rules, users and quotas. Kafka's tools change them.
+import { html } from './preact.js';
+import { usePolled } from './api.js';
+import { bytesPerSecond, count, known } from './format.js';
+import { Badge, Filter, Heading, Loaded, Pager, Section, Table } from './parts.js';
+
+const modes = {
+  off: ['note', 'Rights are not checked.', 'Every client that can connect may do everything. chronik.kafka.acls = on makes these rules count.'],
+  log: ['warn', 'Rights are only logged.', 'Every client may do everything, and the log says what these rules would refuse.'],
+  on: ['good', 'Rights are checked.', 'A rule that denies wins over every rule that allows.'],
+};
+
+function resource({ type, pattern, name }) {
+  const kind = type.toLowerCase().replace('_', ' ');
+  if (type === 'CLUSTER') return 'the cluster';
+  return pattern === 'PREFIXED' ? html`every ${kind} that begins with <code>${name}</code>` : name === '*' ? `every ${kind}` : html`${kind} <code>${name}</code>`;
+}
+
+function entity({ user, clientId, address }) {
+  return [['user', user], ['client', clientId], ['address', address]].filter(([, name]) => known(name))
+    .map(([kind, name]) => name ? `${kind} ${name}` : `each other ${kind}`).join(', ');
+}
+
+const limits = quota => Object.entries(quota.limits).map(([key, value]) =>
+  html`<div><code>${key}</code> ${key.endsWith('byte_rate') ? bytesPerSecond(value) : count(value)}</div>`);
+
+function Rules({ page, filter }) {
+  const [kind, state, meaning] = modes[page.mode];
+  return html`
+    <p class="notice ${kind}"><b>${state}</b> ${meaning}</p>
+    <div class="tools"><${Filter} value=${filter} label="Filter by user or resource" /></div>
+    <${Section} title="Rules">
+      <${Table} name="Rules" rows=${page.rows} keyOf=${JSON.stringify} nothing=${filter ? 'No rule matches.' : 'No rules. kafka-acls.sh adds some.'}
+        columns=${[
+          { title: 'User', kind: 'name', cell: rule => rule.principal },
+          {
+            title: 'Permission', kind: 'plain',
+            cell: rule => html`<${Badge} kind=${rule.permission === 'ALLOW' ? 'good' : 'bad'}>${rule.permission.toLowerCase()}<//>`,
+          },
+          { title: 'Operation', cell: rule => rule.operation.toLowerCase().replaceAll('_', ' ') },
+          { title: 'On', cell: resource },
+          { title: 'From', cell: rule => rule.host === '*' ? 'anywhere' : rule.host },
+        ]} />
+      <${Pager} page=${page} />
+    <//>
+    <${Section} title="Users">
+      <dl class="card list padded">
+        <dt>With a password</dt>
+        <dd>${page.users.join(', ') || 'none'}${page.userCount > page.users.length && ` and ${count(page.userCount - page.users.length)} more`}</dd>
+        ${page.superUsers && html`<dt>May do everything</dt><dd>${page.superUsers.join(', ') || 'no super users'}</dd>`}
+      </dl>
+    <//>`;
+}
+
+export function Rights({ session, params: { filter, offset, quotas: skipped } }) {
+  const rules = usePolled('rights', { filter, offset }, 10);
+  const maySeeQuotas = !session.refusal && session.may.includes('DescribeConfigs');
+  const quotas = usePolled(maySeeQuotas ? 'quotas' : null, { filter, offset: skipped }, 10);
+  return html`
+    <${Heading} title="Rights" />
+    <${Loaded} of=${rules}>${page => html`<${Rules} page=${page} filter=${filter} />`}<//>
+    ${maySeeQuotas && html`
+      <${Section} title="Quotas">
+        <${Loaded} of=${quotas}>${page => html`
+          <${Table} name="Quotas" rows=${page.rows} keyOf=${entity} nothing=${filter ? 'No quota matches.' : 'No quotas. kafka-configs.sh sets some.'}
+            columns=${[{ title: 'For', kind: 'name', cell: entity }, { title: 'Limits', kind: 'plain', cell: limits }]} />
+          <${Pager} page=${page} name="quotas" />`}
+        <//>
+      <//>`}`;
+}
