@@ -64,10 +64,12 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
         foreach (IGrouping<string, ResetRow> topic in Rows.GroupBy(row => row.Topic))
         {
             request.Topics.Add(new() { TopicName = topic.Key });
-            foreach (ResetRow row in topic) request.Topics[^1].Partitions.Add(new() { PartitionIndex = row.Partition, StartOffset = row.To });
+            foreach (ResetRow row in topic)
+                request.Topics[^1].Partitions.Add(new() { PartitionIndex = row.Partition, StartOffset = row.To });
         }
 
         return cluster.AskCoordinatorAsync(Group, request, AlterSharesVersion, answer => answer.Responses
-            .SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode).Prepend(answer.ErrorCode).FirstOrDefault(code => code != 0));
+            .SelectMany(topic => topic.Partitions).Select(one => one.ErrorCode)
+            .Prepend(answer.ErrorCode).FirstOrDefault(code => code != 0));
     }
 }

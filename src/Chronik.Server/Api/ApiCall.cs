@@ -121,7 +121,8 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDict
     public void Dispose() => _cluster?.Dispose();
 
     private static T Parse<T>(string name, string text)
-        where T : struct, System.Numerics.IBinaryInteger<T> => T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out T number)
+        where T : struct, System.Numerics.IBinaryInteger<T> =>
+        T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out T number)
             ? number
             : throw ApiException.Misuse($"{name}={text}: must be a whole number from 0");
 }

@@ -34,7 +34,8 @@ internal sealed record RecordPlace(int Partition, long Offset);
 /// <param name="May">The caller's rights on the cluster.</param>
 /// <param name="MayCreateTopics">Whether the caller may create at least some topics.</param>
 /// <param name="Refusal">Why the caller gets no topics, records and changes; null if it does.</param>
-internal sealed record SessionAnswer(string User, int Node, string? Kafka, IReadOnlyList<string> May, bool MayCreateTopics, string? Refusal);
+internal sealed record SessionAnswer(
+    string User, int Node, string? Kafka, IReadOnlyList<string> May, bool MayCreateTopics, string? Refusal);
 
 /// <param name="Replicas">The replicas of the first partition.</param>
 /// <param name="Records">The offsets between the starts and the ends of the partitions; null if a leader did not answer.</param>
@@ -101,7 +102,8 @@ internal sealed record RightsPage(
     IReadOnlyList<RuleRow> Rows);
 
 /// <summary>A rule of the access control list, in the words of Kafka's tools.</summary>
-internal sealed record RuleRow(string Principal, string Permission, string Operation, string Type, string Pattern, string Name, string Host);
+internal sealed record RuleRow(
+    string Principal, string Permission, string Operation, string Type, string Pattern, string Name, string Host);
 
 internal sealed record QuotaPage(int Total, int Offset, IReadOnlyList<QuotaRow> Rows);
 

@@ -41,7 +41,8 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Func
             Parameters = parameters,
         };
 
-    public static ApiRoute Change(string method, string path, string summary, Func<ApiCall, Task<Change>> change, params ApiParameter[] more) =>
+    public static ApiRoute Change(
+        string method, string path, string summary, Func<ApiCall, Task<Change>> change, params ApiParameter[] more) =>
         Get(path, summary, ApiJson.Default.Change, async call =>
         {
             bool isDry = call.IsDry; // A wrong value is refused before anything changes.
@@ -60,6 +61,9 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Func
     public Dictionary<string, string>? Match(string[] parts)
     {
         if (parts.Length != _parts.Length || parts.Where((part, i) => _parts[i][0] != '{' && _parts[i] != part).Any()) return null;
-        return parts.Index().Where(part => _parts[part.Index][0] == '{').ToDictionary(part => _parts[part.Index][1..^1], part => part.Item);
+
+        // The web server decodes everything in a path but slashes.
+        return parts.Index().Where(part => _parts[part.Index][0] == '{').ToDictionary(
+            part => _parts[part.Index][1..^1], part => part.Item.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
     }
 }

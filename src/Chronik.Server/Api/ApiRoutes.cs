@@ -104,7 +104,8 @@ internal static class ApiRoutes
     private static ApiRoute[] OfGroups() =>
     [
         Get("groups", "The groups with their lag", PageJson.Default.GroupPage, GroupsApi.ListAsync,
-            [.. Paging, Order("name (the default) or lag"), new("topic", "string", "Only groups that read this topic, with their lag there")])
+            [.. Paging, Order("name (the default) or lag"),
+                new("topic", "string", "Only groups that read this topic, with their lag there")])
             with { Audience = HttpAudience.Both },
         Get("groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
             ApiJson.Default.GroupAnswer, GroupsApi.DescribeAsync, [.. Paging, Order("name (the default) or lag"), GroupId]),

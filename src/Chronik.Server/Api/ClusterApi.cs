@@ -10,12 +10,11 @@ internal static class ClusterApi
 {
     public static Task<SessionAnswer> SessionAsync(ApiCall call)
     {
-        NodeId self = call.Api.Node.Id;
-        string? kafka = call.Metadata.Brokers.GetValueOrDefault(self)?.Endpoints.Select(one => $"{one.Host}:{one.Port}").FirstOrDefault();
         bool mayCreate = call.May(AclOperation.Create, AclResource.Cluster)
             || call.Caller.Access!.AllowsAny(call.Caller.Client, AclOperation.Create, AclResourceType.Topic);
         return Task.FromResult(new SessionAnswer(
-            call.Caller.Client.Principal.Text, self.Value, kafka, call.OperationsOn(AclResource.Cluster), mayCreate,
+            call.Caller.Client.Principal.Text, call.Api.Node.Id.Value, call.KafkaAddress(),
+            call.OperationsOn(AclResource.Cluster), mayCreate,
             call.Caller.WhyNoClient));
     }
 
@@ -27,9 +26,9 @@ internal static class ClusterApi
         MetadataImage image = call.Metadata;
         if (!image.Brokers.ContainsKey(id))
             throw new ApiException(StatusCodes.Status404NotFound, $"No node has the id {id}.", KafkaError.BrokerIdNotRegistered);
-        Change change = drains ? DescribeDrain(image, id) : new Change(
+        Change change = drains ? DescribeDrain(call, image, id) : new Change(
             $"Use node {id} again. Moves away from it are cancelled, and it gets replicas and leaders again.",
-            Words.Command("cluster", "drain", $"{id}", "--cancel"));
+            call.ClusterCommand("drain", $"{id}", "--cancel"));
         if (call.IsDry) return change;
         ItemResult result = await call.Api.Node.Operator.DrainAsync(id, drains);
         Refusal.Require($"node {id}", (short)result.Error, result.Message);
@@ -37,7 +36,7 @@ internal static class ClusterApi
         return change;
     }
 
-    private static Change DescribeDrain(MetadataImage image, NodeId id)
+    private static Change DescribeDrain(ApiCall call, MetadataImage image, NodeId id)
     {
         HashSet<NodeId> others = [.. image.Brokers.Values.Where(other => other.Id != id && other.IsOpen).Select(other => other.Id)];
         if (others.Count == 0)
@@ -51,7 +50,7 @@ internal static class ClusterApi
         int stuck = held.Count(partition => others.All(partition.Replicas.Contains));
         return new Change(
             $"Drain node {id}. Other nodes take over its leaderships and its {Words.Count(held.Length, "replica")}. It gets no new ones, "
-            + "and keeps running. Clients follow by themselves.", Words.Command("cluster", "drain", $"{id}"))
+            + "and keeps running. Clients follow by themselves.", call.ClusterCommand("drain", $"{id}"))
         {
             Warnings = stuck == 0 ? [] :
                 [$"{Words.Count(stuck, "replica")} cannot move until you add a node: all other nodes have these partitions already."],

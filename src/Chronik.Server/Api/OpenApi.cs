@@ -69,6 +69,7 @@ internal static class OpenApi
 
     private static JsonObject Reference(JsonTypeInfo type, JsonObject schemas)
     {
+        if (type.Type == typeof(JsonElement)) return new JsonObject { ["type"] = "object" };
         string name = type.Type.IsGenericType ? $"{type.Type.GenericTypeArguments[^1].Name}s" : type.Type.Name;
         string place = $"#/components/schemas/{name}";
         schemas[name] ??= type.GetJsonSchemaAsNode(new JsonSchemaExporterOptions

@@ -19,7 +19,8 @@ internal static class RightsApi
                 .OrderBy(rule => rule.Principal, StringComparer.Ordinal).ThenBy(rule => rule.ResourceType)
                 .ThenBy(rule => rule.ResourceName, StringComparer.Ordinal).ThenBy(rule => rule.Operation),
         ];
-        string[] users = [.. security.Credentials.Keys.Select(user => user.Name).Distinct().Where(query.Matches).Order(StringComparer.Ordinal)];
+        string[] users =
+            [.. security.Credentials.Keys.Select(user => user.Name).Distinct().Where(query.Matches).Order(StringComparer.Ordinal)];
         return Task.FromResult(new RightsPage(
             $"{access.Mode}".ToLowerInvariant(),
             call.May(AclOperation.DescribeConfigs, AclResource.Cluster) ? [.. access.SuperUsers.Select(user => user.Text)] : null,

@@ -29,7 +29,7 @@ internal static class TopicChangesApi
         // The broker names the numbers only to callers that may read the topic's settings.
         string shape = result.NumPartitions < 0 ? ""
             : $" with {Words.Count(result.NumPartitions, "partition")} and {Words.Count(result.ReplicationFactor, "replica")} of each";
-        return new Change($"Create the topic {topic.Name}{shape}.", Words.Command(command))
+        return new Change($"Create the topic {topic.Name}{shape}.", call.Command(command))
         {
             Warnings = result.ReplicationFactor == 1 && call.Metadata.Brokers.Count > 1
                 ? ["With 1 replica, a partition is not available while its node is down."]
@@ -43,7 +43,7 @@ internal static class TopicChangesApi
         await TopicChanges.GrowAsync(call.Cluster, topic.Name, growth.Count, call.IsDry);
         return new Change(
             $"Give {topic.Name} {Words.Count(growth.Count, "partition")} instead of {topic.Partitions.Length}.",
-            Words.Command("topic", "partitions", topic.Name, $"{growth.Count}"))
+            call.Command("topic", "partitions", topic.Name, $"{growth.Count}"))
         {
             Warnings = ["You cannot remove partitions again. New records may go to another partition than older ones with the same key."],
         };
@@ -53,12 +53,14 @@ internal static class TopicChangesApi
     {
         string topic = call.Topic(AclOperation.AlterConfigs).Name;
         if (changes.Count == 0) throw ApiException.Misuse("name a setting, such as {\"retention.ms\": \"3600000\"}");
-        Dictionary<string, string?> before = (await TopicSettings.ReadAsync(call.Cluster, topic)).ToDictionary(one => one.Name, one => one.Value);
+        Dictionary<string, string?> before =
+            (await TopicSettings.ReadAsync(call.Cluster, topic)).ToDictionary(one => one.Name, one => one.Value);
         await TopicSettings.AlterAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)), call.IsDry);
         IEnumerable<string> steps =
             changes.Select(one => $"{one.Key} from {before.GetValueOrDefault(one.Key) ?? "nothing"} to {one.Value ?? "its default"}");
-        IEnumerable<string> arguments = changes.SelectMany(one => one.Value is null ? ["--reset", one.Key] : new[] { $"{one.Key}={one.Value}" });
-        return new Change($"In {topic}, change {string.Join(", and ", steps)}.", Words.Command(["topic", "config", topic, .. arguments]))
+        IEnumerable<string> arguments =
+            changes.SelectMany(one => one.Value is null ? ["--reset", one.Key] : new[] { $"{one.Key}={one.Value}" });
+        return new Change($"In {topic}, change {string.Join(", and ", steps)}.", call.Command(["topic", "config", topic, .. arguments]))
         {
             Warnings = changes.Keys.Intersect(DeletingSettings).Any()
                 ? ["The broker soon deletes the records that the new value no longer keeps. You cannot get them back."]
@@ -73,7 +75,7 @@ internal static class TopicChangesApi
             throw TopicChanges.OnlyCompacted(topic.Name);
         Change change = new(
             $"Delete {await ContentsAsync(call, topic)} of {topic.Name}. The topic and its settings stay, and offsets count on.",
-            Words.Command("topic", "empty", topic.Name))
+            call.Command("topic", "empty", topic.Name))
         {
             Warnings = await LossesAsync(call, topic),
         };
@@ -86,10 +88,11 @@ internal static class TopicChangesApi
         // As in Kafka, Delete on the cluster allows deleting every topic.
         if (!call.May(AclOperation.Delete, AclResource.Cluster)) call.Require(AclOperation.Delete, AclResource.Topic(call["topic"]));
         TopicImage topic = OwnTopic(
-            call, call.Metadata.Topics.GetValueOrDefault(call["topic"]) ?? throw Refusal.Of(call["topic"], KafkaError.UnknownTopicOrPartition));
+            call, call.Metadata.Topics.GetValueOrDefault(call["topic"])
+            ?? throw Refusal.Of(call["topic"], KafkaError.UnknownTopicOrPartition));
         Change change = new(
             $"Delete the topic {topic.Name} with {await ContentsAsync(call, topic)}. Groups lose their offsets in it.",
-            Words.Command("topic", "delete", topic.Name))
+            call.Command("topic", "delete", topic.Name))
         {
             Warnings = await LossesAsync(call, topic),
         };
@@ -104,7 +107,7 @@ internal static class TopicChangesApi
         : topic;
 
     private static async Task<string> ContentsAsync(ApiCall call, TopicImage topic) =>
-        call.Caller.Sees(AclResourceType.Topic, topic.Name) && await TopicsApi.SummarizeAsync(call, topic) is { Records: { } records } summary
+        call.Caller.SeesTopic(topic.Name) && await TopicsApi.SummarizeAsync(call, topic) is { Records: { } records } summary
             ? Words.Count(records, "record") + (summary.Bytes is > 0 and { } bytes && records > 0 ? $" ({Words.Size(bytes)})" : "")
             : "all records";
 
@@ -115,7 +118,8 @@ internal static class TopicChangesApi
         IEnumerable<string> names =
             readers.Rows.Select(group => group.Lag is > 0 and { } lag ? $"{group.Id} ({Words.Count(lag, "unread record")})" : group.Id);
         string more = readers.Total > readers.Rows.Count ? $" and {readers.Total - readers.Rows.Count} more" : "";
-        if (readers.Total > 0) warnings.Add($"The topic is read by {Words.Count(readers.Total, "group")}: {string.Join(", ", names)}{more}.");
+        if (readers.Total > 0)
+            warnings.Add($"The topic is read by {Words.Count(readers.Total, "group")}: {string.Join(", ", names)}{more}.");
         if (readers.IsIncomplete) warnings.Add("Some groups are not known at the moment. They may read the topic, too.");
         return warnings;
     }

@@ -16,7 +16,7 @@ internal static class TopicsApi
         if (order == "size") call.Require(AclOperation.Describe, AclResource.Cluster);
         bool isWhole = call.Flag("internal");
         TopicImage[] seen =
-            [.. call.Metadata.Topics.Values.Where(topic => query.Matches(topic.Name) && call.Caller.Sees(AclResourceType.Topic, topic.Name))];
+            [.. call.Metadata.Topics.Values.Where(topic => query.Matches(topic.Name) && call.Caller.SeesTopic(topic.Name))];
         TopicImage[] shown = [.. seen.Where(topic => isWhole || !TopicNames.IsInternal(topic.Name))];
         Dictionary<string, LogFigures?[]>? logs = order is "records" or "size" ? await call.Api.AllLogs.GetAsync() : null;
         IReadOnlyList<TopicImage> page = query.PageOf(shown.OrderByDescending(topic => order switch
@@ -42,9 +42,9 @@ internal static class TopicsApi
     public static Task<IReadOnlyList<SettingRow>> SettingsAsync(ApiCall call) =>
         TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
 
-    /// <summary>Describe on the cluster shows all partitions with their sizes, as Kafka's DescribeLogDirs does.</summary>
     public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.Page.PartitionsAsync(
-        call.List with { Order = call.Choice("order", "name", "name", "lag", "size") }, call.Flag("problems"), call.Flag("internal"));
+        call.List with { Order = call.Choice("order", "name", "name", "lag", "size") }, call.Flag("problems"), call.Flag("internal"),
+        call.Caller.SeesTopic);
 
     /// <summary>Without Describe on the cluster, sizes are -1, and followers are left out.</summary>
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)

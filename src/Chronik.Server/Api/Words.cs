@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Chronik.Server.Api;
 
-/// <summary>Writes numbers and commands for people.</summary>
+/// <summary>Writes numbers and words for people.</summary>
 internal static class Words
 {
     private static readonly string[] Units = ["bytes", "KiB", "MiB", "GiB", "TiB"];
@@ -28,10 +28,9 @@ internal static class Words
         return string.Join(", ", all.Take(most)) + (all.Length > most ? $" and {all.Length - most} more" : "");
     }
 
-    /// <summary>A command for a POSIX shell. Clients choose the ids of groups, so the quotes keep such an id from running as a command.</summary>
-    public static string Command(params IEnumerable<string> arguments) => $"chronik {string.Join(' ', arguments.Select(Quoted))}";
-
-    public static string Quoted(string word) => word.Length > 0 && word.All(one => char.IsAsciiLetterOrDigit(one) || "._-=:,+/@".Contains(one))
+    /// <summary>A word for a POSIX shell. Clients choose the ids of groups, and the quotes keep an id from running as a command.</summary>
+    public static string Quoted(string word) =>
+        word.Length > 0 && word.All(one => char.IsAsciiLetterOrDigit(one) || "._-=:,+/@".Contains(one))
         ? word
         : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 }

@@ -33,4 +33,6 @@ internal sealed record HttpCaller(Client Client, AccessControl? Access, string? 
 
     /// <summary>Whether lists may show a resource to the caller.</summary>
     public bool Sees(AclResourceType type, string name) => May(AclOperation.Describe, type, name);
+
+    public bool SeesTopic(string name) => Sees(AclResourceType.Topic, name);
 }

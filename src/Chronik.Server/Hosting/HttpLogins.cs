@@ -68,7 +68,8 @@ internal sealed class HttpLogins(ChronikOptions options)
         return hasRights ? RefuseOperator(context, services, client) : null;
     }
 
-    private string? CertifiedUser(HttpContext context) => context.Features.Get<ITlsConnectionFeature>() is TlsSession { ClientName: { } name }
+    private string? CertifiedUser(HttpContext context) =>
+        context.Features.Get<ITlsConnectionFeature>() is TlsSession { ClientName: { } name }
         ? options.Http.Info.Names is { } rules ? rules.Map(name) : name
         : null;
 

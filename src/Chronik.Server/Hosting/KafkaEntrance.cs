@@ -46,7 +46,8 @@ internal static class KafkaEntrance
         return listener.Info.HasLogin ? caller.HasPassword && TakesPasswords(listener) : isCertified && !caller.HasPassword;
     }
 
-    private static bool TakesPasswords(Listener listener) => listener.Info.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
+    private static bool TakesPasswords(Listener listener) =>
+        listener.Info.Login?.Mechanisms.Any(name => name != BearerExchange.Name) == true;
 
     private static bool ListensAt(Listener listener, IPAddress? reached)
     {

@@ -47,8 +47,8 @@ internal sealed class ClusterPage : IDisposable
     /// <param name="query">The filter is a part of the name, topic-number. The order is lag or size; anything else sorts by name.</param>
     /// <param name="onlyProblems">True for only the partitions with problems, if they are sorted by name.</param>
     /// <param name="isWhole">Whether to include internal topics. Their partitions with problems are always included.</param>
-    /// <param name="ofTopic">Chooses topics by their names; null for all.</param>
-    public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool isWhole, Func<string, bool>? ofTopic = null)
+    /// <param name="ofTopic">Chooses topics by their names.</param>
+    public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool isWhole, Func<string, bool> ofTopic)
     {
         MetadataImage image = _node.Metadata;
         bool isRanked = query.Order is "lag" or "size";

@@ -43,7 +43,8 @@ internal sealed class NodeGroups
             : matching.Take(Math.Min(asked.Most, NodeReporter.Most)))
         {
             bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(topic => TopicBytes + (2 * topic.Topic.Length));
-            if (bytes > NodeAnswer.BytesMax && some.Count > 0) return all with { Total = matching.Count, Groups = some, Next = some[^1].Id };
+            if (bytes > NodeAnswer.BytesMax && some.Count > 0)
+                return all with { Total = matching.Count, Groups = some, Next = some[^1].Id };
             some.Add(group);
         }
 

@@ -62,8 +62,8 @@ internal static class PageEndpoints
                 return WriteAsync(cluster.ClusterAsync(), PageJson.Default.ClusterReport, context);
             case Prefix + "partitions":
                 return WriteAsync(
-                    cluster.PartitionsAsync(query, Text("only") == "problems", Text("internal") != ""), PageJson.Default.PartitionPage,
-                    context);
+                    cluster.PartitionsAsync(query, Text("only") == "problems", Text("internal") != "", HttpCaller.Of(context).SeesTopic),
+                    PageJson.Default.PartitionPage, context);
             case Prefix + "groups":
                 return WriteAsync(cluster.Groups.PageAsync(query, null, HttpCaller.Of(context).Sees), PageJson.Default.GroupPage, context);
             default:

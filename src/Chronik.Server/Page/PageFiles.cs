@@ -5,7 +5,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace Chronik.Server.Page;
 
-/// <summary>The files of the folder Web. They are in the executable. Each is read and compressed when a browser first asks for it.</summary>
+/// <summary>The files of the folder Web, from the executable. Each is read and compressed when a browser first asks for it.</summary>
 internal static class PageFiles
 {
     private const string Folder = "page/";

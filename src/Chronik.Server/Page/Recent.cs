@@ -1,10 +1,11 @@
 namespace Chronik.Server.Page;
 
 /// <summary>A value that takes work to collect. All callers share it for a short time. Thread-safe.</summary>
-/// <param name="age">How long the value is used. A value that took long lives longer, so that collecting takes a fifth of the time.</param>
+/// <param name="age">How long the value is used. A value that took long lives up to 5 s, so that collecting leaves time for work.</param>
 internal sealed class Recent<T>(Func<Task<T>> collect, TimeSpan age)
 {
     private const int RestFactor = 4;
+    private const int RestMaxMs = 5000;
 
     private readonly Lock _lock = new();
     private Task<T>? _value;
@@ -30,7 +31,7 @@ internal sealed class Recent<T>(Func<Task<T>> collect, TimeSpan age)
         long began = Environment.TickCount64;
         T value = await collect().ConfigureAwait(false);
         long now = Environment.TickCount64;
-        lock (_lock) _untilMs = now + Math.Max((long)age.TotalMilliseconds, RestFactor * (now - began));
+        lock (_lock) _untilMs = now + Math.Max((long)age.TotalMilliseconds, Math.Min(RestMaxMs, RestFactor * (now - began)));
         return value;
     }
 }

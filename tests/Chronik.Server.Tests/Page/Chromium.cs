@@ -4,17 +4,22 @@ namespace Chronik.Server.Tests.Page;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ChromiumFactAttribute : FactAttribute
 {
-    public ChromiumFactAttribute()
+    /// <param name="needsAxe">True if the test also needs axe-core.</param>
+    public ChromiumFactAttribute(bool needsAxe = false)
     {
         if (Chromium.Path is null) Skip = "there is no chromium on the PATH";
+        else if (needsAxe && Chromium.Axe is null) Skip = "there is no axe-core in NODE_PATH";
     }
 }
 
-/// <summary>Finds the browser.</summary>
+/// <summary>Finds the browser, and the script that checks accessibility.</summary>
 internal static class Chromium
 {
-    private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome"];
+    public static string? Path { get; } = Find("PATH", "chromium", "chromium-browser", "google-chrome");
 
-    public static string? Path { get; } = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(System.IO.Path.PathSeparator)
-        .SelectMany(_ => Names, System.IO.Path.Combine).FirstOrDefault(File.Exists);
+    public static string? Axe { get; } = Find("NODE_PATH", "axe-core/axe.min.js");
+
+    private static string? Find(string variable, params string[] names) => (Environment.GetEnvironmentVariable(variable) ?? "")
+        .Split(System.IO.Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
+        .SelectMany(_ => names, System.IO.Path.Combine).FirstOrDefault(File.Exists);
 }

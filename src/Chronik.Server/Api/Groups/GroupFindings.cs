@@ -50,8 +50,8 @@ internal static class GroupFindings
         return group.State switch
         {
             "PreparingRebalance" => new(Warn, $"The group rebalances: all members must join again.{waits}", Slow),
-            "CompletingRebalance" =>
-                new(Warn, "The group rebalances: all members wait for the one that assigns the partitions.", "If this lasts, read its log."),
+            "CompletingRebalance" => new(
+                Warn, "The group rebalances: all members wait for the one that assigns the partitions.", "If this lasts, read its log."),
             "NotReady" => new(Warn, "The application waits for topics that are missing.", "Its log names them."),
             _ => new(Warn, $"The group rebalances: partitions move between members, and the others are read on.{waits}", Slow),
         };
@@ -95,7 +95,8 @@ internal static class GroupFindings
             ? new Finding(
                 Note, $"The group catches up: {rates}. At this rate it needs "
                 + $"{Words.Duration(TimeSpan.FromSeconds(Math.Min(lag / (read - written), int.MaxValue)))}.")
-            : new Finding(Warn, $"The group does not catch up: {rates}.", "Add members, up to one for each partition, or make them faster.");
+            : new Finding(
+                Warn, $"The group does not catch up: {rates}.", "Add members, up to one for each partition, or make them faster.");
     }
 
     private static Finding? Skew(GroupDetails group, long lag) =>

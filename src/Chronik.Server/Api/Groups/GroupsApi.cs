@@ -20,7 +20,8 @@ internal static class GroupsApi
         bool isRanked = call.Choice("order", "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
         LagPast past = call.Api.Lags.Watch(call.Caller.Client, group);
-        Dictionary<TopicPartition, long?> lags = group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
+        Dictionary<TopicPartition, long?> lags =
+            group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
         LagRow[] rows = [.. group.Partitions.Where(row => query.Matches($"{row.Topic}-{row.Partition}"))];
         IEnumerable<MemberSummary> members = group.Members
             .OrderBy(member => member.WaitsFor.Count == 0).ThenBy(member => member.Partitions.Count > 0)
@@ -56,7 +57,7 @@ internal static class GroupsApi
         int moved = reset.Rows.Count(row => row.From != row.To);
         return new Change(
             moved == 0 ? $"The group {id} is at this position already." : $"Move the group {id} in {Words.Count(moved, "partition")}.",
-            Words.Command([.. command, "--execute"]))
+            call.Command([.. command, "--execute"]))
         {
             Warnings = warnings,
             Offsets = reset.Rows,
@@ -78,7 +79,8 @@ internal static class GroupsApi
     /// <summary>Partitions as ranges, such as "orders 0–2, 5; returns 1".</summary>
     private static string InShort(IEnumerable<TopicPartition> partitions)
     {
-        IEnumerable<string> topics = partitions.GroupBy(one => one.Topic, one => one.Partition).OrderBy(one => one.Key, StringComparer.Ordinal)
+        IEnumerable<string> topics = partitions.GroupBy(one => one.Topic, one => one.Partition)
+            .OrderBy(one => one.Key, StringComparer.Ordinal)
             .Select(topic =>
             {
                 // Within a range, the number minus its place in the list is the same.

@@ -11,8 +11,8 @@ namespace Chronik.Server.Api;
 internal sealed record LagPast(IReadOnlyList<LagSample> Samples, IReadOnlyDictionary<TopicPartition, TimeSpan> Standing);
 
 /// <summary>
-/// Follows the lag of the groups that users have looked at in the last 15 minutes. Other groups cost nothing. Each user has a watch of their
-/// own, because rights decide which topics count. Thread-safe.
+/// Follows the lag of the groups that users have looked at in the last 15 minutes. Other groups cost nothing. Each user has a
+/// watch, because rights decide which topics count. Thread-safe.
 /// </summary>
 /// <param name="ended">Completes when the node has stopped.</param>
 internal sealed class LagWatches(ConsoleApi api, Task ended)
@@ -44,7 +44,8 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             watch.SeenMs = NowMs;
             watch.Note(group);
             return new LagPast(
-                [.. watch.Samples], watch.Standing.ToDictionary(one => one.Key, one => TimeSpan.FromMilliseconds(NowMs - one.Value.SinceMs)));
+                [.. watch.Samples],
+                watch.Standing.ToDictionary(one => one.Key, one => TimeSpan.FromMilliseconds(NowMs - one.Value.SinceMs)));
         }
     }
 

@@ -6,7 +6,8 @@ namespace Chronik.Server.Api;
 internal static class Bookmark
 {
     public static string Write(IEnumerable<KeyValuePair<int, long>> offsets) =>
-        string.Join(',', offsets.Where(one => one.Value > 0).OrderBy(one => one.Key).Select(one => $"{one.Key}@{one.Value}").DefaultIfEmpty("0@0"));
+        string.Join(',', offsets.Where(one => one.Value > 0).OrderBy(one => one.Key).Select(one => $"{one.Key}@{one.Value}")
+            .DefaultIfEmpty("0@0"));
 
     /// <summary>Null if the text is a position instead.</summary>
     /// <exception cref="ApiException">The text is neither.</exception>

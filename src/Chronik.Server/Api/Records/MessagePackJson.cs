@@ -57,7 +57,8 @@ internal ref struct MessagePackJson
             0xc3 => Put(isKey ? "\"true\""u8 : "true"u8),
             <= 0xc6 => TryNumber(1 << (type - 0xc4), out number) && TryBytes(number),
             <= 0xc9 => !isKey && TryNumber(1 << (type - 0xc7), out number) && TryExtension(number),
-            0xca => TryNumber(4, out number) && BitConverter.UInt32BitsToSingle((uint)number) is var f && Put(f, isKey || !float.IsFinite(f)),
+            0xca => TryNumber(4, out number) && BitConverter.UInt32BitsToSingle((uint)number) is var f
+                && Put(f, isKey || !float.IsFinite(f)),
             0xcb => TryNumber(8, out number) && BitConverter.UInt64BitsToDouble(number) is var d && Put(d, isKey || !double.IsFinite(d)),
             <= 0xcf => TryNumber(1 << (type - 0xcc), out number) && Put(number, isKey),
             <= 0xd3 => TryNumber(1 << (type - 0xd0), out number) && Put(Signed(number, 1 << (type - 0xd0)), isKey),

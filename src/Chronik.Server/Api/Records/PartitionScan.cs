@@ -24,6 +24,7 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
     private const int WindowFetchesMax = 4;
 
     private readonly Queue<ShownRecord> _window = new(); // The newest matches of the current window.
+    private readonly long _length = high - low;
     private long _low = low;
     private long _high = high;
     private long _width = terms.Ahead;
@@ -45,13 +46,17 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
     /// <summary>True while the scan has nothing to give, but could find more.</summary>
     public bool IsHungry => Found.Count == 0 && _low < _high;
 
+    /// <summary>True once a part of the range is done.</summary>
+    public bool HasAdvanced => _high - _low < _length;
+
     /// <summary>The offset to fetch next.</summary>
     public long At => _at;
 
     public bool IsStable => _at < stable;
 
     /// <summary>Where another search continues, so that no record is missed or repeated.</summary>
-    public long Mark => Found.TryPeek(out ShownRecord? next) ? next.Offset + (terms.IsNewestFirst ? 1 : 0) : terms.IsNewestFirst ? _high : _low;
+    public long Mark =>
+        Found.TryPeek(out ShownRecord? next) ? next.Offset + (terms.IsNewestFirst ? 1 : 0) : terms.IsNewestFirst ? _high : _low;
 
     /// <summary>How many offsets are left after <see cref="Mark"/>.</summary>
     public long Left => Math.Max(0, terms.IsNewestFirst ? Mark - _low : _high - Mark);

@@ -7,8 +7,8 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Server.Api;
 
 /// <summary>
-/// Decides whether a record matches all terms of a filter. The filter is data, never code. Its buffers are reused, so a record that is valid
-/// costs no allocation.
+/// Decides whether a record matches all terms of a filter. The filter is data, never code. Its buffers are reused, so a valid
+/// record costs no allocation.
 /// </summary>
 internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
 {
@@ -34,7 +34,8 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
                 FilterSubject.Key => Holds(term, record.Key, record.IsKeyNull),
                 FilterSubject.Value => Holds(term, record.Value, record.IsValueNull),
                 FilterSubject.Header => HoldsInHeaders(term, record),
-                _ => Holds(term, record.Value, record.IsValueNull) || Holds(term, record.Key, record.IsKeyNull) || HoldsInHeaders(term, record),
+                _ => Holds(term, record.Value, record.IsValueNull) || Holds(term, record.Key, record.IsKeyNull)
+                    || HoldsInHeaders(term, record),
             };
 
             // A term with != looks for the same as one with =, and must not find it.
@@ -78,7 +79,8 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
 
     private bool HoldsInFields(FilterTerm term, ReadOnlySpan<byte> bytes)
     {
-        if (MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax)) bytes = _unpacked.WrittenSpan;
+        if (MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax))
+            bytes = _unpacked.WrittenSpan;
         if (!ValueFormats.IsLikelyJson(bytes)) return false;
         try
         {
@@ -91,7 +93,7 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
         }
     }
 
-    /// <summary>Looks at the value where the reader stands. Of an array, any element counts; of the last field, anything inside it.</summary>
+    /// <summary>Looks at the reader's value. Any element of an array counts, and anything inside the last field.</summary>
     /// <param name="depth">How many names of the term's path lead here.</param>
     private bool HoldsBelow(FilterTerm term, ref Utf8JsonReader json, int depth)
     {
@@ -151,5 +153,6 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
         return letters[..Encoding.UTF8.GetChars(bytes, letters)];
     }
 
-    private Span<char> Room(int length) => _letters.Length >= length ? _letters : _letters = new char[Math.Max(length, 2 * _letters.Length)];
+    private Span<char> Room(int length) =>
+        _letters.Length >= length ? _letters : _letters = new char[Math.Max(length, 2 * _letters.Length)];
 }

@@ -53,8 +53,10 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
         _lows = await ResolveAsync(order.From);
         _highs = await ResolveAsync(order.To);
         int[] open = [.. led.Where(partition => _lows[partition] < _highs[partition])];
-        Dictionary<int, long> stable = await PartitionOffsets.ListAsync(cluster, order.Topic, open, PartitionOffsets.End, isCommitted: true);
-        ScanTerms terms = new(order.Filter, order.Viewer, order.IsNewestFirst, Math.Clamp(AheadOfAll / (open.Length + 1), 1, order.Records));
+        Dictionary<int, long> stable =
+            await PartitionOffsets.ListAsync(cluster, order.Topic, open, PartitionOffsets.End, isCommitted: true);
+        ScanTerms terms = new(
+            order.Filter, order.Viewer, order.IsNewestFirst, Math.Clamp(AheadOfAll / (open.Length + 1), 1, order.Records));
         foreach (int i in open) _scans[i] = new PartitionScan(terms, i, _lows[i], _highs[i], stable[i]);
         _offsets = _scans.Values.Sum(scan => scan.Left);
 
@@ -65,7 +67,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
         {
             if (Bookmark.Read(text) is { } marks)
             {
-                foreach (int partition in led) marks[partition] = Math.Clamp(marks.GetValueOrDefault(partition), starts[partition], ends[partition]);
+                foreach (int partition in led)
+                    marks[partition] = Math.Clamp(marks.GetValueOrDefault(partition), starts[partition], ends[partition]);
                 return marks;
             }
 
@@ -129,7 +132,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
         try
         {
             bool hasMoved = false;
-            foreach (IGrouping<(int Leader, bool IsStable), PartitionScan> led in hungry.GroupBy(scan => (_leaders.GetValueOrDefault(scan.Partition, -1), scan.IsStable)))
+            foreach (IGrouping<(int Leader, bool IsStable), PartitionScan> led in
+                hungry.GroupBy(scan => (_leaders.GetValueOrDefault(scan.Partition, -1), scan.IsStable)))
                 hasMoved |= await FetchAsync(led.Key.Leader, led.Key.IsStable, [.. led]);
             _fetchBytes = Math.Min(FetchBytesMax, 2 * _fetchBytes);
             if (!hasMoved) await Task.Delay(Pause, cluster.Stop);
@@ -140,7 +144,9 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
             return ("error", e.Message);
         }
 
-        if (_bytes >= limits.Bytes) return ("bytes", $"{SearchLimits.BytesKey} = {Words.Size(limits.Bytes)}");
+        // A search that ended before it has read anything would never get further.
+        if (_bytes >= limits.Bytes && _scans.Values.Any(scan => scan.HasAdvanced))
+            return ("bytes", $"{SearchLimits.BytesKey} = {Words.Size(limits.Bytes)}");
         return Stopwatch.GetElapsedTime(_began) < limits.Time
             ? null
             : ("time", string.Create(CultureInfo.InvariantCulture, $"{SearchLimits.TimeKey} = {limits.Time.TotalSeconds} s"));

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Chronik.Clients;
@@ -16,8 +15,6 @@ internal static class RecordsApi
 {
     public const int Records = 50;
     public const int RecordsMax = 500;
-
-    private const int CommandBytesMax = 2000;
 
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -44,7 +41,8 @@ internal static class RecordsApi
         response.Headers["X-Accel-Buffering"] = "no"; // Tells nginx to pass each line on at once.
         await foreach (SearchLine line in search.RunAsync())
         {
-            using (Utf8JsonWriter json = new(response.BodyWriter, Readable)) JsonSerializer.Serialize(json, line, ApiJson.Default.SearchLine);
+            using (Utf8JsonWriter json = new(response.BodyWriter, Readable))
+                JsonSerializer.Serialize(json, line, ApiJson.Default.SearchLine);
             response.BodyWriter.Write("\n"u8);
             if (line.Progress is not null) await response.BodyWriter.FlushAsync(call.Context.RequestAborted);
         }
@@ -76,7 +74,8 @@ internal static class RecordsApi
     public static async Task<Change> WriteAsync(ApiCall call, JsonElement body)
     {
         TopicImage image = call.Topic(AclOperation.Write);
-        if (TopicNames.IsInternal(image.Name)) throw ApiException.Misuse($"{image.Name} belongs to the brokers: clients cannot write to it");
+        if (TopicNames.IsInternal(image.Name))
+            throw ApiException.Misuse($"{image.Name} belongs to the brokers: clients cannot write to it");
         NewRecord record = Read(body);
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
         int? named = call.Number("partition");
@@ -84,7 +83,7 @@ internal static class RecordsApi
             : record.Key is { } key ? Partitioner.PartitionOf(key.Span, topic.Partitions.Count) : null;
         string size = record.Value is { } value ? $"a record of {Words.Size(value.Length + (record.Key?.Length ?? 0))}" : "a tombstone";
         string place = partition is null ? "any partition" : $"partition {partition}";
-        Change change = new($"Write {size} to {place} of {image.Name}.", CommandOf(image.Name, named, body))
+        Change change = new($"Write {size} to {place} of {image.Name}.", call.ProduceCommand(image.Name, named, record, body))
         {
             Warnings = record.Value is null ? ["A tombstone has no value. In a compacted topic it deletes its key."] : [],
         };
@@ -113,17 +112,6 @@ internal static class RecordsApi
         {
             throw ApiException.Misuse($"the body is not a record: {e.Message}");
         }
-    }
-
-    private static string CommandOf(string topic, int? partition, JsonElement record)
-    {
-        string command = Words.Command(["produce", topic, "--json", .. partition is null ? [] : new[] { "-p", $"{partition}" }]);
-        if (System.Runtime.InteropServices.JsonMarshal.GetRawUtf8Value(record).Length > CommandBytesMax) return $"{command} < record.json";
-        ArrayBufferWriter<byte> line = new();
-        using (Utf8JsonWriter json = new(line, Readable)) record.WriteTo(json);
-
-        // The echo of some shells changes backslashes.
-        return $"printf %s {Words.Quoted(Encoding.UTF8.GetString(line.WrittenSpan))} | {command}";
     }
 
     private static RecordViewer ViewerOf(ApiCall call, bool isOpened) => new(

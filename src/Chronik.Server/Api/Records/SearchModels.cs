@@ -26,7 +26,8 @@ internal sealed record ShownRecord(int Partition, long Offset, long Timestamp)
     public int HeaderCount { get; init; }
 
     /// <summary>
-    /// committed or aborted; pending behind the first open transaction, where consumers with read_committed wait. Null outside transactions.
+    /// committed or aborted; pending behind the first open transaction, where consumers with read_committed wait.
+    /// Null outside transactions.
     /// </summary>
     public string? Transaction { get; init; }
 

@@ -122,7 +122,9 @@ internal sealed class ValueFormats
     }
 
     private ShownValue? ShowMessagePack(ReadOnlySpan<byte> bytes, int most, bool hasLines) =>
-        MessagePackJson.TryConvert(bytes, _unpacked, most + 1) ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, most, hasLines) : null;
+        MessagePackJson.TryConvert(bytes, _unpacked, most + 1)
+            ? ShowJson(MessagePack, _unpacked.WrittenSpan, bytes.Length, most, hasLines)
+            : null;
 
     /// <summary>Changes only the white space, so numbers and escapes stay as the producer wrote them.</summary>
     private ShownValue ShowJson(string format, ReadOnlySpan<byte> json, int bytes, int most, bool hasLines)

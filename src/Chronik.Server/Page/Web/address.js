@@ -1,5 +1,5 @@
 // The page's address says what it shows: #/topics/orders?filter=anna. So reloading, Back and links work, also behind a proxy with a path.
-import { useEffect, useState } from './preact.js';
+import { useLayoutEffect, useState } from './preact.js';
 
 /** The part after the question mark, without empty values. */
 export function query(params = {}) {
@@ -20,7 +20,7 @@ function read() {
 
 export function useAddress() {
   const [address, setAddress] = useState(read);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const follow = () => setAddress(read());
     addEventListener('hashchange', follow);
     return () => removeEventListener('hashchange', follow);

@@ -72,7 +72,8 @@ export function ChangeDialog({ title, verb, requestOf, confirm, details, onDone,
             <${Problem} error=${error} />
             <div class="actions">
               ${children ? html`<button type="button" onClick=${() => { setPlan(null); setError(null); }}>Back</button>` : cancel}
-              <button type="submit" class=${confirm ? 'danger' : 'primary'} aria-describedby="plan" disabled=${confirm && typed !== confirm}>
+              <button type="submit" class=${confirm ? 'danger' : 'primary'} aria-describedby="plan"
+                disabled=${confirm && typed !== confirm}>
                 ${isBusy ? 'Working…' : verb}
               </button>
             </div>
@@ -84,5 +85,7 @@ export function ChangeDialog({ title, verb, requestOf, confirm, details, onDone,
 /** A button that opens a dialog. Its child is a function that gets the way to close the dialog. */
 export function Opener({ label, name, kind, children }) {
   const [isOpen, setOpen] = useState(false);
-  return html`<button class=${kind} aria-label=${name} onClick=${() => setOpen(true)}>${label}</button>${isOpen && children(() => setOpen(false))}`;
+  return html`
+    <button class=${kind} aria-label=${name} onClick=${() => setOpen(true)}>${label}</button>
+    ${isOpen && children(() => setOpen(false))}`;
 }

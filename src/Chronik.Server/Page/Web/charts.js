@@ -7,7 +7,8 @@ const [width, height] = [300, 60];
 /** The runs of known values, as points. An unknown value leaves a gap. */
 function runs(values, xs, top) {
   const all = [[]];
-  values.forEach((value, i) => known(value) ? all.at(-1).push([xs[i], (height - 1 - (height - 6) * value / top).toFixed(1)]) : all.push([]));
+  values.forEach((value, i) =>
+    known(value) ? all.at(-1).push([xs[i], (height - 1 - (height - 6) * value / top).toFixed(1)]) : all.push([]));
   return all.filter(run => run.length).map(run => [[run[0][0] - 0.5, run[0][1]], ...run]);
 }
 
@@ -43,7 +44,8 @@ export function Chart({ title, form, times, series }) {
         <line class="base" x1="0" x2=${width} y1=${height - 1} y2=${height - 1} />
         ${series.map((one, i) => runs(one.values, xs, top).map(run => html`
           <path class="area s${i}" d="M${run[0][0]},${height - 1}L${run.join('L')}V${height - 1}Z" />
-          <path class="line s${i}" d="M${run.join('L')}" />`))}
+          <path class="line s${i}" d="M${run.join('L')}" />
+          ${run.length === 2 && html`<path class="line dot s${i}" d="M${run[1]}h0" />`}`))}
         ${at !== null && html`<line class="at" x1=${xs[at]} x2=${xs[at]} y1="0" y2=${height} />`}
       </svg>
       <div class="axis"><span>${duration(span / 1000)} ago</span><span>${at === null ? highest : clock(times[at])}</span></div>

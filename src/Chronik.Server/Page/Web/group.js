@@ -44,7 +44,8 @@ function Members({ group }) {
       { title: 'Reads', cell: reads },
       { title: 'Lag', kind: 'n', cell: member => member.reads ? html`<${Figure} value=${member.lag} />` : count(null) },
     ]} />
-    ${group.memberCount > group.members.length && html`<p class="soft">These are the first of ${plural(group.memberCount, 'member')}.</p>`}`;
+    ${group.memberCount > group.members.length && html`
+      <p class="soft">These are the first of ${plural(group.memberCount, 'member')}.</p>`}`;
 }
 
 export function Group({ parts: [, id], params }) {
@@ -61,7 +62,8 @@ export function Group({ parts: [, id], params }) {
     <${Loaded} of=${answer}>${() => html`
       <div class="pair story">
         <div class="findings">
-          ${group.findings.map(one => html`<div class="notice ${one.level}"><b>${one.text}</b>${one.advice && html`<p>${one.advice}</p>`}</div>`)}
+          ${group.findings.map(one => html`
+            <div class="notice ${one.level}"><b>${one.text}</b>${one.advice && html`<p>${one.advice}</p>`}</div>`)}
         </div>
         <${Chart} title="Lag, in records" form=${count} times=${group.history.map(one => one.time)}
           series=${[{ values: group.history.map(one => one.lag) }]} />

@@ -12,7 +12,8 @@ export function GroupState({ state }) {
 }
 
 function topicsOf({ topics = [] }) {
-  const links = topics.slice(0, 3).map((one, i) => [i ? ', ' : '', html`<a class="within" href=${link(['topics', one.topic])}>${one.topic}</a>`]);
+  const links = topics.slice(0, 3)
+    .map((one, i) => [i ? ', ' : '', html`<a class="within" href=${link(['topics', one.topic])}>${one.topic}</a>`]);
   return [links, topics.length > 3 && html`<${Soft}> and ${count(topics.length - 3)} more<//>`];
 }
 
@@ -20,9 +21,11 @@ export function GroupTable({ page, order, isShort, nothing = 'No consumer has jo
   const silent = page.silent.length ? `node ${page.silent.join(', ')} does not answer` : 'a coordinator is not available at the moment';
   return html`
     ${page.isIncomplete && html`<p class="notice warn">Some groups may be missing: ${silent}.</p>`}
-    <${Table} name="Groups" rows=${page.rows} keyOf=${group => group.id} order=${order} nothing=${page.isIncomplete ? 'No group is known.' : nothing}
+    <${Table} name="Groups" rows=${page.rows} keyOf=${group => group.id} order=${order}
+      nothing=${page.isIncomplete ? 'No group is known.' : nothing}
       columns=${[
-        { title: 'Group', kind: 'name', order: 'name', cell: group => html`<a href=${link(['groups', group.id])}>${group.id || '(empty id)'}</a>` },
+        { title: 'Group', kind: 'name', order: 'name',
+          cell: group => html`<a href=${link(['groups', group.id])}>${group.id || '(empty id)'}</a>` },
         { title: 'State', kind: 'plain', cell: group => html`<${GroupState} state=${group.state} />` },
         !isShort && { title: 'Kind', cell: group => group.kind },
         !isShort && { title: 'Reads', cell: topicsOf },

@@ -20,7 +20,8 @@ function Drain({ node }) {
 /** How much waits for compaction, which partition is being compacted, and when the last compaction ended. */
 function compaction({ compaction: one, clock }) {
   if (!one || !(one.dirtyBytes || one.running || one.last)) return null; // There are no compacted topics.
-  const doing = one.running ? `, compacts ${one.running}` : one.last ? `, ${one.last} done ${duration(Math.max(0, clock - one.lastEnd))} ago` : '';
+  const doing = one.running ? `, compacts ${one.running}`
+    : one.last ? `, ${one.last} done ${duration(Math.max(0, clock - one.lastEnd))} ago` : '';
   return bytes(one.dirtyBytes) + doing;
 }
 
@@ -63,7 +64,8 @@ function NodeCard({ node, cluster, mayDrain }) {
 }
 
 function Transfers({ cluster }) {
-  const all = cluster.nodes.flatMap(node => (node.report?.transfers ?? []).filter(one => one.sending).map(one => ({ from: node.id, ...one })));
+  const all = cluster.nodes.flatMap(node =>
+    (node.report?.transfers ?? []).filter(one => one.sending).map(one => ({ from: node.id, ...one })));
   const progress = one => one.waiting ? 'waits for its turn'
     : html`<progress max=${Math.max(1, one.total)} value=${one.done} aria-label="Sent" /> ${bytes(one.done)} of ${bytes(one.total)}`;
   return all.length > 0 && html`

@@ -6,7 +6,7 @@ import { ClusterCharts } from './charts.js';
 import { count } from './format.js';
 import { GroupTable } from './groups.js';
 import { Health } from './health.js';
-import { Command, Facts, Figure, Heading, Loaded, Section, Soft } from './parts.js';
+import { Command, Facts, Heading, Loaded, Section, Soft } from './parts.js';
 import { CreateTopic, TopicTable } from './topics.js';
 
 function Welcome({ session }) {
@@ -21,12 +21,12 @@ function Welcome({ session }) {
         </div>
         <div>
           <h3>In a terminal</h3>
-          <p>This creates the topic, too. The record appears here at once.</p>
+          <p>One line creates a topic, and writes a record to it. The topic then appears here.</p>
           <${Command} text="echo hello | chronik produce greetings -b ${session.kafka}" />
         </div>
         <div>
           <h3>From your program</h3>
-          <p>Any Kafka client works. Give it this setting.</p>
+          <p>Any Kafka client connects unchanged, in any language. Give it this setting.</p>
           <${Command} text="bootstrap.servers=${session.kafka}" />
         </div>
       </div>
@@ -38,7 +38,6 @@ export function Overview({ session, cluster }) {
   const groups = usePolled('groups', { order: 'lag', limit: 5 }, 5);
   const report = cluster.data;
   const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
-  const all = (name, what) => html`<a href=${link([name])}>All ${what}</a>`;
   const groupCount = groups.data && (groups.data.isIncomplete ? 'at least ' : '') + count(groups.data.total);
   return html`
     <${Heading} title="Overview">${report && html`<${Soft}>Cluster ${report.clusterId}, seen by node ${report.self}<//>`}<//>
@@ -47,20 +46,23 @@ export function Overview({ session, cluster }) {
       <${Facts} facts=${[
         !session.refusal && { name: 'Topics', href: link(['topics']), value: count(topics.data?.total) },
         { name: 'Groups', href: link(['groups']), value: groupCount ?? count(null) },
-        report && { name: 'Partitions', href: link(['partitions']), value: html`<${Figure} value=${report.partitions.all} />` },
         report && {
-          name: 'Nodes up', href: link(['nodes']), value: `${report.nodes.filter(one => one.state === 'up').length} of ${report.nodes.length}`,
+          name: 'Partitions, also internal', href: link(['partitions'], { internal: true }), value: count(report.partitions.all),
+        },
+        report && {
+          name: 'Nodes up', href: link(['nodes']),
+          value: `${report.nodes.filter(one => one.state === 'up').length} of ${report.nodes.length}`,
         },
       ]} />
       <div class="pair">
-        <${Section} title="Largest topics" beside=${!session.refusal && all('topics', 'topics')}>
+        <${Section} title="Largest topics">
           ${session.refusal
-            ? html`<p class="card nothing">Topics and records are not shown: ${session.refusal}.</p>`
+            ? html`<p class="card nothing">${session.refusal}. <a class="within" href=${link(['topics'])}>Try to open the topics</a></p>`
             : html`<${Loaded} of=${topics}>${page => html`<${TopicTable} page=${page} isShort />`}<//>`}
         <//>
-        <${Section} title="Groups with most lag" beside=${all('groups', 'groups')}>
+        <${Section} title="Groups with most lag">
           <${Loaded} of=${groups}>${page => html`<${GroupTable} page=${page} isShort />`}<//>
         <//>
       </div>`}
-    ${report && html`<${Section} title="Activity"><${ClusterCharts} samples=${report.samples} /><//>`}`;
+    ${report && !isFresh && html`<${Section} title="Activity"><${ClusterCharts} samples=${report.samples} /><//>`}`;
 }

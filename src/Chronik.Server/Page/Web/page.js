@@ -1,5 +1,5 @@
 // The frame of the console: the navigation, the keyboard, and the view that the address names.
-import { html, render, useEffect, useRef, useState } from './preact.js';
+import { html, render, useLayoutEffect, useRef, useState } from './preact.js';
 import { go, link, useAddress } from './address.js';
 import { usePolled } from './api.js';
 import { plural, showsUtc, switchZone } from './format.js';
@@ -33,7 +33,8 @@ function Help({ onClose }) {
   ];
   return html`
     <${Dialog} title="Keyboard" onClose=${onClose}>
-      <dl class="list">${keys.map(([pressed, does]) => html`<dt>${pressed.split(' ').map(key => html`<kbd>${key}</kbd>`)}</dt><dd>${does}</dd>`)}</dl>
+      <dl class="list">${keys.map(([pressed, does]) =>
+        html`<dt>${pressed.split(' ').map(key => html`<kbd>${key}</kbd>`)}</dt><dd>${does}</dd>`)}</dl>
       <p>Scripts can do all that this console does: <a class="within" href="api/v1/openapi.json">the API in OpenAPI</a>.</p>
     <//>`;
 }
@@ -45,7 +46,7 @@ function moveInRows(by) {
 }
 
 function useKeyboard(showHelp) {
-  useEffect(() => {
+  useLayoutEffect(() => {
     let isGoing = false; // True after g.
     const press = event => {
       if (isTyping(event) || document.querySelector('dialog[open]')) return;
@@ -66,7 +67,7 @@ function useKeyboard(showHelp) {
 /** The last change that was made. Screen readers read it aloud. */
 function Said() {
   const [text, setText] = useState('');
-  useEffect(() => {
+  useLayoutEffect(() => {
     let timer;
     const show = event => { setText(event.detail); clearTimeout(timer); timer = setTimeout(() => setText(''), 6000); };
     addEventListener('say', show);
@@ -94,7 +95,7 @@ function Console() {
   // A link inside a view goes away with the view, so the focus needs a new place.
   const place = JSON.stringify(parts.slice(0, 2));
   const firstPlace = useRef(place);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (firstPlace.current === place) return;
     firstPlace.current = null;
     if (!main.current.contains(document.activeElement)) main.current.focus({ preventScroll: true });

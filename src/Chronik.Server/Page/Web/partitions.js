@@ -6,7 +6,8 @@ import { bytes, plural } from './format.js';
 import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Switch, Table } from './parts.js';
 
 const troubles = {
-  None: ['good', 'in sync'], Moving: ['note', 'moving'], UnderReplicated: ['warn', 'under-replicated'], UnderMinIsr: ['bad', 'not writable'],
+  None: ['good', 'in sync'], Moving: ['note', 'moving'], UnderReplicated: ['warn', 'under-replicated'],
+  UnderMinIsr: ['bad', 'not writable'],
   Leaderless: ['bad', 'not available'],
 };
 
@@ -27,7 +28,8 @@ const lagOf = row => figures(row) && Math.max(0, ...row.led.followers.map(follow
 function PartitionTable({ page, topic, order, nothing }) {
   const records = row => link(['topics', row.topic], { partition: row.partition });
   return html`
-    <${Table} name="Partitions" rows=${page.rows} keyOf=${row => `${row.topic}-${row.partition}`} order=${order} nothing=${nothing} columns=${[
+    <${Table} name="Partitions" rows=${page.rows} keyOf=${row => `${row.topic}-${row.partition}`} order=${order}
+      nothing=${nothing} columns=${[
       {
         title: 'Partition', kind: 'name', order: 'name',
         cell: row => html`<a href=${records(row)}>${topic ? `Partition ${row.partition}` : `${row.topic}-${row.partition}`}</a>`,
@@ -63,7 +65,9 @@ export function Partitions({ params }) {
     <div class="tools">
       <${Filter} value=${filter} label="Filter by name" />
       <${Switch} name="problems" params=${params}>Only with problems<//>
-      <${Switch} name="internal" params=${params}>Internal topics${page.data?.hidden > 0 && ` (${plural(page.data.hidden, 'partition')})`}<//>
+      <${Switch} name="internal" params=${params}>
+        Internal topics${page.data?.hidden > 0 && ` (${plural(page.data.hidden, 'partition')})`}
+      <//>
     </div>
     <${Loaded} of=${page}>${data => html`<${PartitionTable} page=${data} order=${order} nothing=${nothing} />`}<//>`;
 }

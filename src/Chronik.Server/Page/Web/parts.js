@@ -34,14 +34,12 @@ export function Heading({ title, above, beside, children }) {
     </div>`;
 }
 
-export const Section = ({ title, beside, children }) =>
-  html`<section aria-label=${title}><div class="titled between"><h2>${title}</h2>${beside}</div>${children}</section>`;
+export const Section = ({ title, children }) => html`<section aria-label=${title}><h2>${title}</h2>${children}</section>`;
 
-/** A row of large figures. Each has a name and a value, and may have a link. */
+/** A row of large figures. Each has a name, a value and a link. */
 export const Facts = ({ facts }) => html`
   <dl class="facts">
-    ${facts.filter(Boolean).map(({ name, value, href, title }) =>
-      html`<div title=${title}><dt>${name}</dt><dd>${href ? html`<a href=${href}>${value}</a>` : value}</dd></div>`)}
+    ${facts.filter(Boolean).map(({ name, value, href }) => html`<div><dt>${name}</dt><dd><a href=${href}>${value}</a></dd></div>`)}
   </dl>`;
 
 /**
@@ -60,7 +58,9 @@ export function Table({ name, columns, rows, keyOf, order, nothing }) {
         </th>`)}
       </tr></thead>
       <tbody>${rows.map(row => html`
-        <tr key=${keyOf(row)}>${shown.map(column => html`<td class=${column.kind} data-title=${column.title}>${column.cell(row)}</td>`)}</tr>`)}
+        <tr key=${keyOf(row)}>
+          ${shown.map(column => html`<td class=${column.kind} data-title=${column.title}>${column.cell(row)}</td>`)}
+        </tr>`)}
       </tbody>
     </table></div>`;
 }
@@ -78,21 +78,25 @@ export function Pager({ page, name = 'offset' }) {
     </div>`;
 }
 
-/** The text of a field that follows the address, but that the user may be changing. */
+/**
+ * The text of a field that follows the address. Returns the text, a way to change it, and a way to note that it goes into the address.
+ * The address changes a moment later, and must not undo what the user has typed meanwhile.
+ */
 export function useDraft(value) {
   const [draft, setDraft] = useState(value);
-  useEffect(() => setDraft(value), [value]);
-  return [draft, setDraft];
+  const sent = useRef(value);
+  useLayoutEffect(() => { if (value !== sent.current) setDraft(sent.current = value); }, [value]);
+  return [draft, setDraft, text => sent.current = text];
 }
 
 /** Filters a list while the user types. */
 export function Filter({ value = '', label }) {
-  const [draft, setDraft] = useDraft(value);
-  useEffect(() => {
+  const [draft, setDraft, sent] = useDraft(value);
+  useLayoutEffect(() => {
     if (draft === value) return;
-    const timer = setTimeout(() => setParams({ filter: draft, offset: null }), 150);
+    const timer = setTimeout(() => setParams({ filter: sent(draft), offset: null }), 150);
     return () => clearTimeout(timer);
-  }, [draft]);
+  }, [draft, value]);
   return html`
     <input type="search" aria-label=${label} placeholder=${label} maxlength="249" autocomplete="off" spellcheck=${false} value=${draft}
       onInput=${event => setDraft(event.target.value)} />`;
@@ -113,7 +117,12 @@ export function Copy({ text, label }) {
     <button type="button" class="quiet" aria-label=${label} onClick=${copy}>${copied === text ? 'Copied' : 'Copy'}</button>`;
 }
 
-export const Command = ({ text }) => html`<div class="command"><code>${text}</code><${Copy} text=${text} label="Copy the command" /></div>`;
+/** A command. A line does not end inside an option. */
+export const Command = ({ text }) => html`
+  <div class="command">
+    <code>${text.split(/(?<= )(--?[a-z-]{1,20})/).map((part, i) => i % 2 ? html`<span>${part}</span>` : part)}</code>
+    <${Copy} text=${text} label="Copy the command" />
+  </div>`;
 
 /** A modal dialog. The browser keeps the focus inside, and closes it with Esc. */
 export function Dialog({ title, kind = '', onClose, onKeyDown, children }) {

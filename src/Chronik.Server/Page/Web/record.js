@@ -32,13 +32,15 @@ export function Marks({ record }) {
   const [kind, word, meaning] = transactions[record.transaction] ?? [];
   return html`
     ${word && html`<${Badge} kind=${kind} title=${meaning}>${word}<//>`}
-    ${!record.value && !record.marker && html`<${Badge} kind="warn" title="No value: in a compacted topic it deletes its key">tombstone<//>`}
+    ${!record.value && !record.marker && html`
+      <${Badge} kind="warn" title="No value: in a compacted topic it deletes its key">tombstone<//>`}
     ${record.value?.bytes > largeBytes && html`<${Badge}>${bytes(record.value.bytes)}<//>`}`;
 }
 
 /** Chooses the format of all keys or all values. `found` is the format that is shown. */
 export const FormatChoice = ({ part, params, found }) => html`
-  <select class="quiet" aria-label="Format of ${part}s" value=${params[part] ?? ''} onChange=${event => setParams({ [part]: event.target.value })}>
+  <select class="quiet" aria-label="Format of ${part}s" value=${params[part] ?? ''}
+    onChange=${event => setParams({ [part]: event.target.value })}>
     <option value="">${found && !params[part] ? `Auto: ${formats[found]}` : 'Auto'}</option>
     ${Object.entries(formats).map(([name, title]) => html`<option value=${name}>${title}</option>`)}
   </select>`;
@@ -53,7 +55,8 @@ function likeThis({ key, value }) {
     path.push(name);
     const names = path.filter(one => one !== undefined);
     if (!name || !names.every(one => /^[\w-]+$/.test(one)) || !/^("[^"\\]{1,40}"|[\w.+-]+)$/.test(rest)) continue;
-    found.push(`${/^(key|value|headers?)$/.test(names[0]) ? 'value.' : ''}${names.join('.')} = ${rest.replace(/^"(?!null")([\w.-]+)"$/, '$1')}`);
+    const field = (/^(key|value|headers?)$/.test(names[0]) ? 'value.' : '') + names.join('.');
+    found.push(`${field} = ${rest.replace(/^"(?!null")([\w.-]+)"$/, '$1')}`);
   }
   return [...new Set(found)].slice(0, 8);
 }
@@ -91,11 +94,14 @@ function Details({ record, path, params }) {
       ${record.headerCount > 0 && html`
         <h3>Headers${record.headerCount > record.headers.length ? `: the first ${record.headers.length} of ${record.headerCount}` : ''}</h3>
         <dl class="list">
-          ${record.headers.map(one => html`<dt>${one.name}</dt><dd>${one.value ? html`<code><${Code} shown=${one.value} /></code>` : 'none'}</dd>`)}
+          ${record.headers.map(one => html`
+            <dt>${one.name}</dt><dd>${one.value ? html`<code><${Code} shown=${one.value} /></code>` : 'none'}</dd>`)}
         </dl>`}
       ${alike.length > 0 && html`
         <h3>Find records like this</h3>
-        <div class="chips">${alike.map(filter => html`<a href=${linkWith({ filter, open: null, partition: null })}>${filter}</a>`)}</div>`}`}`;
+        <div class="chips">
+          ${alike.map(filter => html`<a href=${linkWith({ filter, open: null, partition: null })}>${filter}</a>`)}
+        </div>`}`}`;
 }
 
 /** Shows the record that the parameter `open` names. `places` are the records of the list, for j and k. */
@@ -108,7 +114,8 @@ export function RecordDrawer({ topic, params, places, send }) {
   const neighbour = by => at >= 0 && places[at + by];
   const move = by => neighbour(by) && setParams({ open: neighbour(by) });
   const keys = event => { if (!isTyping(event) && 'jk'.includes(event.key)) move(event.key === 'j' ? 1 : -1); };
-  const again = () => ask({ path: path + '/record' }).then(whole => send({ ...whole, partition: whole.key === null ? null : whole.partition }), setError);
+  const again = () => ask({ path: path + '/record' })
+    .then(whole => send({ ...whole, partition: whole.key === null ? null : whole.partition }), setError);
   return html`
     <${Dialog} title="Partition ${partition}, offset ${offset}" kind="drawer" onKeyDown=${keys} onClose=${() => setParams({ open: null })}>
       <${Loaded} of=${record}>${data => html`<${Details} record=${data} path=${path} params=${params} />`}<//>

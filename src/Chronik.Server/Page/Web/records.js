@@ -42,7 +42,8 @@ function PartitionChoice({ topic, partition = '' }) {
   const choose = event => setParams({ partition: event.target.value });
   if (topic.partitions === 1) return null;
   return topic.partitions > partitionsInList
-    ? html`<input key=${partition} type="number" class="short" min="0" aria-label="Partition" placeholder="Partition" defaultValue=${partition}
+    ? html`<input key=${partition} type="number" class="short" min="0" aria-label="Partition" placeholder="Partition"
+      defaultValue=${partition}
         onChange=${choose} />`
     : html`
       <select aria-label="Partition" value=${partition} onChange=${choose}>
@@ -52,25 +53,26 @@ function PartitionChoice({ topic, partition = '' }) {
 }
 
 function Tools({ topic, params, search }) {
-  const [draft, setDraft] = useDraft(params.filter ?? '');
+  const [draft, setDraft, sent] = useDraft(params.filter ?? '');
   const [hasHelp, setHelp] = useState(false);
   const submit = event => {
     event.preventDefault();
     if (draft.trim() === (params.filter ?? '')) search.again();
-    else location.hash = linkWith({ filter: draft.trim() });
+    else location.hash = linkWith({ filter: sent(draft.trim()) });
   };
-  const type = event => { setDraft(event.target.value); if (!event.target.value) setParams({ filter: null }); };
+  const type = event => { setDraft(event.target.value); if (!event.target.value) setParams({ filter: sent('') }); };
   return html`
     <form class="tools" role="search" onSubmit=${submit}>
       <div class="joined">
-        <input type="search" aria-label="Search records" placeholder="Search: a word, or customer = anna" autocomplete="off"
+        <input type="search" aria-label="Search records" placeholder="A word, or customer = anna" autocomplete="off"
           spellcheck=${false} value=${draft} onInput=${type} />
         <button type="submit">Search</button>
       </div>
       <button type="button" class="quiet" aria-expanded=${hasHelp} onClick=${() => setHelp(!hasHelp)}>Examples</button>
       <${Start} from=${params.from} />
       <${PartitionChoice} topic=${topic} partition=${params.partition} />
-      <button type="button" class="live" aria-pressed=${!!params.live} onClick=${() => setParams({ live: !params.live, from: null })}>Live</button>
+      <button type="button" class="live" aria-pressed=${!!params.live}
+        onClick=${() => setParams({ live: !params.live, from: null })}>Live</button>
     </form>
     ${hasHelp && html`
       <dl class="card list examples">${filters.map(([text, meaning]) => html`<dt><code>${text}</code></dt><dd>${meaning}</dd>`)}</dl>`}`;
@@ -106,7 +108,7 @@ function Row({ record }) {
   const open = event => { if (!event.target.closest('a') && getSelection().isCollapsed) event.currentTarget.querySelector('a').click(); };
   return html`
     <tr class="${record.marker ? 'marker' : record.transaction ?? ''} ${record.isNew ? 'new' : ''}" onClick=${open}>
-      <td class="time plain"><a href=${href} aria-label="Open offset ${record.offset} of partition ${record.partition}">${moment(record.timestamp)}</a></td>
+      <td class="time plain"><a href=${href}><span class="unseen">Open the record of </span>${moment(record.timestamp)}</a></td>
       <td class="n" data-title="Partition">${record.partition}</td>
       <td class="n" data-title="Offset">${record.offset}</td>
       ${record.marker
@@ -119,7 +121,8 @@ function Row({ record }) {
 
 function Nothing({ topic, params, session, send, progress }) {
   if (topic.records !== 0 || params.filter) {
-    const text = progress.left || progress.unavailable.length ? 'Nothing found so far.' : params.filter ? 'No record matches.' : 'No records here.';
+    const text = progress.left || progress.unavailable.length ? 'Nothing found so far.'
+      : params.filter ? 'No record matches.' : 'No records here.';
     return html`<p class="card nothing">${text}${params.live ? ' Waiting for new ones…' : ''}</p>`;
   }
   return html`
@@ -158,6 +161,7 @@ export function Records({ topic, params, session, send }) {
         <tbody>${records.map(record => html`<${Row} key=${placeOf(record)} record=${record} />`)}</tbody>
       </table></div>`}
     ${!records.length && !search.isRunning && progress && html`<${Nothing} ...${{ topic, params, session, send, progress }} />`}
-    ${(records.length > 0 || search.isRunning || params.filter || progress?.left > 0) && html`<${Status} search=${search} params=${params} />`}
+    ${(records.length > 0 || search.isRunning || params.filter || progress?.left > 0)
+      && html`<${Status} search=${search} params=${params} />`}
     ${params.open && html`<${RecordDrawer} topic=${topic} params=${params} places=${records.map(placeOf)} send=${send} />`}`;
 }

@@ -34,7 +34,9 @@ export function ResetDialog({ group, onClose }) {
     <${ChangeDialog} title="Reset the offsets of ${group.id}" verb="Reset" requestOf=${requestOf} onClose=${onClose}
       details=${plan => html`<${Offsets} offsets=${plan.offsets} />`} onDone=${() => say(`The offsets of ${group.id} are reset.`)}>
       ${group.memberCount > 0 && html`
-        <p class="notice warn">Stop the group's consumers first: it has ${plural(group.memberCount, 'member')}, who would overwrite the offsets.</p>`}
+        <p class="notice warn">
+          The group has ${plural(group.memberCount, 'member')}. Stop its consumers first: they would overwrite the new offsets.
+        </p>`}
       <${Field} label="Continue at">
         <select value=${kind} onChange=${event => setKind(event.target.value)}>
           <option value="start">The start: read everything again</option>

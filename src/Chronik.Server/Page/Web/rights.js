@@ -5,7 +5,8 @@ import { bytesPerSecond, count, known } from './format.js';
 import { Badge, Filter, Heading, Loaded, Pager, Section, Table } from './parts.js';
 
 const modes = {
-  off: ['note', 'Rights are not checked.', 'Every client that can connect may do everything. chronik.kafka.acls = on makes these rules count.'],
+  off: ['note', 'Rights are not checked.',
+    'Every client that can connect may do everything. chronik.kafka.acls = on makes these rules count.'],
   log: ['warn', 'Rights are only logged.', 'Every client may do everything, and the log says what these rules would refuse.'],
   on: ['good', 'Rights are checked.', 'A rule that denies wins over every rule that allows.'],
 };
@@ -13,7 +14,8 @@ const modes = {
 function resource({ type, pattern, name }) {
   const kind = type.toLowerCase().replace('_', ' ');
   if (type === 'CLUSTER') return 'the cluster';
-  return pattern === 'PREFIXED' ? html`every ${kind} that begins with <code>${name}</code>` : name === '*' ? `every ${kind}` : html`${kind} <code>${name}</code>`;
+  return pattern === 'PREFIXED' ? html`every ${kind} that begins with <code>${name}</code>`
+    : name === '*' ? `every ${kind}` : html`${kind} <code>${name}</code>`;
 }
 
 function entity({ user, clientId, address }) {
@@ -30,7 +32,8 @@ function Rules({ page, filter }) {
     <p class="notice ${kind}"><b>${state}</b> ${meaning}</p>
     <div class="tools"><${Filter} value=${filter} label="Filter by user or resource" /></div>
     <${Section} title="Rules">
-      <${Table} name="Rules" rows=${page.rows} keyOf=${JSON.stringify} nothing=${filter ? 'No rule matches.' : 'No rules. kafka-acls.sh adds some.'}
+      <${Table} name="Rules" rows=${page.rows} keyOf=${JSON.stringify}
+        nothing=${filter ? 'No rule matches.' : 'No rules. kafka-acls.sh adds some.'}
         columns=${[
           { title: 'User', kind: 'name', cell: rule => rule.principal },
           {
@@ -46,7 +49,10 @@ function Rules({ page, filter }) {
     <${Section} title="Users">
       <dl class="card list padded">
         <dt>With a password</dt>
-        <dd>${page.users.join(', ') || 'none'}${page.userCount > page.users.length && ` and ${count(page.userCount - page.users.length)} more`}</dd>
+        <dd>
+          ${page.users.join(', ') || 'none'}
+          ${page.userCount > page.users.length && ` and ${count(page.userCount - page.users.length)} more`}
+        </dd>
         ${page.superUsers && html`<dt>May do everything</dt><dd>${page.superUsers.join(', ') || 'no super users'}</dd>`}
       </dl>
     <//>`;
@@ -62,7 +68,8 @@ export function Rights({ session, params: { filter, offset, quotas: skipped } })
     ${maySeeQuotas && html`
       <${Section} title="Quotas">
         <${Loaded} of=${quotas}>${page => html`
-          <${Table} name="Quotas" rows=${page.rows} keyOf=${entity} nothing=${filter ? 'No quota matches.' : 'No quotas. kafka-configs.sh sets some.'}
+          <${Table} name="Quotas" rows=${page.rows} keyOf=${entity}
+            nothing=${filter ? 'No quota matches.' : 'No quotas. kafka-configs.sh sets some.'}
             columns=${[{ title: 'For', kind: 'name', cell: entity }, { title: 'Limits', kind: 'plain', cell: limits }]} />
           <${Pager} page=${page} name="quotas" />`}
         <//>

@@ -29,10 +29,14 @@ export function useSearch(topic, { from, filter, partition, key, value }, isLive
       for await (const some of lines({ ...asked, body: range, signal })) {
         const progress = some.findLast(line => line.progress)?.progress;
         now = { ...now, records: distinct([...now.records, ...some.filter(line => line.record).map(line => line.record)]) };
-        if (progress) now = { ...now, progress, end: now.end ?? progress.end, read: before.read + progress.read, bytes: before.bytes + progress.bytes };
+        if (progress) {
+          const [read, bytes] = [before.read + progress.read, before.bytes + progress.bytes];
+          now = { ...now, progress, end: now.end ?? progress.end, read, bytes };
+        }
         if (!signal.aborted) setState(now);
       }
-      if (!now.progress?.ended || now.progress.ended === 'error') throw new Error(now.progress?.why ?? 'The broker has broken off the search.');
+      if (!now.progress?.ended) throw new Error('The broker has broken off the search.');
+      if (now.progress.ended === 'error') throw new Error(now.progress.why);
     } catch (error) {
       now = { ...now, error };
     }
@@ -46,7 +50,8 @@ export function useSearch(topic, { from, filter, partition, key, value }, isLive
   }, [topic, from, filter, partition, key, value]);
 
   // Live view asks once a second, so a tab holds no connection and no search open. An empty list waits for its first record, too.
-  const waits = !from && !state.isRunning && !!state.end && (isLive || (!filter && !state.records.length && state.progress.ended === 'done'));
+  const waits = !from && !state.isRunning && !!state.end
+    && (isLive || (!filter && !state.records.length && state.progress.ended === 'done'));
   useEffect(() => {
     if (!waits) return;
     const stop = new AbortController();
@@ -54,14 +59,16 @@ export function useSearch(topic, { from, filter, partition, key, value }, isLive
       const found = [];
       let change = {};
       try {
-        if (!document.hidden) for await (const some of lines({ ...asked, body: { from: state.end }, signal: stop.signal })) found.push(...some);
+        const newer = document.hidden ? [] : lines({ ...asked, body: { from: state.end }, signal: stop.signal });
+        for await (const some of newer) found.push(...some);
         const last = found.at(-1)?.progress;
         if (last?.ended === 'error') throw new Error(last.why);
         if (last?.ended) {
           const records = distinct([...found.filter(line => line.record).map(line => ({ ...line.record, isNew: true })), ...state.records]);
           change = {
             records: records.slice(0, liveRowsMax), isTrimmed: state.isTrimmed || records.length > liveRowsMax, end: last.end, error: null,
-            read: state.read + last.read, skipped: state.skipped + last.left, progress: { ...state.progress, unavailable: last.unavailable },
+            read: state.read + last.read, skipped: state.skipped + last.left,
+            progress: { ...state.progress, unavailable: last.unavailable },
           };
         }
       } catch (error) {

@@ -10,7 +10,8 @@ export const example = { key: 'order-1', value: '{"customer": "anna", "item": "t
 /** Binary and very long parts cannot be edited. They are sent as they are. */
 const isFixed = (record, part) => `${part}Base64` in record || record[part]?.length > editableLength;
 
-const hasFixedHeaders = record => (record.headers ?? []).some(one => typeof one.value !== 'string' || /[=\r\n]/.test(one.key) || /[\r\n]/.test(one.value));
+const hasFixedHeaders = record => (record.headers ?? [])
+  .some(one => typeof one.value !== 'string' || /[=\r\n]/.test(one.key) || /[\r\n]/.test(one.value));
 
 const headerLines = record => (record.headers ?? []).map(one => `${one.key}=${one.value}`).join('\n');
 
@@ -53,13 +54,16 @@ export function SendDialog({ topic, record, onDone, onClose }) {
       <div class="fields wide">
         <${Field} label="Key" hint="optional">${isFixed(record, 'key') ? fixed : text('key', 1, record.key, example.key)}<//>
         <${Field} label="Partition">
-          <input name="partition" type="number" min="0" max=${topic.partitions - 1} placeholder="by key" defaultValue=${record.partition ?? ''} />
+          <input name="partition" type="number" min="0" max=${topic.partitions - 1} placeholder="by key"
+            defaultValue=${record.partition ?? ''} />
         <//>
       </div>
       <${Field} label="Value" hint="text or JSON">${isFixed(record, 'value') ? fixed : text('value', 7, record.value, example.value)}<//>
       <${Field} label="Headers" hint="optional, one NAME=VALUE on each line">
         ${hasFixedHeaders(record) ? fixed : text('headers', 2, headerLines(record))}
       <//>
-      <label class="switch"><input type="checkbox" name="tombstone" defaultChecked=${record.value === null} />Tombstone: send no value</label>
+      <label class="switch">
+        <input type="checkbox" name="tombstone" defaultChecked=${record.value === null} />Tombstone: send no value
+      </label>
     <//>`;
 }

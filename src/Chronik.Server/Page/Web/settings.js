@@ -4,7 +4,10 @@ import { go } from './address.js';
 import { topicPath, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
 import { bytes, duration } from './format.js';
-import { Badge, Filter, Loaded, say, Section, Soft, Table } from './parts.js';
+import { Badge, Filter, Loaded, say, Section, Soft, Switch, Table } from './parts.js';
+
+// These are always shown, as are those that the topic has changed. The others are behind a switch.
+const common = ['retention.ms', 'retention.bytes', 'cleanup.policy', 'max.message.bytes', 'min.insync.replicas'];
 
 /** What a number of milliseconds or bytes means. */
 function inWords({ name, value }) {
@@ -21,7 +24,9 @@ function Edit({ topic, setting }) {
       <${ChangeDialog} title="Change ${setting.name}" verb="Change" requestOf=${requestOf} onClose=${close}
         onDone=${() => say(`${setting.name} is changed.`)}>
         <p class="soft">${setting.meaning}</p>
-        <${Field} label="Value" hint="empty for the default"><input name="value" defaultValue=${setting.value ?? ''} autocomplete="off" /><//>
+        <${Field} label="Value" hint="empty for the default">
+          <input name="value" defaultValue=${setting.value ?? ''} autocomplete="off" />
+        <//>
       <//>`}
     <//>`;
 }
@@ -39,18 +44,25 @@ function Destroy({ topic, label, verb, path, onDone, children }) {
 
 export function Settings({ topic, may, params }) {
   const settings = usePolled(may('DescribeConfigs') ? topicPath(topic.name) + '/settings' : null, {}, 30);
-  const shown = all => all.filter(one => one.name.includes((params.filter ?? '').toLowerCase()))
-    .sort((a, b) => (b.source === 'topic') - (a.source === 'topic'));
+  const isShown = one => params.filter
+    ? one.name.includes(params.filter.toLowerCase()) : params.all || one.source === 'topic' || common.includes(one.name);
+  const shown = all => all.filter(isShown).sort((a, b) => common.includes(b.name) - common.includes(a.name));
+  const value = one => html`<code>${one.value ?? '(none)'}</code> <${Soft}>${inWords(one) && `(${inWords(one)})`}<//>`;
   const table = all => html`
     <${Table} name="Settings" rows=${shown(all)} keyOf=${one => one.name} nothing="No setting has such a name." columns=${[
       { title: 'Setting', kind: 'name', cell: one => html`<span title=${one.meaning}>${one.name}</span>` },
-      { title: 'Value', kind: 'plain', cell: one => html`<code>${one.value ?? '(none)'}</code> <${Soft}>${inWords(one)}<//>` },
-      { title: 'From', cell: one => one.source === 'topic' ? html`<${Badge} kind="note">this topic<//>` : html`<${Soft}>${one.source}<//>` },
+      { title: 'Value', kind: 'plain', cell: value },
+      { title: 'From', cell: one => one.source === 'topic'
+        ? html`<${Badge} kind="note">this topic<//>` : html`<${Soft}>${one.source}<//>` },
       may('AlterConfigs') && { title: 'Action', kind: 'n plain', cell: one => html`<${Edit} topic=${topic} setting=${one} />` },
     ]} />`;
   return html`
     ${may('DescribeConfigs')
-      ? html`<div class="tools"><${Filter} value=${params.filter} label="Filter by name" /></div><${Loaded} of=${settings}>${table}<//>`
+      ? html`
+        <div class="tools">
+          <${Filter} value=${params.filter} label="Filter by name" /><${Switch} name="all" params=${params}>All settings<//>
+        </div>
+        <${Loaded} of=${settings}>${table}<//>`
       : html`<p class="card nothing">You need the right DescribeConfigs on this topic to see its settings.</p>`}
     ${may('Delete') && !topic.isInternal && html`
       <${Section} title="Delete">

@@ -52,7 +52,9 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
     if (tab === 'settings') return html`<${Settings} topic=${topic} may=${may} params=${params} />`;
     if (tab === 'partitions') {
       return html`
-        <${TopicPartitions} name=${name} params=${params}>${may('Alter') && !topic.isInternal && html`<${AddPartitions} topic=${topic} />`}<//>`;
+        <${TopicPartitions} name=${name} params=${params}>
+          ${may('Alter') && !topic.isInternal && html`<${AddPartitions} topic=${topic} />`}
+        <//>`;
     }
     return may('Read')
       ? html`<${Records} key=${sent} topic=${topic} params=${params} session=${session} send=${send} />`

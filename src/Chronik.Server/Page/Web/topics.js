@@ -1,7 +1,7 @@
 // The list of topics, and creating one.
-import { html } from './preact.js';
+import { html, useEffect } from './preact.js';
 import { go, link } from './address.js';
-import { usePolled } from './api.js';
+import { refresh, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
 import { bytes, count } from './format.js';
 import { Trouble } from './partitions.js';
@@ -21,18 +21,27 @@ export function CreateTopic({ label }) {
   const requestOf = ({ name, partitions, replicas, keep }) => ({
     method: 'POST',
     path: 'topics',
-    body: { name: name.trim(), partitions: partitions ? +partitions : null, replicas: replicas ? +replicas : null, settings: keeping[keep][1] },
+    body: { name: name.trim(), partitions: partitions ? +partitions : null, replicas: replicas ? +replicas : null,
+      settings: keeping[keep][1] },
   });
   const done = (_, { body }) => { say(`${body.name} is created.`); go(['topics', body.name]); };
   return html`
     <${Opener} label=${label} kind="primary">${close => html`
       <${ChangeDialog} title="Create a topic" verb="Create" requestOf=${requestOf} onDone=${done} onClose=${close}>
-        <${Field} label="Name"><input name="name" required maxlength="249" placeholder="orders" autocomplete="off" spellcheck=${false} /><//>
+        <${Field} label="Name">
+          <input name="name" required maxlength="249" placeholder="orders" autocomplete="off" spellcheck=${false} />
+        <//>
         <div class="fields">
-          <${Field} label="Partitions" hint="readers in parallel"><input name="partitions" type="number" min="1" placeholder="default" /><//>
-          <${Field} label="Replicas" hint="copies of each"><input name="replicas" type="number" min="1" max="999" placeholder="default" /><//>
+          <${Field} label="Partitions" hint="readers in parallel">
+            <input name="partitions" type="number" min="1" placeholder="default" />
+          <//>
+          <${Field} label="Replicas" hint="copies of each">
+            <input name="replicas" type="number" min="1" max="999" placeholder="default" />
+          <//>
         </div>
-        <${Field} label="Keep records"><select name="keep">${keeping.map(([text], i) => html`<option value=${i}>${text}</option>`)}</select><//>
+        <${Field} label="Keep records">
+          <select name="keep">${keeping.map(([text], i) => html`<option value=${i}>${text}</option>`)}</select>
+        <//>
       <//>`}
     <//>`;
 }
@@ -58,6 +67,9 @@ export function TopicTable({ page, order, isShort, hasSizes, nothing = 'There is
 export function Topics({ session, params }) {
   const { filter, order = 'name', offset, internal } = params;
   const page = usePolled('topics', { filter, order, offset, internal });
+
+  // The browser has asked for a password, so the session is another one now.
+  useEffect(() => { if (session.refusal && page.data) refresh(); }, [!page.data]);
   return html`
     <${Heading} title="Topics">${session.mayCreateTopics && !page.error && html`<${CreateTopic} label="Create topic" />`}<//>
     <div class="tools">
@@ -65,7 +77,8 @@ export function Topics({ session, params }) {
       <${Switch} name="internal" params=${params}>Internal topics<//>
     </div>
     <${Loaded} of=${page}>${data => html`
-      <${TopicTable} page=${data} order=${order} hasSizes=${session.isOperator} nothing=${filter ? 'No topic has such a name.' : undefined} />
+      <${TopicTable} page=${data} order=${order} hasSizes=${session.isOperator}
+        nothing=${filter ? 'No topic has such a name.' : undefined} />
       <${Pager} page=${data} />`}
     <//>`;
 }

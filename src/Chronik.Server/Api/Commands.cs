@@ -1,0 +1,64 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using Chronik.Clients;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Writes the commands that do the same as the API. They name this node, so that a copy never changes another cluster.</summary>
+internal static class Commands
+{
+    private const string DefaultKafka = "127.0.0.1:9092";
+    private const string DefaultHttp = "127.0.0.1:9644";
+    private const int RecordBytesMax = 2000;
+
+    /// <summary>Where Kafka clients reach this node; null until the node has registered.</summary>
+    public static string? KafkaAddress(this ApiCall call) => call.Metadata.Brokers.GetValueOrDefault(call.Api.Node.Id)?.Endpoints
+        .Select(one => $"{(one.Host is "0.0.0.0" or "::" ? call.Context.Request.Host.Host : one.Host)}:{one.Port}").FirstOrDefault();
+
+    /// <summary>A command that uses the Kafka port.</summary>
+    public static string Command(this ApiCall call, params IEnumerable<string> arguments) =>
+        Line(call.KafkaAddress() is { } kafka and not DefaultKafka ? [.. arguments, "-b", kafka] : arguments);
+
+    /// <summary>A command of <c>chronik cluster</c>, which uses the HTTP port.</summary>
+    public static string ClusterCommand(this ApiCall call, params IEnumerable<string> arguments)
+    {
+        string http = $"{(call.Api.Options.Http.Tls is null ? "" : "https://")}{call.Context.Request.Host}";
+        return Line(http == DefaultHttp ? ["cluster", .. arguments] : ["cluster", .. arguments, "--http", http]);
+    }
+
+    /// <summary>The command that writes a record: as a line of text if that is exact, otherwise as JSON.</summary>
+    /// <param name="json">The same record, as the request has it.</param>
+    public static string ProduceCommand(this ApiCall call, string topic, int? partition, NewRecord record, JsonElement json)
+    {
+        List<string> words = partition is null ? ["produce", topic] : ["produce", topic, "-p", $"{partition}"];
+        if (JsonMarshal.GetRawUtf8Value(json).Length > RecordBytesMax) return $"{call.Command([.. words, "--json"])} < record.json";
+        string? key = record.Key is { } bytes ? Plain(bytes.Span) : "";
+        string?[] headers =
+        [
+            .. record.Headers.Select(one => one.Value is null || one.Key is "" || one.Key.Contains('=', StringComparison.Ordinal)
+                ? null
+                : Plain([.. Encoding.UTF8.GetBytes($"{one.Key}="), .. one.Value])),
+        ];
+        if (record is { Timestamp: null, Value: { } text } && Plain(text.Span) is { } value && key is not null && !headers.Contains(null))
+        {
+            if (record.Key is not null) words.AddRange("-k", key);
+            foreach (string? header in headers) words.AddRange("-H", header!);
+            return $"echo {Words.Quoted(value)} | {call.Command(words)}";
+        }
+
+        ArrayBufferWriter<byte> line = new();
+        using (Utf8JsonWriter writer = new(line, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping })) json.WriteTo(writer);
+        return $"printf %s {Words.Quoted(Encoding.UTF8.GetString(line.WrittenSpan))} | {call.Command([.. words, "--json"])}";
+    }
+
+    /// <summary>Null unless the bytes are a line that echo and the command pass on unchanged.</summary>
+    private static string? Plain(ReadOnlySpan<byte> bytes) =>
+        bytes is [not ((byte)'-' or (byte)'@' or > 0x7f), ..] && ValueFormats.IsText(bytes) && !bytes.ContainsAny("\\\r\n"u8)
+            ? Encoding.UTF8.GetString(bytes)
+            : null;
+
+    private static string Line(IEnumerable<string> arguments) => $"chronik {string.Join(' ', arguments.Select(Words.Quoted))}";
+}

@@ -1,0 +1,82 @@
+using System.Text;
+using Chronik.Clients;
+using Chronik.Protocol;
+using Chronik.Protocol.Compression;
+using Chronik.Security;
+using Chronik.Server.Tests.Page;
+
+namespace Chronik.Server.Tests.Api;
+
+/// <summary>One broker and one browser for all tests of the console. Each test has topics and groups of its own.</summary>
+[CollectionDefinition(nameof(ConsoleBroker))]
+public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBroker>
+{
+    private const string Anonymous = "ANONYMOUS";
+
+    private TestCluster? _cluster;
+
+    internal ChronikHost Host => _cluster![1];
+
+    internal ApiClient Api { get; private set; } = null!;
+
+    internal Browser Browser { get; } = new();
+
+    /// <summary>A Kafka client with the rights of a user.</summary>
+    internal static KafkaCluster Connect(ChronikHost host, string user = Anonymous) =>
+        host.Api!.Connect(new Client(Principal.OfUser(user), "127.0.0.1"), TestCluster.Patience, CancellationToken.None);
+
+    internal static NewRecord Record(
+        string? key, string? value, long? timestamp = null, params (string Name, string Value)[] headers) => new(
+        key is null ? (ReadOnlyMemory<byte>?)null : Encoding.UTF8.GetBytes(key),
+        value is null ? (ReadOnlyMemory<byte>?)null : Encoding.UTF8.GetBytes(value),
+        [.. headers.Select(one => KeyValuePair.Create(one.Name, (byte[]?)Encoding.UTF8.GetBytes(one.Value)))], timestamp);
+
+    /// <summary>Writes records to a partition, in one batch if they fit.</summary>
+    internal static async Task WriteAsync(ChronikHost host, string topic, int partition, params IEnumerable<NewRecord> records)
+    {
+        using KafkaCluster kafka = Connect(host);
+        Producer producer = await Producer.OpenAsync(kafka, await kafka.TopicAsync(topic, [partition]), CompressionType.None);
+        foreach (NewRecord record in records) await producer.AddAsync(record, partition);
+        await producer.FlushAsync();
+    }
+
+    /// <summary>Commits an offset in partition 0, for a group without members.</summary>
+    internal static async Task CommitAsync(ChronikHost host, string group, string topic, long offset, string user = Anonymous)
+    {
+        using KafkaCluster kafka = Connect(host, user);
+        await new GroupReset(group, IsShared: false, [new ResetRow(topic, 0, null, offset)]).ApplyAsync(kafka);
+    }
+
+    internal Task CreateAsync(string topic, int partitions = 1, params (string Key, string Value)[] settings) =>
+        TestCluster.CreateTopicAsync(
+        Host.Node!, topic, partitions, 1, [.. settings.Select(one => KeyValuePair.Create(one.Key, (string?)one.Value))]);
+
+    internal Task WriteAsync(string topic, params IEnumerable<NewRecord> records) => WriteAsync(Host, topic, 0, records);
+
+    internal Task CommitAsync(string group, string topic, long offset) => CommitAsync(Host, group, topic, offset);
+
+    /// <summary>Sends a member's request to the coordinator of its group.</summary>
+    internal async Task<TResponse> AskAsync<TResponse>(
+        string group, IRequestMessage<TResponse> request, short version, Func<TResponse, short> errorOf)
+        where TResponse : IResponseMessage
+    {
+        using KafkaCluster kafka = Connect(Host);
+        return await kafka.AskCoordinatorAsync(group, request, version, errorOf);
+    }
+
+    public async Task InitializeAsync()
+    {
+        _cluster = await TestCluster.StartAsync(
+            1, ("chronik.console.search-bytes", "1 MiB"), ("chronik.console.search-time", "2 m"),
+            ("chronik.groups.initial-rebalance-delay", "0"),
+            ("chronik.broker.transaction.state.log.num.partitions", "1"), ("chronik.broker.group.streams.initial.rebalance.delay.ms", "0"));
+        Api = new ApiClient(Host);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Browser.DisposeAsync();
+        Api.Dispose();
+        await _cluster!.DisposeAsync();
+    }
+}

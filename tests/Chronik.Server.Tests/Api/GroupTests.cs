@@ -1,0 +1,137 @@
+using System.Net;
+using System.Text.Json;
+using Chronik.Clients;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Server.Api;
+using static Chronik.Server.Tests.Api.ConsoleBroker;
+
+namespace Chronik.Server.Tests.Api;
+
+/// <summary>Groups of all kinds in the API, and the reasons that it gives for their lag.</summary>
+[Collection(nameof(ConsoleBroker))]
+public sealed class GroupTests(ConsoleBroker broker)
+{
+    private const int LongMs = 300_000;
+
+    private ApiClient Api => broker.Api;
+
+    [Fact]
+    public async Task A_rebalance_of_a_consumer_group_shows_who_waits_for_whom()
+    {
+        await broker.CreateAsync("handed", partitions: 2);
+        await broker.WriteAsync("handed", Record("k", "v"));
+        Dictionary<string, int> epochs = [];
+        await BeatAsync("first", group => group.Texts("members.0.reads", "members.0.waitsFor.0") == "handed 0–1 -");
+        await BeatAsync("second", group => group.Texts("members.0.id", "members.0.waitsFor.0") == "second first");
+
+        // Once the first member is told to give a partition up, no member has that partition in the description.
+        await BeatAsync("first", group => group.Text("members.1.reads") != "handed 0–1");
+        JsonElement group = await Api.GetAsync("groups/handover");
+        Assert.Equal("consumer Reconciling second first", group.Texts("kind", "state", "members.0.id", "members.0.waitsFor.0"));
+        Assert.Contains(" waits for ", group.Text("findings.0.text"));
+        await Api.UntilAsync("groups?topic=handed", page => page.Texts("rows.0.kind", "rows.0.members", "rows.0.lag") == "consumer 2 1");
+        Assert.Contains(
+            "has members", await Api.RefusedAsync(HttpStatusCode.Conflict, "POST", "groups/handover/reset", new { to = "end" }));
+
+        Task BeatAsync(string member, Func<JsonElement, bool> until) => TestCluster.UntilAsync(async () =>
+        {
+            ConsumerGroupHeartbeatRequest beat = new()
+            {
+                GroupId = "handover",
+                MemberId = member,
+                MemberEpoch = epochs.GetValueOrDefault(member),
+                RebalanceTimeoutMs = LongMs,
+                SubscribedTopicNames = ["handed"],
+                TopicPartitions = epochs.ContainsKey(member) ? null : [],
+            };
+            epochs[member] = (await broker.AskAsync("handover", beat, 1, answer => answer.ErrorCode)).MemberEpoch;
+            return until(await Api.GetAsync("groups/handover"));
+        });
+    }
+
+    [Fact]
+    public async Task A_rebalance_of_a_classic_group_shows_the_new_member_waiting()
+    {
+        await broker.CreateAsync("classics");
+        using KafkaCluster one = Connect(broker.Host), other = Connect(broker.Host);
+        GroupMember first = await MemberAsync(one);
+        await first.JoinAsync();
+        Assert.Equal("classic Stable classics 0", (await Api.GetAsync("groups/classic")).Texts("kind", "state", "members.0.reads"));
+        Task<int[]> joining = (await MemberAsync(other)).JoinAsync();
+        JsonElement group = await Api.UntilAsync("groups/classic", now => now.Text("memberCount") == "2");
+        Assert.Equal($"PreparingRebalance {first.Id}", group.Texts("state", "members.0.waitsFor.0"));
+        await Task.WhenAll(first.JoinAsync(), joining);
+        Assert.StartsWith("Without a partition: ", (await Api.GetAsync("groups/classic")).Text("findings.1.text"));
+
+        static async Task<GroupMember> MemberAsync(KafkaCluster kafka) => new(
+            await kafka.CoordinatorAsync("classic"), "classic", "classics", null,
+            _ => Task.FromResult<IReadOnlyDictionary<string, int>>(new Dictionary<string, int> { ["classics"] = 1 }), "");
+    }
+
+    [Fact]
+    public async Task A_share_group_is_shown_with_its_lag_and_can_be_reset()
+    {
+        await broker.CreateAsync("jobs");
+        await broker.WriteAsync("jobs", Record(null, "old"));
+        int epoch = 0;
+        await TestCluster.UntilAsync(async () =>
+        {
+            epoch = (await BeatAsync(epoch)).MemberEpoch;
+            return (await Api.GetAsync("groups/workers")).Texts("kind", "members.0.reads", "lag") == "share jobs 0 0";
+        });
+        await broker.WriteAsync("jobs", Record(null, "new"));
+        await Api.UntilAsync("groups?topic=jobs", page => page.Texts("rows.0.kind", "rows.0.members", "rows.0.lag") == "share 1 1");
+        await BeatAsync(-1);
+        await Api.CallAsync("POST", "groups/workers/reset", new { to = "start" });
+        Assert.Equal("Empty 0 2", (await Api.GetAsync("groups/workers")).Texts("state", "rows.0.committed", "lag"));
+
+        Task<ShareGroupHeartbeatResponse> BeatAsync(int at) => broker.AskAsync(
+            "workers",
+            new ShareGroupHeartbeatRequest { GroupId = "workers", MemberId = "m", MemberEpoch = at, SubscribedTopicNames = ["jobs"] },
+            1, answer => answer.ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_streams_group_is_shown_with_the_partitions_of_its_tasks()
+    {
+        await broker.CreateAsync("clicks", partitions: 3);
+        await broker.WriteAsync("clicks", Record("k", "v"));
+        StreamsGroupHeartbeatRequest beat = new()
+        {
+            GroupId = "counting",
+            MemberId = "m",
+            ProcessId = "p",
+            RebalanceTimeoutMs = LongMs,
+            Topology = new() { Subtopologies = [new() { SubtopologyId = "0", SourceTopics = ["clicks"] }] },
+            ActiveTasks = [],
+            StandbyTasks = [],
+            WarmupTasks = [],
+        };
+        await TestCluster.UntilAsync(async () =>
+        {
+            beat.MemberEpoch = (await broker.AskAsync("counting", beat, 0, answer => answer.ErrorCode)).MemberEpoch;
+            beat.Topology = null;
+            return (await Api.GetAsync("groups/counting")).Texts("kind", "members.0.reads", "lag") == "streams clicks 0–2 1";
+        });
+        await Api.UntilAsync("groups?topic=clicks", page => page.Texts("rows.0.kind", "rows.0.members", "rows.0.lag") == "streams 1 1");
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0, 0, "good The group has read everything.")]
+    [InlineData(500, 500, 0, 31, "warn app/host has committed nothing in t-0 for 31 s, although records wait.")]
+    [InlineData(5000, 5300, 600, 0, "warn The group does not catch up: it reads 10 records a second, and 20 arrive.")]
+    [InlineData(5900, 5600, 600, 0, "note The group catches up: it reads 30 records a second, and 20 arrive. At this rate it needs 9 min.")]
+    [InlineData(100, 120, 600, 0, "good The group keeps up: it reads 19.3 records a second, and 20 arrive.")]
+    public void The_past_of_a_group_explains_its_lag(long before, long lag, long written, int standing, string finding)
+    {
+        TopicPartition partition = new("t", 0);
+        GroupDetails group = new(
+            "g", "classic", "Stable", [new LagRow("t", 0, 9000 - lag, 9000, lag, "app/host")],
+            [new MemberRow("m", "app", "/host", [partition])]);
+        LagPast past = new(
+            [new LagSample(0, before, 9000 - written), new LagSample(30_000, lag, 9000)],
+            new Dictionary<TopicPartition, TimeSpan> { [partition] = TimeSpan.FromSeconds(standing) });
+        Assert.Contains(finding, GroupFindings.Of(group, past).Select(one => $"{one.Level} {one.Text}"));
+    }
+}

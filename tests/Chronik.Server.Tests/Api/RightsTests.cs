@@ -1,0 +1,162 @@
+using System.Net;
+using System.Text.Json;
+using Chronik.Broker.Tls;
+using Chronik.Gateway;
+using Chronik.Metadata;
+using Chronik.Security;
+using Chronik.Server.Api;
+using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
+using Chronik.Server.Tests.Logins;
+using static Chronik.Server.Tests.Api.ConsoleBroker;
+
+namespace Chronik.Server.Tests.Api;
+
+/// <summary>The API shows and changes no more than a Kafka port would for the same caller.</summary>
+[Collection(nameof(ConsoleBroker))]
+public sealed class RightsTests(ConsoleBroker shared)
+{
+    [Fact]
+    public async Task Each_route_needs_a_login_and_the_right_that_Kafka_demands()
+    {
+        using SecretFile password = new("first");
+        await using LoginHost broker = await LoginHost.StartAsync(
+            ("chronik.admin-password-file", password.Name), ("chronik.kafka.acls", "on"), ("chronik.broker.super.users", "User:admin"),
+            ("chronik.broker.offsets.topic.num.partitions", "1"));
+        using ApiClient nobody = new(broker.Host), admin = new(broker.Host, "admin:first"), alice = new(broker.Host, "alice:hers");
+        await broker.AddUserAsync("alice", "hers");
+        await admin.RefusedAsync(HttpStatusCode.NotFound, "GET", "groups/none");
+        Assert.Empty(broker.Host.Node!.Metadata.Topics); // Asking has created no topic.
+        foreach (string topic in (string[])["open", "seen", "secret"])
+        {
+            await admin.CallAsync("POST", "topics", new { name = topic });
+            await admin.CallAsync("POST", $"topics/{topic}/records", new { value = "v" });
+            await CommitAsync(broker.Host, "hers", topic, 0, "admin");
+        }
+
+        await CommitAsync(broker.Host, "secret", "open", 0, "admin");
+        foreach (ApiRoute route in ApiRoutes.All)
+        {
+            await nobody.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
+            if (route.Path is "openapi.json" or "session" || route is { Method: "GET", Path: "topics" or "groups" }) continue;
+            await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, PathOf(route), BodyOf(route));
+        }
+
+        await broker.Host.Node.SubmitAsync(new CreateAcls(
+        [
+            Rule(AclResourceType.Topic, "open", AclOperation.Read), Rule(AclResourceType.Topic, "seen", AclOperation.Describe),
+            Rule(AclResourceType.Group, "hers", AclOperation.Read),
+        ]), TestCluster.Patience);
+        Assert.Equal(["open -", "seen -"], (await alice.GetAsync("topics")).Items("rows").Select(row => row.Texts("name", "bytes")));
+        Assert.Equal("-1 1", (await alice.GetAsync("topics/seen/partitions")).Texts("rows.0.led.size", "rows.0.led.end"));
+        Assert.Single((await alice.SearchAsync("open")).Records);
+        foreach (string path in (string[])["records", "records/0/0", "records/0/0/value"])
+            await alice.RefusedAsync(HttpStatusCode.Forbidden, "GET", $"topics/seen/{path}");
+        await alice.RefusedAsync(HttpStatusCode.Forbidden, "POST", "topics/open/records?dry-run=true", new { value = "v" });
+        Assert.Contains("refused: User:alice from 127.0.0.1 may not READ TOPIC:seen", broker.Log);
+        await admin.UntilAsync("groups", page => page.Texts("total", "rows.0.lag") == "2 3");
+        foreach ((string path, string lag) in ((string, string)[])[("groups", "rows.0.lag"), ("groups/hers", "lag")])
+        {
+            JsonElement answer = await alice.GetAsync(path);
+            Assert.Equal("2", answer.Text(lag));
+            Assert.DoesNotContain("secret", answer.GetRawText());
+        }
+
+        Assert.Contains(
+            "Read on topic seen", await alice.RefusedAsync(HttpStatusCode.Forbidden, "POST", "groups/hers/reset", new { to = "end" }));
+        await alice.CallAsync("POST", "groups/hers/reset", new { to = "end", topic = "open" });
+        await broker.Host.Node.SubmitAsync(
+            new AlterQuotas([new QuotaAlteration([new("user", "alice")], [new("producer_byte_rate", 2048)])]), TestCluster.Patience);
+        Assert.Equal("on 3 User:admin", (await admin.GetAsync("rights")).Texts("mode", "total", "superUsers.0"));
+        Assert.Equal("alice 2048", (await admin.GetAsync("quotas")).Texts("rows.0.user", "rows.0.limits.producer_byte_rate"));
+        if (Page.Chromium.Path is not null) await ShowsOnlyWhatIsAllowedAsync(broker.Host);
+
+        // Describe on the cluster opens the operators' lists, but not the topics in them.
+        await broker.Host.Node.SubmitAsync(
+            new CreateAcls([Rule(AclResourceType.Cluster, AclRule.ClusterName, AclOperation.Describe)]), TestCluster.Patience);
+        foreach (string path in (string[])["partitions?order=size", "/page/partitions", "/page/groups"])
+            Assert.DoesNotMatch("secret|\"total\":0", (await alice.GetAsync(path)).GetRawText());
+
+        // Without rules, every user may do everything. But Kafka clients still log in.
+        await broker.RestartAsync(("chronik.admin-password-file", password.Name));
+        using ApiClient stranger = new(broker.Host), user = new(broker.Host, "alice:hers"), guesser = new(broker.Host, "alice:guess");
+        foreach (ApiRoute route in ApiRoutes.All.Where(route => route.Audience == HttpAudience.Clients))
+            await stranger.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
+        await guesser.RefusedAsync(HttpStatusCode.Unauthorized, "GET", "topics/secret/records");
+        Assert.Single((await user.SearchAsync("secret")).Records);
+        Assert.Equal("up", (await stranger.GetAsync("nodes")).Text("0.state"));
+    }
+
+    [Theory]
+    [InlineData("plain@127.0.0.1", "near", null)]
+    [InlineData("plain@127.0.0.1", "far", "no Kafka port listens at 192.0.2.1")]
+    [InlineData("plain@192.0.2.9", "far", "no Kafka port listens at 192.0.2.1")]
+    [InlineData("plain@192.0.2.1", "far", null)]
+    [InlineData("plain@0.0.0.0", "far", null)]
+    [InlineData("tls@0.0.0.0", "far", "could be read on their way")]
+    [InlineData("tls@0.0.0.0", "far https", null)]
+    [InlineData("plain@0.0.0.0 sasl@0.0.0.0", "near", "log in with a user")]
+    [InlineData("sasl@0.0.0.0", "far https certificate", "log in with a user")]
+    [InlineData("sasl@0.0.0.0", "far https password", null)]
+    [InlineData("sasl@127.0.0.1 mutual@0.0.0.0", "far https password", "need a certificate")]
+    [InlineData("bearer@0.0.0.0", "near password", "does not know")]
+    [InlineData("mutual@0.0.0.0", "near", "need a certificate")]
+    [InlineData("mutual@0.0.0.0", "far https certificate", null)]
+    [InlineData("mutual@0.0.0.0", "far https certificate other-authority", "need a certificate")]
+    public void Only_callers_that_a_Kafka_port_would_serve_are_clients(string listeners, string caller, string? refusal)
+    {
+        ChronikOptions options = ChronikOptions.Load();
+        TlsSettings https = Tls(ClientCertificates.Requested, Has("other-authority") ? "other" : "own");
+        options = options with
+        {
+            Kafka = [.. listeners.Split(' ').Select(one => one.Split('@')).Select(one => ListenerOf(one[0], one[1]))],
+            Http = options.Http with { Tls = Has("https") ? https : null },
+        };
+        string? found = KafkaEntrance.WhyClosed(options, new HttpArrival(
+            Has("near"), IPAddress.Parse(Has("near") ? "127.0.0.1" : "192.0.2.1"), Has("password"), Has("certificate")));
+        if (refusal is null) Assert.Null(found);
+        else Assert.Contains(refusal, found);
+
+        bool Has(string word) => caller.Split(' ').Contains(word);
+
+        static TlsSettings Tls(ClientCertificates clients, string authority) =>
+            new() { Key = "", Files = new CertificateFiles { KeyStore = "", TrustStore = authority }, Clients = clients };
+
+        static Listener ListenerOf(string kind, string address) => new(new IPEndPoint(IPAddress.Parse(address), 0), "", "")
+        {
+            Tls = kind is "tls" or "mutual" ? Tls(kind == "tls" ? ClientCertificates.None : ClientCertificates.Required, "own") : null,
+            Info = kind is "sasl" or "bearer"
+                ? new(kind, ListenerProtocol.SaslPlaintext)
+                { Login = new SaslOptions { Mechanisms = [kind == "sasl" ? "PLAIN" : "OAUTHBEARER"] } }
+                : new(kind, kind == "plain" ? ListenerProtocol.Plaintext : ListenerProtocol.Ssl),
+        };
+    }
+
+    private async Task ShowsOnlyWhatIsAllowedAsync(ChronikHost host)
+    {
+        await using (Page.Tab tab = await shared.Browser.OpenAsync(host.HttpAddress, "#/topics/seen", login: ("alice", "hers")))
+        {
+            await tab.ShowsAsync("User:alice needs the right Read on this topic");
+            Assert.Equal(["Overview", "Topics", "Groups"], await tab.Page.Locator("header nav a").AllTextContentsAsync());
+            Assert.Equal(0, await tab.Page.Locator("main button").CountAsync());
+        }
+
+        await using (Page.Tab tab = await shared.Browser.OpenAsync(host.HttpAddress, "#/rights", login: ("admin", "first")))
+            await tab.ShowsAsync("Rights are checked.", "topic seen", "producer_byte_rate 2 KiB/s");
+    }
+
+    private static AclRule Rule(AclResourceType type, string name, AclOperation operation) =>
+        new(type, name, AclPatternType.Literal, "User:alice", AclRule.AnyName, operation, AclPermission.Allow);
+
+    private static string PathOf(ApiRoute route) => route.Placeholders.Aggregate(route.Path, (path, name) =>
+        path.Replace($"{{{name}}}", name switch { "topic" or "group" => "secret", "part" => "value", "node" => "1", _ => "0" }));
+
+    private static object? BodyOf(ApiRoute route) => route.Body?.Type.Name switch
+    {
+        null => null,
+        nameof(TopicCreation) => new { name = "new" },
+        nameof(TopicGrowth) => new { count = 9 },
+        nameof(OffsetReset) or nameof(SearchRange) => new { to = "end" },
+        _ => new { value = "v" },
+    };
+}

@@ -1,0 +1,98 @@
+using System.Collections.Concurrent;
+using Microsoft.Playwright;
+
+namespace Chronik.Server.Tests.Page;
+
+/// <summary>A headless Chromium. It starts when a test first opens a tab.</summary>
+internal sealed class Browser : IAsyncDisposable
+{
+    private IPlaywright? _playwright;
+    private IBrowser? _browser;
+
+    /// <param name="path">Below the address, such as #/topics.</param>
+    public async Task<Tab> OpenAsync(Uri address, string path, (string User, string Password)? login = null)
+    {
+        _playwright ??= await Playwright.CreateAsync();
+        _browser ??= await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Chromium.Path, Args = ["--disable-gpu"] });
+        IBrowserContext context = await _browser.NewContextAsync(new()
+        {
+            HttpCredentials = login is var (user, password) ? new() { Username = user, Password = password } : null,
+            TimezoneId = "Asia/Kolkata", // UTC+05:30 all year.
+            ReducedMotion = ReducedMotion.Reduce,
+        });
+        context.SetDefaultTimeout((float)TestCluster.Patience.TotalMilliseconds / 2);
+        Tab tab = new(await context.NewPageAsync());
+        await tab.Page.GotoAsync($"{address}{path}");
+        return tab;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_browser is not null) await _browser.DisposeAsync();
+        _playwright?.Dispose();
+    }
+}
+
+/// <summary>A tab with the console. Closing it fails if a script has failed, or if the page has broken its own policy.</summary>
+internal sealed class Tab : IAsyncDisposable
+{
+    private readonly ConcurrentQueue<string> _failures = new();
+
+    public Tab(IPage page)
+    {
+        Page = page;
+        page.PageError += (_, error) => _failures.Enqueue(error);
+        page.Dialog += (_, dialog) => _failures.Enqueue($"a script has opened a dialog: {dialog.Message}");
+        page.Console += (_, line) =>
+        {
+            if (line.Type == "error" && !line.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
+                _failures.Enqueue(line.Text);
+        };
+    }
+
+    public IPage Page { get; }
+
+    /// <summary>Goes to another address of the console, without loading the page again.</summary>
+    public Task GoAsync(string address) => Page.EvaluateAsync("address => { location.hash = address; }", address);
+
+    /// <summary>Clicks the button or the link with this name. While dialogs are open, only the last one counts.</summary>
+    public Task ClickAsync(string name)
+    {
+        ILocator place = Page.Locator("body, dialog[open]").Last;
+        LocatorGetByRoleOptions named = new() { Name = name, Exact = true };
+        return place.GetByRole(AriaRole.Button, named).Or(place.GetByRole(AriaRole.Link, named)).Last.ClickAsync();
+    }
+
+    /// <summary>The visible field whose label begins with a text.</summary>
+    public ILocator Field(string label) => Page.GetByLabel(new System.Text.RegularExpressions.Regex($"^{label}")).And(
+        Page.Locator("input:visible, textarea:visible, select:visible")).Last;
+
+    /// <summary>Presses keys, one after the other.</summary>
+    public async Task PressAsync(params string[] keys)
+    {
+        foreach (string key in keys) await Page.Keyboard.PressAsync(key);
+    }
+
+    /// <summary>Waits until the page shows all these texts.</summary>
+    public Task ShowsAsync(params string[] texts) =>
+        UntilAsync("texts => texts.every(text => document.body.innerText.includes(text))", texts);
+
+    /// <summary>Waits until a function of the page returns true. A failure has the text of the page.</summary>
+    public async Task UntilAsync(string condition, params string[] argument)
+    {
+        try
+        {
+            await TestCluster.UntilAsync(() => Page.EvaluateAsync<bool>(condition, argument));
+        }
+        catch (TimeoutException)
+        {
+            Assert.Fail($"{condition} {string.Join(" | ", argument)}\n{await Page.InnerTextAsync("body")}");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Page.Context.DisposeAsync();
+        Assert.Empty(_failures);
+    }
+}
