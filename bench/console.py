@@ -24,7 +24,8 @@ require('playwright-core').chromium.launch({ executablePath }).then(async browse
   for (let round = 0; round <= rounds; round++) {
     const page = await browser.newPage();
     await page.addInitScript(() => new MutationObserver(() => {
-      if (document.querySelectorAll('table').length === 2 && document.querySelector('figure')) window.shown ??= performance.now();
+      const has = part => document.querySelector(part);
+      if (has('table') && has('figure') && !has('.loading')) window.shown ??= performance.now();
     }).observe(document, { childList: true, subtree: true }));
     await page.waitForTimeout(rest * 1000);
     await page.goto(address);
@@ -91,6 +92,7 @@ def measure(options, work, brokers, table):
         print(f"[{time.strftime('%H:%M:%S')}] console: {text}", file=sys.stderr)
 
     broker, port = chronik(options, os.path.join(work, "ours-console"), options.port), options.port + 1
+    broker.command += ["--set", f"chronik.limits.partitions-per-broker={2 * TOPICS * PARTITIONS}"]
     brokers.append(broker)
     broker.start()
     progress("searches beside producers")

@@ -47,11 +47,12 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
         await api.UntilAsync("groups?topic=single", page => page.Items("rows").Count(row => row.Text("lag") is null) == groups.Length);
         JsonElement reader = await api.GetAsync("groups/reader-0");
         Assert.Equal("- - 1", reader.Texts("lag", $"rows.{lost}.lag", $"rows.{(lost + 1) % 3}.lag"));
+        Assert.Contains("at least 2 records left", reader.Text("findings.0.text"));
         (JsonElement[] records, JsonElement end) = await api.SearchAsync("single");
         Assert.Equal((2, $"{lost}"), (records.Length, end.Text("unavailable.0")));
         if (tab is null) return;
         await tab.GoAsync("#/topics/single");
-        await tab.ShowsAsync("Number of records unknown", "Records of 1 partition are missing", "2 records shown");
+        await tab.ShowsAsync("Number of records unknown", $"no leader answers for partition {lost}.", "2 records shown");
         await tab.GoAsync("#/nodes");
         await tab.ShowsAsync("Node 3 cannot be reached since ", "What to do: Start node 3 again");
         Assert.Matches(

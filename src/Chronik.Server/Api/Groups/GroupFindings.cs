@@ -22,7 +22,7 @@ internal static class GroupFindings
         bool isWorking = group is { Members.Count: > 0, State: "Stable" };
         Finding?[] all = isWorking
             ? [Unknown(group), Unread(group), Stuck(group, past), Trend(past.Samples), Skew(group, lag), Idle(group)]
-            : [group.Members.Count == 0 ? Empty(lag) : Rebalance(group), Unknown(group)];
+            : [group.Members.Count == 0 ? Empty(group, lag) : Rebalance(group), Unknown(group)];
         List<Finding> found = [.. all.OfType<Finding>()];
         if (isWorking && found.TrueForAll(finding => finding.Level == Note))
         {
@@ -34,10 +34,12 @@ internal static class GroupFindings
         return found;
     }
 
-    private static Finding Empty(long lag) => lag == 0
+    private static Finding Empty(GroupDetails group, long lag) => lag == 0
         ? new Finding(Note, "No consumer of this group is running.")
         : new Finding(
-            Warn, $"No consumer of this group is running, so it has {Words.Count(lag, "record")} left to read.",
+            Warn,
+            $"No consumer of this group is running, so it has {(group.Partitions.Any(row => row.Lag is null) ? "at least " : "")}"
+            + $"{Words.Count(lag, "record")} left to read.",
             "Start its consumers: they continue at the committed offsets. To skip or repeat records, reset the offsets first.");
 
     private static Finding Rebalance(GroupDetails group)

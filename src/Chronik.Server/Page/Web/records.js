@@ -139,6 +139,7 @@ export function Records({ topic, params, session, send }) {
   const search = useSearch(topic.name, params, !!params.live);
   const { records, progress } = search;
   const missing = progress?.unavailable ?? [];
+  const where = missing.length > 20 ? plural(missing.length, 'partition') : `partition ${missing.join(', ')}`;
 
   // A partition that was away has records that the list lacks.
   useEffect(() => { if (missing.length && topic.trouble !== 'Leaderless') search.again(); }, [topic.trouble]);
@@ -147,7 +148,7 @@ export function Records({ topic, params, session, send }) {
     <${Problem} error=${search.error} />
     ${missing.length > 0 && html`
       <p class="notice warn">
-        Records of ${plural(missing.length, 'partition')} are missing, because no leader answers: ${missing.slice(0, 20).join(', ')}.
+        Records are missing: no leader answers for ${where}.
       </p>`}
     ${records.length > 0 && html`
       <div class="card"><table class="records" aria-label="Records">
