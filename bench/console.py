@@ -15,9 +15,10 @@ from brokers import OURS, chronik
 
 ROWS = ["console"]
 TOPICS, PARTITIONS, GROUPS = 1000, 10, 10_000
-REST = 3  # Seconds until the broker has forgotten its last answers.
+REST = 2.5  # Seconds until the broker has forgotten its last answers.
 
-# Opens the overview with an empty cache. Prints the milliseconds until its tables are in the page, and the bytes over the wire.
+# Opens the overview in a new browser process with an empty cache, and then once more. Prints the milliseconds until its tables and charts
+# are in the page, and the bytes over the wire.
 FIRST_VIEW = """
 const [address, executablePath, rounds, rest] = process.argv.slice(1);
 require('playwright-core').chromium.launch({ executablePath }).then(async browser => {
@@ -27,10 +28,14 @@ require('playwright-core').chromium.launch({ executablePath }).then(async browse
       const has = part => document.querySelector(part);
       if (has('table') && has('figure') && !has('.loading')) window.shown ??= performance.now();
     }).observe(document, { childList: true, subtree: true }));
-    await page.waitForTimeout(rest * 1000);
-    await page.goto(address);
-    await page.waitForFunction(() => window.shown, null, { polling: 500 });
-    console.log(await page.evaluate(() => `${shown} ${performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0)}`));
+    const figures = [];
+    for (const open of [() => page.goto(address), () => page.reload()]) {
+      await page.waitForTimeout(rest * 1000);
+      await open();
+      await page.waitForFunction(() => window.shown, null, { polling: 500 });
+      figures.push(...await page.evaluate(() => [shown, performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0)]));
+    }
+    console.log(figures.join(' '));
     await page.close();
   }
   await browser.close();
@@ -81,9 +86,9 @@ def first_view(options, port, table, label, goal):
         return
     command = ["node", "-e", FIRST_VIEW, f"http://127.0.0.1:{port}/", browser, str(options.rounds), str(REST)]
     views = [line.split() for line in subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()]
-    table.add(f"first view, {label}: the first of a new browser", "ms", OURS, float(views[0][0]))
-    for milliseconds, size in views[1:]:
+    for milliseconds, size, again, _ in views[1:]:  # The first view of all waits for the broker's compiler.
         table.add(f"first view, {label}", "ms", OURS, float(milliseconds), absolute=goal)
+        table.add(f"first view, {label}: reloaded", "ms", OURS, float(again), absolute=goal)
         table.add(f"first view, {label}: over the wire", "KB", OURS, int(size) / 1000, absolute=("<=", 100))
 
 
@@ -126,7 +131,7 @@ def measure(options, work, brokers, table):
         list(pool.map(lambda first: add_groups(broker.address, groups[first::20]), range(20)))
     lists = {"topics by size": "topics?order=size", "partitions": "partitions", "one group": "groups/group-1", "groups by lag": "groups?order=lag"}
     for turn in range(options.rounds + 1):
-        time.sleep(REST)
+        time.sleep(2 * REST)  # The broker keeps a long list of groups for longer.
         for label, path in lists.items():
             _, milliseconds = get(port, path)
             if turn > 0:  # The first answers wait for the compiler.

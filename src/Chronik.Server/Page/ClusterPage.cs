@@ -66,7 +66,7 @@ internal sealed class ClusterPage : IDisposable
     public (PartitionProblem Problem, int Partitions) TroubleOf(MetadataImage image, TopicImage topic)
     {
         KeyValuePair<PartitionProblem, int> worst = Enumerable.Range(0, topic.Partitions.Length)
-            .CountBy(partition => HealthOf(image, topic, partition).Problem).MaxBy(count => count.Key);
+            .CountBy(partition => ProblemOf(image, topic, partition)).MaxBy(count => count.Key);
         return (worst.Key, worst.Value);
     }
 
@@ -141,8 +141,11 @@ internal sealed class ClusterPage : IDisposable
     private ProblemCounts Count(MetadataImage image)
     {
         int[] counts = new int[Enum.GetValues<PartitionProblem>().Length];
-        foreach ((TopicImage? topic, int partition) in All(image, "", null))
-            counts[(int)HealthOf(image, topic, partition).Problem]++;
+        foreach (TopicImage topic in image.Topics.Values)
+        {
+            for (int partition = 0; partition < topic.Partitions.Length; partition++) counts[(int)ProblemOf(image, topic, partition)]++;
+        }
+
         return new ProblemCounts(
             image.Topics.Count, counts.Sum(), counts[(int)PartitionProblem.Leaderless], counts[(int)PartitionProblem.UnderMinIsr],
             counts[(int)PartitionProblem.UnderReplicated], counts[(int)PartitionProblem.Moving]);
@@ -155,7 +158,7 @@ internal sealed class ClusterPage : IDisposable
         List<PartitionRow> rows = new();
         foreach ((TopicImage? topic, int partition) in all)
         {
-            if (onlyProblems && HealthOf(image, topic, partition).Problem == PartitionProblem.None) continue;
+            if (onlyProblems && ProblemOf(image, topic, partition) == PartitionProblem.None) continue;
             if (total++ >= offset && rows.Count < limit && Row(image, topic, partition, null) is { } row) rows.Add(row);
         }
 
@@ -225,6 +228,13 @@ internal sealed class ClusterPage : IDisposable
             Led = led,
         };
     }
+
+    /// <summary>Most partitions are well, and need no explanation. That saves most of the time for thousands of them.</summary>
+    private PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition) =>
+        _node.Locate(topic.Id, partition) is { Leader.IsSome: true } location && location.Isr.Count == location.Replicas.Count
+        && !topic.Partitions[partition].IsMoving
+            ? PartitionProblem.None
+            : HealthOf(image, topic, partition).Problem;
 
     private PartitionHealth HealthOf(MetadataImage image, TopicImage topic, int partition) =>
         _node.Locate(topic.Id, partition) is not { } location

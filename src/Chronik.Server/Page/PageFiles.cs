@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.IO.Compression;
 using System.Security.Cryptography;
+using System.Text;
 using Microsoft.Net.Http.Headers;
 
 namespace Chronik.Server.Page;
@@ -9,6 +10,7 @@ namespace Chronik.Server.Page;
 internal static class PageFiles
 {
     private const string Folder = "page/";
+    private const string AllModules = "console.js";
 
     private static readonly ConcurrentDictionary<string, PageFile> Loaded = new();
 
@@ -44,13 +46,22 @@ internal static class PageFiles
         return packed.ToArray();
     }
 
-    private static PageFile? Load(string name)
+    private static byte[]? Read(string name)
     {
         if (name.Length > 100 || name.Contains('\0', StringComparison.Ordinal)) return null;
         using Stream? stream = typeof(PageFiles).Assembly.GetManifestResourceStream(Folder + name);
         if (stream is null) return null;
-        byte[] plain = new byte[stream.Length];
-        stream.ReadExactly(plain);
+        byte[] bytes = new byte[stream.Length];
+        stream.ReadExactly(bytes);
+        return bytes;
+    }
+
+    private static PageFile? Load(string name)
+    {
+        byte[]? plain = name == AllModules
+            ? Encoding.UTF8.GetBytes(PageModules.Join("page", module => Encoding.UTF8.GetString(Read(module)!)))
+            : Read(name);
+        if (plain is null) return null;
         string type = Path.GetExtension(name) switch
         {
             ".html" => "text/html; charset=utf-8",

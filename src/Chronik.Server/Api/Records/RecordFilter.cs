@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Server.Api;
@@ -73,7 +74,7 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
         Span<byte> text = stackalloc byte[64];
         string? format = ValueFormats.FormatByLength(bytes);
         if (format is null || ValueFormats.IsText(bytes) || !ValueFormats.TryScalar(bytes, format, text, out int length))
-            return Compare(term, Letters(bytes));
+            return Compare(term, Letters(bytes, term));
         return Compare(term, Letters(text[..length])) || (term.Operator == "~" && Compare(term, Letters(bytes)));
     }
 
@@ -151,6 +152,14 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
     {
         Span<char> letters = Room(bytes.Length);
         return letters[..Encoding.UTF8.GetChars(bytes, letters)];
+    }
+
+    /// <summary>Decoding bytes that are not UTF-8 is slow. For a term in ASCII it is enough to take each byte as a letter.</summary>
+    private ReadOnlySpan<char> Letters(scoped ReadOnlySpan<byte> bytes, FilterTerm term)
+    {
+        if (Utf8.IsValid(bytes) || !Ascii.IsValid(term.Text)) return Letters(bytes);
+        Span<char> letters = Room(bytes.Length);
+        return letters[..Encoding.Latin1.GetChars(bytes, letters)];
     }
 
     private Span<char> Room(int length) =>

@@ -1,5 +1,5 @@
 // Requests to /api/v1. Addresses are relative, because a proxy may serve the page below a path.
-import { useEffect, useState } from './preact.js';
+import { useLayoutEffect, useState } from './preact.js';
 import { query } from './address.js';
 
 export const urlOf = (path, params) => 'api/v1/' + path + query(params);
@@ -47,7 +47,7 @@ export const refresh = () => dispatchEvent(new Event('refresh'));
  */
 export function usePolled(path, params, seconds = 3) {
   const [state, setState] = useState({});
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (path === null) return;
     let timer, running;
     const load = async () => {

@@ -4,7 +4,8 @@ export const known = value => value !== null && value !== undefined;
 
 const dash = '–';
 
-export const count = value => known(value) ? value.toLocaleString('en') : dash;
+// The first call of toLocaleString would delay the first view.
+export const count = value => known(value) ? String(value).replace(/^\d+/, whole => whole.replace(/\B(?=(\d{3})+$)/g, ',')) : dash;
 export const plural = (value, word) => `${count(value)} ${word}${value === 1 ? '' : 's'}`;
 
 function scaled(value, units, step) {

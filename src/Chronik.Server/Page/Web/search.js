@@ -1,5 +1,5 @@
 // Runs a search for records: shows them while they arrive, stops it, continues it, and adds new records.
-import { useEffect, useRef, useState } from './preact.js';
+import { useEffect, useLayoutEffect, useRef, useState } from './preact.js';
 import { lines, topicPath } from './api.js';
 
 const liveRowsMax = 500;
@@ -44,7 +44,7 @@ export function useSearch(topic, { from, filter, partition, key, value }, isLive
   }
 
   const again = () => { running.current?.abort(); search({ from }, begun); };
-  useEffect(() => {
+  useLayoutEffect(() => {
     again();
     return () => running.current.abort();
   }, [topic, from, filter, partition, key, value]);
