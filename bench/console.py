@@ -15,6 +15,7 @@ from brokers import OURS, chronik
 
 ROWS = ["console"]
 TOPICS, PARTITIONS, GROUPS = 1000, 10, 10_000
+OVERVIEW = ["/", "/page/page.css", "/page/console.js", "/page/preact.js", "session", "topics?order=records&limit=5", "groups?order=lag&limit=5", "cluster"]
 REST = 2.5  # Seconds until the broker has forgotten its last answers.
 
 # Opens the overview in a new browser process with an empty cache, and then once more. Prints the milliseconds until its tables and charts
@@ -44,10 +45,10 @@ require('playwright-core').chromium.launch({ executablePath }).then(async browse
 
 
 def get(port, path):
-    """The body of an answer of the API, and the milliseconds that it took."""
+    """The body of an answer, and the milliseconds that it took. A path without a slash at its start is one of the API."""
     began = time.monotonic()
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
-    connection.request("GET", "/api/v1/" + path)
+    connection.request("GET", path if path.startswith("/") else "/api/v1/" + path)
     answer = connection.getresponse()
     body = answer.read()
     connection.close()
@@ -80,6 +81,11 @@ def add_groups(address, numbers):
 
 
 def first_view(options, port, table, label, goal):
+    for turn in range(options.rounds + 1 if goal else 0):
+        time.sleep(REST)
+        milliseconds = sum(get(port, path)[1] for path in OVERVIEW)
+        if turn > 0:
+            table.add(f"first view, {label}: its requests one after the other, without a browser", "ms", OURS, milliseconds, absolute=goal)
     browser = shutil.which("chromium")
     if not browser or not shutil.which("node") or subprocess.run(["node", "-e", "require('playwright-core')"], capture_output=True).returncode:
         print("console: the first view needs chromium, and playwright-core in NODE_PATH", file=sys.stderr)
@@ -121,7 +127,8 @@ def measure(options, work, brokers, table):
                     one.result()
             table.add(f"producers at 20 MB/s, {'during' if searches else 'without'} a search: ack p99", "ms", OURS, result.get("p99_ms"))
 
-    progress(f"{TOPICS * PARTITIONS:,} partitions")
+    progress("first views")
+    first_view(options, port, table, "12 partitions", None)  # What the browser needs by itself on this machine.
     broker.load("create", "--topic", "many", "--topics", TOPICS, "--partitions", PARTITIONS)
     first_view(options, port, table, f"{TOPICS * PARTITIONS:,} partitions", ("<=", 200))
     progress(f"{GROUPS:,} groups")
