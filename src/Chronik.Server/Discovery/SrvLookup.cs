@@ -55,7 +55,7 @@ internal sealed class SrvLookup(DiscoverySettings settings)
             .Where(node => Address.TryParse(ClusterSettings.AddressOf(node), out _))
             .Distinct().Order(StringComparer.Ordinal)];
         return nodes.Count > 0
-            ? new SrvAnswer(nodes, TimeSpan.FromSeconds(records.Min(record => record.TimeToLive)), null)
+            ? new SrvAnswer(nodes, TimeSpan.FromSeconds(records.Min(record => record.InitialTimeToLive)), null)
             : Failed(records.Count > 0 ? "the SRV records name no host and port" : "there are no SRV records");
     }
 
