@@ -22,6 +22,9 @@ public sealed class TransactionTests(ITestOutputHelper output)
     private static readonly TimeSpan KillEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
+    /// <summary>A copier whose call takes longer starts over, while the reader still waits.</summary>
+    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(25);
+
     [Fact]
     public async Task Numbers_are_copied_exactly_once_while_nodes_are_killed_in_turns()
     {
@@ -57,7 +60,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
         }
         catch (Exception e)
         {
-            throw new Xunit.Sdk.XunitException($"{e.Message}\n{e.StackTrace}\n{cluster.Story()}", e);
+            throw new Xunit.Sdk.XunitException($"{e.Message}\n{e.StackTrace}\n{copying.Exception}\n{cluster.Story()}", e);
         }
     }
 
@@ -78,7 +81,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
     }
 
     /// <summary>Copies until all numbers are copied. After a failure, a new copier takes over. Returns the number of copiers.</summary>
-    private static int Copy(string bootstrap, Task<int> feeding)
+    private int Copy(string bootstrap, Task<int> feeding)
     {
         Random random = new(1);
         for (int failures = 0; ; failures++)
@@ -88,8 +91,9 @@ public sealed class TransactionTests(ITestOutputHelper output)
                 CopyOn(bootstrap, feeding, random);
                 return failures;
             }
-            catch (KafkaException)
+            catch (KafkaException e)
             {
+                output.WriteLine($"{DateTime.UtcNow:O} the copier starts over: {e}");
             }
         }
     }
@@ -98,9 +102,9 @@ public sealed class TransactionTests(ITestOutputHelper output)
     {
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = bootstrap, TransactionalId = "copier", TransactionTimeoutMs = 20_000 }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(CallPatience);
         using IConsumer<Ignore, string> consumer = Reader(bootstrap, "copiers");
-        Dictionary<TopicPartition, long> positions = consumer.Committed(All(From), Patience)
+        Dictionary<TopicPartition, long> positions = consumer.Committed(All(From), CallPatience)
             .ToDictionary(one => one.TopicPartition, one => one.Offset.IsSpecial ? 0 : one.Offset.Value);
         consumer.Assign(positions.Select(one => new TopicPartitionOffset(one.Key, one.Value)));
         Dictionary<TopicPartition, Offset> next = [];
@@ -117,19 +121,19 @@ public sealed class TransactionTests(ITestOutputHelper output)
             if (next.Count == 0)
             {
                 if (!feeding.IsCompleted) continue;
-                if (positions.All(one => one.Value >= consumer.QueryWatermarkOffsets(one.Key, Patience).High)) return;
+                if (positions.All(one => one.Value >= consumer.QueryWatermarkOffsets(one.Key, CallPatience).High)) return;
                 continue;
             }
 
             producer.SendOffsetsToTransaction(
-                next.Select(one => new TopicPartitionOffset(one.Key, one.Value)), consumer.ConsumerGroupMetadata, Patience);
+                next.Select(one => new TopicPartitionOffset(one.Key, one.Value)), consumer.ConsumerGroupMetadata, CallPatience);
             if (random.Next(20) == 0)
             {
-                producer.AbortTransaction(Patience);
+                producer.AbortTransaction(CallPatience);
                 throw new KafkaException(ErrorCode.Local_Intr); // The copier gives up, and starts over.
             }
 
-            producer.CommitTransaction(Patience);
+            producer.CommitTransaction(CallPatience);
         }
     }
 
