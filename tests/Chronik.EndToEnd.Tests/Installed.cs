@@ -7,6 +7,12 @@ internal static class Installed
 {
     public static string? KafkaHome { get; } = Environment.GetEnvironmentVariable("CHRONIK_KAFKA_HOME");
 
+    /// <summary>Arguments of java for one of Kafka's tools. The tools run for a second or two, and mostly load classes.</summary>
+    public static string[] JavaOptions =>
+    [
+        "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-cp", Path.Combine(KafkaHome!, "libs", "*"),
+    ];
+
     public const string Python = "/usr/bin/python3";
 
     private static readonly Lazy<string?> NoKcat = new(() => Missing("kcat", "kcat", "-V"));

@@ -109,9 +109,6 @@ public sealed class JavaToolsTests(BrokerFixture broker)
             ? Java(tool, [.. arguments[1..], "--bootstrap-server", broker.Bootstrap], arguments[0])
             : Java(tool, [.. arguments, "--bootstrap-server", broker.Bootstrap]);
 
-    private static Task<string> Java(string tool, string[] arguments, string? input = null)
-    {
-        string[] machine = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", Path.Combine(Installed.KafkaHome!, "libs", "*")];
-        return Shell.RunAsync("java", [.. machine, tool, .. arguments], input);
-    }
+    private static Task<string> Java(string tool, string[] arguments, string? input = null) =>
+        Shell.RunAsync("java", [.. Installed.JavaOptions, tool, .. arguments], input);
 }

@@ -94,10 +94,9 @@ public sealed class TransactionTests(BrokerFixture broker)
 
     private Task<string> ToolAsync(string tool, params string[] arguments)
     {
-        string[] machine = ["-Xmx256m", "-XX:TieredStopAtLevel=1", "-cp", Path.Combine(Installed.KafkaHome!, "libs", "*")];
         string[] to = ["--bootstrap-server", broker.Bootstrap];
         string[] all = tool == "TransactionsCommand" ? [.. to, .. arguments] : [.. arguments, .. to];
-        return Shell.RunAsync("java", [.. machine, $"org.apache.kafka.tools.{tool}", .. all]);
+        return Shell.RunAsync("java", [.. Installed.JavaOptions, $"org.apache.kafka.tools.{tool}", .. all]);
     }
 
     private IProducer<Null, string> Producer(string id)

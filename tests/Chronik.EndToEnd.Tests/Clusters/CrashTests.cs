@@ -9,25 +9,20 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 [Collection(Scenario.Collection)]
 public sealed class CrashTests(ITestOutputHelper output)
 {
+    /// <summary>One cluster serves for all four, because starting it takes longer than a kill.</summary>
     [Fact]
-    public Task Nothing_is_lost_when_a_leader_is_killed() =>
-        Scenario.RunAsync(output, scenario => KillAsync(scenario, "leader killed", scenario.LeaderAsync));
-
-    [Fact]
-    public Task Nothing_is_lost_when_a_follower_is_killed() => Scenario.RunAsync(output, scenario => KillAsync(
-        scenario, "follower killed", async () =>
+    public Task Nothing_is_lost_when_a_leader_a_follower_the_coordinator_or_the_controller_is_killed() =>
+        Scenario.RunAsync(output, async scenario =>
         {
-            NodeId leader = await scenario.LeaderAsync();
-            return scenario.Cluster.Nodes.Select(node => node.Id).First(id => id != leader);
-        }));
-
-    [Fact]
-    public Task No_offset_of_a_group_goes_back_when_its_coordinator_is_killed() =>
-        Scenario.RunAsync(output, scenario => KillAsync(scenario, "coordinator killed", scenario.CoordinatorAsync));
-
-    [Fact]
-    public Task Topics_are_created_although_the_controller_is_killed() => Scenario.RunAsync(
-        output, scenario => KillAsync(scenario, "controller killed", scenario.Cluster.Client.ControllerAsync));
+            await KillAsync(scenario, "leader killed", scenario.LeaderAsync);
+            await KillAsync(scenario, "follower killed", async () =>
+            {
+                NodeId leader = await scenario.LeaderAsync();
+                return scenario.Cluster.Nodes.Select(node => node.Id).First(id => id != leader);
+            });
+            await KillAsync(scenario, "coordinator killed", scenario.CoordinatorAsync);
+            await KillAsync(scenario, "controller killed", scenario.Cluster.Client.ControllerAsync);
+        });
 
     [Fact]
     public Task Nothing_is_lost_when_all_nodes_are_killed_at_once() => Scenario.RunAsync(output, async scenario =>

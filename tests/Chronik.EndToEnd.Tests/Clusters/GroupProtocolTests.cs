@@ -19,7 +19,7 @@ public sealed class GroupProtocolTests : IAsyncLifetime
     private readonly TestCluster _cluster = new(
         3, null,
         [
-            .. Scenario.Settings, "--set", "chronik.broker.offsets.topic.num.partitions=3",
+            .. Scenario.Settings,
             "--set", "chronik.broker.group.consumer.min.heartbeat.interval.ms=200",
             "--set", "chronik.broker.group.consumer.heartbeat.interval.ms=200",
         ]);

@@ -18,8 +18,7 @@ public sealed class OperationTests(ITestOutputHelper output)
     [Fact]
     public async Task Partitions_move_to_a_fourth_node_and_leave_it_when_it_is_removed()
     {
-        await using TestCluster cluster = new(
-            3, null, [.. Scenario.Settings, "--set", "chronik.broker.offsets.topic.num.partitions=3"]);
+        await using TestCluster cluster = new(3, null, Scenario.Settings);
         await cluster.StartAllAsync();
         Workload workload = new(cluster.Client, Factor, Partitions);
         try

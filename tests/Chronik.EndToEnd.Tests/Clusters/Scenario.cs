@@ -18,10 +18,14 @@ internal sealed class Scenario(TestCluster cluster, Workload workload, ITestOutp
     /// <summary>Cluster tests run one after the other, because each needs the processors.</summary>
     public const string Collection = "clusters";
 
-    /// <summary>Settings of every node. Rebalances do not wait for a second member, so that a short test sees them.</summary>
+    /// <summary>
+    /// Settings of every node. Rebalances do not wait for a second member, so that a short test sees them. A test has one group and one
+    /// transactional id, so further partitions for coordinators would only cost time.
+    /// </summary>
     public static readonly string[] Settings =
     [
         "--set", "chronik.groups.initial-rebalance-delay=0s", "--set", "chronik.broker.default.replication.factor=3",
+        "--set", "chronik.broker.offsets.topic.num.partitions=3", "--set", "chronik.broker.transaction.state.log.num.partitions=3",
     ];
 
     public TestCluster Cluster => cluster;

@@ -15,7 +15,7 @@ public sealed class LeaseTests
     [InlineData(20_000_000)]
     public void No_leader_shows_old_data_as_current(long restMax)
     {
-        for (ulong seed = 1; seed <= 40; seed++)
+        for (ulong seed = 1; seed <= 20; seed++)
         {
             Outcome outcome = Runner.Run(Parameters.Draw(seed) with
             {

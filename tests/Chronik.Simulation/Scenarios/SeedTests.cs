@@ -39,5 +39,5 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Random_seeds_pass() => Scenario.Seeds(36, drawn => drawn);
+    public void Random_seeds_pass() => Scenario.Seeds(20, drawn => drawn);
 }

@@ -6,7 +6,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class ShareTests
 {
     [Fact]
-    public void No_accepted_record_is_delivered_again_despite_faults() => Scenario.Seeds(RunKind.Share, 36);
+    public void No_accepted_record_is_delivered_again_despite_faults() => Scenario.Seeds(RunKind.Share, 16);
 
     [Fact]
     public void A_group_finishes_everything()

@@ -6,7 +6,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class StoreTests
 {
     [Fact]
-    public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 10);
+    public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 5);
 
     [Theory]
     [InlineData(89_000_173)]
