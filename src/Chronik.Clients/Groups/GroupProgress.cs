@@ -14,7 +14,7 @@ internal sealed class GroupProgress
     /// <summary>The topics in which the group has come somewhere.</summary>
     public IEnumerable<string> Topics => Committed.Keys.Concat(_shareLags.Keys).Select(one => one.Topic).Distinct();
 
-    /// <summary>True for a share group. Its members finish records in any order, so only the broker can count what is left.</summary>
+    /// <summary>True for a share group. Its members finish records in any order, so only the broker can count the lag.</summary>
     private bool IsShared { get; init; }
 
     public static GroupProgress Of(OffsetFetchResponse answer)

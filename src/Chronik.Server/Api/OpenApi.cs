@@ -80,7 +80,7 @@ internal static class OpenApi
         return new JsonObject { ["$ref"] = place };
     }
 
-    /// <summary>The exporter's references begin at the schema, not at the document. And answers may leave out what is null.</summary>
+    /// <summary>The exporter's references begin at the schema, not at the document. And answers may leave out null fields.</summary>
     private static JsonNode Adjust(JsonNode node, string place)
     {
         if (node is not JsonObject schema) return node;

@@ -185,7 +185,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
         return hasMoved;
     }
 
-    // A partition gets the time for an election. Then the search goes on without it.
+    // A partition gets the time for an election. Then the search continues without it.
     private void Fail(int partition)
     {
         _failingSince.TryAdd(partition, Stopwatch.GetTimestamp());
