@@ -95,7 +95,7 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         Task<Answer>[] members =
             [.. Enumerable.Range(0, 2).Select(_ => chronik.RunAsync("consume narrow -g crowd --follow", stop: stop.Token))];
         string shown;
-        do shown = await chronik.OutputAsync("group describe crowd", isPerson: true);
+        do shown = (await chronik.RunAsync("group describe crowd", isPerson: true)).Output; // Fails until the first member has joined.
         while (!shown.Contains("narrow-0", StringComparison.Ordinal) || !shown.Contains("no partition", StringComparison.Ordinal));
         Assert.Matches(@"(?m)^MEMBER +READS$", shown);
         Assert.Contains(

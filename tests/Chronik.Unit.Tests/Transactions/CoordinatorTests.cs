@@ -173,7 +173,7 @@ public sealed class CoordinatorTests
         _rig.HoldsWrites = true;
         _rig.AskEnd(producer.ProducerId, 0, commits: true);
         _rig.Commit(KafkaError.NotEnoughReplicasAfterAppend);
-        Assert.Equal("PrepareCommit", _rig.State());
+        Assert.Equal("CompleteCommit", _rig.State());
     }
 
     [Fact]
