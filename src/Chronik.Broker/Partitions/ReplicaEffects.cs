@@ -67,7 +67,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Publish(PartitionView view) => Partition!.Publish(view);
 
-    void IReplicaEffects.Send(in RaftMessage message) => node.Peers.Send(message.To, spec.Group, message, ReplicaExecutor.IsBehind);
+    void IReplicaEffects.Send(in RaftMessage message) => node.Peers.Send(message.To, spec.Group, message);
 
     void IReplicaEffects.Schedule(ReplicaTask task, TimeSpan delay)
     {

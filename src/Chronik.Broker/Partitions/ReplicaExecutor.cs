@@ -13,12 +13,6 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 {
     public const string Dispatcher = "chronik.replica-dispatcher";
 
-    [ThreadStatic]
-    private static bool _isBehind;
-
-    /// <summary>True on the thread of a replica behind which many others wait.</summary>
-    public static bool IsBehind => _isBehind;
-
     public override ExecutorService Produce(string id) => new Turns(id);
 
     private sealed class Turns(string id) : ExecutorService(id), IThreadPoolWorkItem
@@ -44,9 +38,7 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 
         void IThreadPoolWorkItem.Execute()
         {
-            _isBehind = _waiting.Count > RunsAtOnce;
             for (int left = RunsAtOnce; left > 0 && _waiting.TryDequeue(out IRunnable? run); left--) run.Run();
-            _isBehind = false;
             if (!_waiting.IsEmpty)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);

@@ -187,13 +187,12 @@ internal sealed class PeerHub : INodes, IDisposable
     /// Sends a message to a member on another node; its entries must be loaded. Payloads are retained until the message is sent. False when
     /// it was dropped; true does not promise that it arrives.
     /// </summary>
-    /// <param name="moreFollow">True when other groups are about to send, too. Their messages then share a frame.</param>
-    public bool Send(NodeId to, PartitionId group, in RaftMessage message, bool moreFollow = false)
+    public bool Send(NodeId to, PartitionId group, in RaftMessage message)
     {
         Invariant.Require(message.LoadCount == 0);
         if (!_links.TryGetValue(to, out PeerLink? link)) return false;
         bool isBulk = message.Entries is { Count: > 0 };
-        bool canWait = moreFollow || message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply;
+        bool canWait = message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply;
         return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), canWait);
     }
 
