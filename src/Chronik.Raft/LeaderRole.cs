@@ -45,7 +45,11 @@ internal sealed class LeaderRole(
         }
 
         replication.Tick();
-        if (quiescence.MaySleep()) quiescence.AskToSleep();
+        if (quiescence.IsAsking)
+        {
+            if (rounds.IsDue) quiescence.AskAgain();
+        }
+        else if (quiescence.MaySleep()) quiescence.AskToSleep();
         else if (rounds.IsDue) rounds.Begin();
     }
 

@@ -159,6 +159,7 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
         LogIndex previous = peer.Next.Previous;
         LogIndex last = previous + (entries?.Length ?? loadCount);
         peer.SentCommit = last < state.CommitIndex ? last : state.CommitIndex;
+        peer.SleepRequest = 0;
         state.Effects.Messages.Add(new RaftMessage
         {
             Kind = MessageKind.Append,

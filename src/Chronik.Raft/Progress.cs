@@ -47,6 +47,11 @@ internal sealed class Progress(NodeId id)
     /// <summary>The latest round in which it said that it sleeps.</summary>
     public ulong SleepRound { get; set; }
 
+    /// <summary>The round of the last message to it, if that was a request to sleep; otherwise 0.</summary>
+    public ulong SleepRequest { get; set; }
+
+    public bool HasAgreedToSleep => SleepRequest != 0 && SleepRound == SleepRequest;
+
     /// <summary>Ticks that it lately took to answer; 0 while unknown.</summary>
     public int RoundTrip { get; private set; }
 
@@ -91,6 +96,7 @@ internal sealed class Progress(NodeId id)
         StopTiming();
         Round = 0;
         SleepRound = 0;
+        SleepRequest = 0;
         HeardAt = now;
         SentCommit = LogIndex.Zero;
         NextOffset = KafkaOffset.Unknown;

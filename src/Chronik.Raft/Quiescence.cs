@@ -10,6 +10,8 @@ namespace Chronik.Raft;
 ///     |&lt;-- HeartbeatReply with Sleep, round n ---|
 ///   sleeps once all of them do
 /// </code>
+/// While a follower's answer is missing, the leader sends it nothing more, and asks only the others again, which keeps its lease. Otherwise
+/// the groups of an overloaded node could never sleep, because their answers come late.
 /// A follower that stands by a leader neither votes for others nor starts an election. That ends when it hears from a leader again, or when
 /// its node loses contact with the leader's node. After either, the follower stays loyal for an election timeout, as after every sign of
 /// life. So a sleeping leader still leads while its node has had unbroken contact with the nodes of a majority since they agreed.
@@ -21,17 +23,31 @@ internal sealed class Quiescence(
     private const int WokenRounds = 2; // Heartbeats after which a group without work sleeps again.
 
     private bool _hasReturned; // True if a lost member is back: it need no longer stand by this leader.
-    private ulong _sleepRound; // The round in which this leader asked the others to sleep; 0 once there is work.
+    private ulong _sleepRound; // The latest round in which this leader asked others to sleep; 0 once there is work.
+    private long _askedAt; // When this leader asked all of them.
+
+    /// <summary>Ticks since the first of the requests that the followers answer.</summary>
+    public long AskedTicks => state.Now - _askedAt;
+
+    /// <summary>True while this leader waits for its followers to sleep.</summary>
+    public bool IsAsking => _sleepRound == rounds.Latest && AskedTicks < state.Options.ElectionTimeoutTicks && IsSettled();
 
     /// <summary>True if the group has been idle for long enough, and every reachable member has everything.</summary>
     public bool MaySleep() =>
         state.Options.QuiesceTicks > 0 && state.Now - state.WorkedAt >= state.Options.QuiesceTicks && IsSettled();
 
-    /// <summary>Asks the followers to sleep. If one does not, the next heartbeat wakes the others, and all are asked later.</summary>
     public void AskToSleep()
     {
         SleepSoon();
-        rounds.Begin(MessageFlags.Sleep);
+        _askedAt = state.Now;
+        foreach (Progress peer in members.Peers) peer.SleepRequest = 0;
+        AskAgain();
+    }
+
+    /// <summary>Takes the place of a heartbeat while this leader <see cref="IsAsking"/>.</summary>
+    public void AskAgain()
+    {
+        rounds.BeginSleepRound();
         _sleepRound = rounds.Latest;
         SleepIfAllDo();
     }
@@ -100,10 +116,10 @@ internal sealed class Quiescence(
 
     private void SleepIfAllDo()
     {
-        if (_sleepRound != rounds.Latest || !IsSettled()) return;
+        if (!IsAsking) return;
         foreach (Progress peer in members.Peers)
         {
-            if (!peer.IsLost && peer.SleepRound != rounds.Latest) return;
+            if (!peer.IsLost && !peer.HasAgreedToSleep) return;
         }
 
         rounds.Count(); // Answers to earlier messages then have an older round, and wake no member.

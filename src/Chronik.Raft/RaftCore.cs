@@ -106,6 +106,9 @@ public sealed class RaftCore
     /// </summary>
     public long ContactTicks => _rounds.ContactTicks;
 
+    /// <summary>For a sleeping leader: ticks since it asked its followers to sleep. All of them agreed after that moment.</summary>
+    public long AskedToSleepTicks => _quiescence.AskedTicks;
+
     /// <summary>True if this leader has told another member to start an election. That member may lead at any time.</summary>
     public bool MayBeReplaced => _state.IsLeader && _transfer.WasSent;
 
@@ -343,6 +346,7 @@ public sealed class RaftCore
             return;
         }
 
+        _quiescence.CancelSleep(); // The lease of a sleeping leader counts only contacts that are older than its request.
         _rounds.Send(peer);
         _replication.Send(peer);
     }

@@ -1,3 +1,4 @@
+using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Simulation.Store;
@@ -9,6 +10,9 @@ namespace Chronik.Simulation;
 /// </summary>
 internal sealed record Parameters
 {
+    /// <summary>Tests name the lower seeds that find rare faults. So only seeds from this one on draw what was added later.</summary>
+    public const ulong FirstFreeSeed = 10_000;
+
     public required ulong Seed { get; init; }
 
     public int Nodes { get; init; } = 3;
@@ -62,6 +66,9 @@ internal sealed record Parameters
 
     /// <summary>True when the peers of an ended process learn of it at once, because its connections are closed.</summary>
     public bool NoticesDeath { get; init; }
+
+    /// <summary>How far a peer's pauses may raise the limit for its silence; 1 for a fixed limit.</summary>
+    public int SilenceTimes { get; init; } = SilenceLimit.Times;
 
     /// <summary>The time for work on a node; null when only disks and the network take time.</summary>
     public Speed? Speed { get; init; }
@@ -325,7 +332,9 @@ internal sealed record Parameters
             CompactEvery = Maybe(0.4, 200_000, 4_000_000),
             Keys = (int)random.Logarithmic(4, 100),
         };
-        return random.Chance(0.25) ? drawn.WithTransactions() : drawn;
+        if (random.Chance(0.25)) drawn = drawn.WithTransactions();
+        bool isFree = seed >= FirstFreeSeed;
+        return drawn with { SilenceTimes = isFree && random.Chance(0.7) ? SilenceLimit.Times : 1 };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;
     }

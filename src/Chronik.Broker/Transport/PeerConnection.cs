@@ -7,6 +7,9 @@ namespace Chronik.Broker.Transport;
 /// <summary>A connection to another node, after both greetings. Akka.Remote sends and receives through it.</summary>
 internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
 {
+    // The reading thread may serve other sockets, too. A peer that never pauses must not keep it from their pings.
+    private const int ReadsInRow = 4;
+
     private static readonly TimeSpan ClosingTime = TimeSpan.FromSeconds(5);
 
     private readonly PeerSocket _socket;
@@ -91,8 +94,14 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
         try
         {
             PieceReader pieces = new(_limit, arrived, envelope => listener.Notify(new InboundPayload(envelope)), _tooLarge);
-            while (await _socket.ReceiveAsync(pieces.Free).ConfigureAwait(false) is var received and > 0)
+            for (int inRow = 0; ;)
+            {
+                ValueTask<int> receiving = _socket.ReceiveAsync(pieces.Free);
+                inRow = receiving.IsCompleted ? inRow + 1 : 0;
+                if (await receiving.ConfigureAwait(false) is not (> 0 and int received)) break;
                 SameThreadExecutor.Run((pieces, received), static there => there.pieces.Received(there.received));
+                if (inRow >= ReadsInRow) await Task.Yield();
+            }
         }
         catch (Exception e)
         {

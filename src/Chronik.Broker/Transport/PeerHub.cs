@@ -113,7 +113,7 @@ internal sealed class PeerHub : INodes, IDisposable
     {
         if (!_links.TryRemove(node, out PeerLink? link)) return;
         RunTimer();
-        Notice(link, link.Contact.Forget(long.MaxValue));
+        Notice(link, link.Contact.End());
     }
 
     /// <summary>Call when the process of a lost node has certainly ended. The replicas that share groups with it are told.</summary>
@@ -144,11 +144,7 @@ internal sealed class PeerHub : INodes, IDisposable
     /// <summary>True when both nodes hear each other, and for this node itself.</summary>
     public bool IsAlive(NodeId node) => node == Self || (_links.TryGetValue(node, out PeerLink? link) && link.IsAlive);
 
-    public bool Answers(NodeId node)
-    {
-        long then = Now - (long)(Options.Silence.TotalSeconds * TimestampsPerSecond / 4);
-        return _links.TryGetValue(node, out PeerLink? link) && link.Contact.HasHeardSince(then);
-    }
+    public bool Answers(NodeId node) => _links.TryGetValue(node, out PeerLink? link) && link.Contact.Answers(Now);
 
     /// <summary>When the contact with a node was lost, as a timestamp of <see cref="Now"/>; null while the nodes hear each other.</summary>
     public long? LostSince(NodeId node) => IsAlive(node) ? null : _lostAt.TryGetValue(node, out long at) ? at : Now;
@@ -253,11 +249,10 @@ internal sealed class PeerHub : INodes, IDisposable
         bool stoodStill = Since(Volatile.Read(ref _timerRanAt)) > Options.Silence / 2;
         Volatile.Write(ref _timerRanAt, Now);
         long heardByAll = long.MaxValue;
-        long then = Now - (long)(Options.Silence.TotalSeconds * TimestampsPerSecond);
         foreach (PeerLink link in _links.Values)
         {
             if (stoodStill) link.Contact.Excuse(Now);
-            else Notice(link, link.Contact.Forget(then));
+            else Notice(link, link.Contact.EndIfSilent(Now));
             link.Ping();
             heardByAll = Math.Min(heardByAll, link.HeardByPeer);
         }

@@ -30,6 +30,8 @@ internal sealed class PeerLink
         _hub = hub;
         Node = node;
         Directory = directory;
+        SilenceLimit limit = new((long)(hub.Options.Silence.TotalSeconds * hub.TimestampsPerSecond));
+        Contact = new PeerContact(Random.Shared.NextInt64(1, long.MaxValue / 2), limit);
         _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes) { Peer = control };
         _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes) { Peer = bulk };
     }
@@ -47,7 +49,7 @@ internal sealed class PeerLink
 
     public PeerMeters Meters => _hub.Meters;
 
-    public PeerContact Contact { get; } = new(Random.Shared.NextInt64(1, long.MaxValue / 2));
+    public PeerContact Contact { get; }
 
     public bool IsAlive => Contact.IsAlive;
 

@@ -6,7 +6,7 @@ internal sealed record PeerOptions
 {
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>After this silence a peer counts as lost, and its groups are told. Twice chronik.raft.election-timeout.</summary>
+    /// <summary>After this silence a peer counts as lost, unless it has paused lately. Twice chronik.raft.election-timeout.</summary>
     public TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>

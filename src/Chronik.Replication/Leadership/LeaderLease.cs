@@ -55,11 +55,11 @@ internal sealed class LeaderLease(INodes nodes, long length)
         ImmutableArray<NodeId> voters = core.Membership.Voters;
         bool isAlone = voters.Length == 1 && voters[0] == nodes.Self && !core.Membership.IsJoint;
         if (isAlone) Extend(long.MaxValue);
-        else if (core.ContactTicks is >= 0 and var ago && ago < Math.Min(TicksRemembered, _ticks))
+        else if (TimeOf(core.ContactTicks) is { } answeredSince)
         {
-            long answeredSince = _tickTimes[(_ticks - ago) % TicksRemembered];
             if (!core.IsAsleep) Extend(answeredSince + length);
-            else if (effects.AwakeChanged) Volatile.Write(ref _sleepers, new Sleepers(voters, answeredSince));
+            else if (effects.AwakeChanged && TimeOf(core.AskedToSleepTicks) is { } asked)
+                Volatile.Write(ref _sleepers, new Sleepers(voters, asked));
         }
     }
 
@@ -74,6 +74,9 @@ internal sealed class LeaderLease(INodes nodes, long length)
         Volatile.Write(ref _sleepers, null);
         Volatile.Write(ref _until, 0);
     }
+
+    private long? TimeOf(long ticksAgo) =>
+        ticksAgo >= 0 && ticksAgo < Math.Min(TicksRemembered, _ticks) ? _tickTimes[(_ticks - ticksAgo) % TicksRemembered] : null;
 
     /// <summary>Keeps the lease from the pings until a majority has answered the first heartbeat, which leaves in this step.</summary>
     private void Wake(long at)

@@ -8,7 +8,7 @@ public sealed class PeerContactTests
 {
     private const long Silence = 20;
 
-    private readonly PeerContact _contact = new(number: 1);
+    private readonly PeerContact _contact = new(number: 1, new SilenceLimit(Silence));
 
     [Fact]
     public void A_peer_whose_clock_was_set_back_is_confirmed_again()
@@ -23,7 +23,7 @@ public sealed class PeerContactTests
         {
             _contact.Hear(now);
             _contact.Take(sentAt: now - 500, echo: now - 1, number: 9, now);
-            _contact.Forget(now - Silence);
+            _contact.EndIfSilent(now);
         }
 
         Assert.True(_contact.IsAlive);
@@ -35,8 +35,46 @@ public sealed class PeerContactTests
     {
         _contact.Hear(now: 100);
         _contact.Take(sentAt: 50, echo: 99, number: 5, now: 100);
-        _contact.Forget(100 - Silence);
+        _contact.EndIfSilent(100);
         _contact.Take(sentAt: 49, echo: 98, number: 0, now: 101);
         Assert.True(_contact.IsAlive);
     }
+
+    [Theory]
+    [InlineData(2, Silence)] // The interval of pings.
+    [InlineData(15, 56)] // Four times the pause, less what fades meanwhile.
+    [InlineData(60, 92)] // The highest limit.
+    [InlineData(101, Silence)] // An outage.
+    public void A_pause_raises_the_limit_for_the_next_silence(long pause, long limit)
+    {
+        Ping(100);
+        Ping(100 + pause);
+        Assert.InRange(SilenceUntilLost(100 + pause), limit - 3, limit);
+    }
+
+    [Fact]
+    public void A_raised_limit_fades()
+    {
+        Ping(100);
+        for (long now = 160; now <= 800; now += 2) Ping(now);
+        Assert.Equal(Silence, SilenceUntilLost(800));
+    }
+
+    [Fact]
+    public void The_time_without_a_connection_is_no_pause()
+    {
+        Ping(100);
+        _contact.End();
+        Ping(160);
+        Assert.Equal(Silence, SilenceUntilLost(160));
+    }
+
+    private void Ping(long now)
+    {
+        _contact.Hear(now);
+        _contact.Take(sentAt: now, echo: now - 1, number: 5, now);
+    }
+
+    private long SilenceUntilLost(long since) =>
+        Enumerable.Range(0, 1_000).First(silence => _contact.EndIfSilent(since + silence) == ContactChange.Lost);
 }

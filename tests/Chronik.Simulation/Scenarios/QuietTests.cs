@@ -39,6 +39,18 @@ public sealed class QuietTests
         scenario.Finish();
     }
 
+    [Theory]
+    [InlineData(1)] // Both followers answer late.
+    [InlineData(2)]
+    public void A_group_sleeps_although_answers_come_after_the_next_heartbeat(int firstFar) => Scenario.Each(3, seed =>
+    {
+        using Scenario scenario = new(Parameters.Calm(seed) with { FirstFar = firstFar, FarDelay = 90_000 });
+        scenario.Lead(0);
+        scenario.Produce(1);
+        scenario.Until(() => scenario.Nodes.All(node => node.Replicas[Scenario.Partition]!.Core.IsAsleep), "sleep", 5_000_000);
+        scenario.Finish();
+    });
+
     [Fact]
     public void Restarting_a_node_with_1000_groups_causes_no_election_storm()
     {

@@ -68,6 +68,28 @@ public sealed class StormTests
     }
 
     [Fact]
+    public void Nodes_that_pause_again_and_again_cause_elections_only_at_first()
+    {
+        using Storm storm = new();
+        PauseInTurns(rounds: 1);
+        storm.Await(() => storm.IsLed && storm.IsAsleep, "leader of each partition, and sleep");
+        long elections = storm.Elections;
+        PauseInTurns(rounds: 3);
+        Assert.Equal(elections, storm.Elections);
+
+        void PauseInTurns(int rounds)
+        {
+            foreach (Node node in Enumerable.Repeat(storm.Nodes, rounds).SelectMany(nodes => nodes))
+            {
+                node.Pause();
+                storm.Sim.RunFor(1_800_000);
+                node.Resume();
+                storm.Sim.RunFor(500_000);
+            }
+        }
+    }
+
+    [Fact]
     public void When_a_node_stops_its_partitions_have_one_election_each()
     {
         using Storm storm = new();
