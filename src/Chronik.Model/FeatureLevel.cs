@@ -30,7 +30,7 @@ public static class FeatureLevel
 
     /// <summary>
     /// Level 4, a cluster with access control: the metadata hold ACLs, users, quotas and delegation tokens. They also hold configs of
-    /// groups and client metrics. Groups may use the consumer protocol (KIP-848).
+    /// groups and client metrics. Groups may use the consumer protocol (KIP-848). The WAL may refer to batches in segments.
     /// </summary>
     public const int Secured = 4;
 

@@ -177,10 +177,13 @@ public sealed class RaftCore
     }
 
     /// <summary>Committed entries that were not applied yet, for a shell that could not apply those of a step.</summary>
-    public List<LogEntry> Unapplied()
+    public List<LogEntry> Unapplied() => Unapplied(CommitIndex);
+
+    /// <summary>The entries after <see cref="AppliedIndex"/>, up to <paramref name="through"/>.</summary>
+    public List<LogEntry> Unapplied(LogIndex through)
     {
         List<LogEntry> entries = [];
-        for (LogIndex index = AppliedIndex.Next; index <= CommitIndex; index = index.Next) entries.Add(_state.Log.Unapplied(index));
+        for (LogIndex index = AppliedIndex.Next; index <= through; index = index.Next) entries.Add(_state.Log.Unapplied(index));
         return entries;
     }
 

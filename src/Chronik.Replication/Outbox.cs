@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Storage;
 
 namespace Chronik.Replication;
 
@@ -80,6 +81,10 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
             }
 
             if (_loaded.Count > 0) group.Outside.Send(message with { Entries = [.. _loaded], LoadFrom = LogIndex.Zero, LoadCount = 0 });
+        }
+        catch (StorageException shortage) when (shortage.IsShortage)
+        {
+            // No file handle is free. The core repeats a message that gets no answer.
         }
         finally
         {

@@ -7,7 +7,7 @@ namespace Chronik.Storage;
 /// <remarks>
 /// It has two threads. One only writes and syncs the WAL. The other does the slow work: checkpoints, deletions, writing out segments and
 /// filling new WAL files with zeros. Each partition has one writer, its actor, which appends to the WAL and to the log, and requests
-/// checkpoints. docs/formats.md shows the files.
+/// checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>). docs/formats.md shows the files.
 /// </remarks>
 public sealed class NodeStorage : IDisposable
 {
@@ -42,13 +42,13 @@ public sealed class NodeStorage : IDisposable
         Owner = new DirectoryOwner(disk, options.DataDirectory, identity);
         _latch = new FailureLatch();
         _meters = new StorageMeters(options.Meters);
-        Wal = new Wal(options, walFiles, pool, _latch, _meters, ballast, recovery);
+        Wal = new Wal(options, disk, walFiles, pool, _latch, _meters, ballast, recovery);
         _space = new DiskSpace(options, disk, time, ballast, () => _maintenance!.Wake());
         _maintenance = new StorageMaintenance(options, disk, _latch, _meters, walFiles, _writeback, ballast, _space, Wal);
         foreach (RecoveringGroup group in recovery.Found.Values)
         {
             _recovered[group.Id] = new RecoveredGroup(group.HardState, group.Stored?.Checkpoint, group.Entries);
-            _groups[group.Id] = new GroupFiles { Stored = group.Stored?.WithoutState() };
+            _groups[group.Id] = new GroupFiles { Stored = group.Stored?.WithoutState(), Referenced = group.ReferencedFiles() };
         }
 
         _latch.Failed += failure => Failed?.Invoke(failure);
@@ -145,6 +145,9 @@ public sealed class NodeStorage : IDisposable
     /// <summary>See <see cref="StorageOptions.CheckpointBytes"/>.</summary>
     public long CheckpointBytes => _options.CheckpointBytes;
 
+    /// <summary>See <see cref="StorageOptions.DirectBytes"/>.</summary>
+    public long DirectBytes => _options.DirectBytes;
+
     /// <summary>Why the storage has failed; null if it works. It stays failed until the process restarts.</summary>
     public Exception? Failure => _latch.Failure;
 
@@ -206,8 +209,8 @@ public sealed class NodeStorage : IDisposable
             if (files.Log is not null || files.Deleted)
                 throw new InvalidOperationException($"the log of partition {group} is open or deleted");
             return files.Log = new PartitionLog(
-                group, LogDirectory(group), options, _disk, _pool, _time, _latch, _writeback, _ballast, _options.MaxOpenFiles,
-                files.Stored);
+                group, DataDirectory.LogOf(_options.DataDirectory, group), options, _disk, _pool, _time, _latch, _writeback, _ballast,
+                _options, files);
         }
     }
 
@@ -239,7 +242,7 @@ public sealed class NodeStorage : IDisposable
                 Invariant.Require(log.NextOffset == checkpoint.LogEndOffset);
                 try
                 {
-                    capture = log.Capture();
+                    capture = log.Capture(checkpoint.Index);
                 }
                 catch (StorageException shortage) when (shortage.IsShortage)
                 {
@@ -326,8 +329,6 @@ public sealed class NodeStorage : IDisposable
         _groups.TryRemove(group, out _);
         Wal.Forget(group);
     }
-
-    private string LogDirectory(PartitionId group) => Path.Combine(_options.DataDirectory, DataDirectory.LogsName, group.ToString());
 
     private GroupFiles FilesOf(PartitionId group) => _groups.GetOrAdd(group, static _ => new GroupFiles());
 }

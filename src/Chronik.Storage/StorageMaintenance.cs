@@ -221,7 +221,7 @@ internal sealed class StorageMaintenance(
             if (job.Capture is not { } capture) continue;
             foreach (Segment segment in capture.Dirty)
             {
-                segment.Log.Sync();
+                segment.Sync.SyncContent();
                 segment.IndexFile.Sync();
             }
 
@@ -244,6 +244,7 @@ internal sealed class StorageMaintenance(
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
             job.Capture?.Log.MadeDurable(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
             foreach (Segment removed in job.Capture?.Removed ?? []) removed.Unlink();
+            foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();
         }
 
         meters.Checkpointed(Stopwatch.GetElapsedTime(started));
@@ -251,8 +252,7 @@ internal sealed class StorageMaintenance(
 
     private static void ReleaseSegments(LogCapture capture)
     {
-        foreach (Segment segment in capture.Dirty) segment.Release();
-        foreach (Segment segment in capture.Removed) segment.Release();
+        foreach (Segment segment in capture.Dirty.Concat(capture.Removed).Concat(capture.Sealed)) segment.Release();
     }
 }
 

@@ -44,6 +44,14 @@ public sealed record StorageOptions
     public long CheckpointBytes { get; init; } = 64L << 20;
 
     /// <summary>
+    /// Bytes of one partition that must wait for the WAL before they are written directly: only to their segment. 0 turns that off.
+    /// </summary>
+    public long DirectBytes { get; init; } = 128 << 10;
+
+    /// <summary>Bytes of all partitions that must wait for the WAL before any are written directly.</summary>
+    public long DirectQueueBytes { get; init; } = 1 << 20;
+
+    /// <summary>
     /// True if a new directory waits until <see cref="DirectoryOwner.Form"/> names its cluster. False to create a cluster with this node as
     /// its only voter.
     /// </summary>
@@ -77,6 +85,8 @@ public sealed record StorageOptions
 
     /// <summary>Creates the node's meters, also for the code above the storage.</summary>
     public NodeMeters Meters { get; init; } = new();
+
+    internal StorageFault PlantedFault { get; init; }
 }
 
 /// <summary>Settings of a partition's log. They may change while the log is open.</summary>

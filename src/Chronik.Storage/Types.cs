@@ -129,7 +129,15 @@ public sealed class WalWrite
     /// <summary>True to complete after a sync (fsync), false to complete after the write (relaxed).</summary>
     public bool Sync { get; set; } = true;
 
+    /// <summary>The result of <see cref="PartitionLog.Place"/> for <see cref="Entries"/>, if any. Needs <see cref="Sync"/>.</summary>
+    public Placement? Placement { get; set; }
+
     public IWalCompletion? Completion { get; set; }
+
+    /// <summary>True if the placed batches are durable, so that the WAL only refers to them.</summary>
+    internal bool IsDirect { get; set; }
+
+    internal long ReferencedBytes => IsDirect ? Placement!.Bytes : 0;
 
     internal long QueuedBytes { get; set; }
 
@@ -148,13 +156,14 @@ public sealed class WalWrite
     internal void Complete(Exception? failure)
     {
         for (int i = 0; i < Entries.Count; i++) Entries[i].Payload.Release();
+        Placement?.Segment.Release();
         Completion?.Completed(this, failure);
     }
 }
 
 public interface IWalCompletion
 {
-    /// <summary>Called once per <see cref="Wal.Append"/>, in order, on the WAL's thread. It must return at once.</summary>
+    /// <summary>Called once per <see cref="Wal.Append"/>, in order for each partition, on the WAL's thread. It must return at once.</summary>
     /// <param name="failure">
     /// Null if the write succeeded, and is durable if it asked for a sync. After a failure the data may or may not be on disk.
     /// </param>

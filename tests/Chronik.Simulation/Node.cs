@@ -2,6 +2,7 @@ using System.Globalization;
 using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Replication;
+using Chronik.Simulation.Checks;
 using Chronik.Simulation.Store;
 using Chronik.Storage;
 
@@ -85,6 +86,9 @@ internal sealed class Node
 
     public bool IsUp => Storage is not null;
 
+    /// <summary>The size of the entries that the last start has found. Only known with direct writes.</summary>
+    public long RecoveredBytes { get; private set; }
+
     public bool IsPaused { get; private set; }
 
     /// <summary>Rises with each start. Events of an earlier incarnation are void.</summary>
@@ -99,6 +103,7 @@ internal sealed class Node
         try
         {
             Storage = Open();
+            if (_sim.Parameters.DirectBytes > 0 && !Disk.IsSuspect) RecoveredBytes = ReferenceCheck.ReadAll(Storage);
             if (Storage.Identity.IsTakingOver)
             {
                 Standby.KeepFilled(Storage);

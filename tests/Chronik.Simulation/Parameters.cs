@@ -86,6 +86,11 @@ internal sealed record Parameters
 
     public int SegmentBytes { get; init; } = 16 << 10;
 
+    /// <summary>Waiting bytes of a partition, and of its node, from which batches are written directly; the first is 0 for never.</summary>
+    public long DirectBytes { get; init; }
+
+    public long DirectQueueBytes { get; init; }
+
     /// <summary>Size of a snapshot message.</summary>
     public int ChunkBytes { get; init; } = 16 << 10;
 
@@ -256,6 +261,14 @@ internal sealed record Parameters
     /// <summary>Makes sure that logs are compacted.</summary>
     public Parameters WithCompaction() => this with { CompactEvery = CompactEvery > 0 ? CompactEvery : 300_000 };
 
+    /// <summary>Makes sure that batches are written directly, always or only now and then.</summary>
+    public Parameters WithDirectWrites()
+    {
+        SimRandom random = new(~Seed);
+        long bytes = random.Chance(0.5) ? 1 : random.Logarithmic(100, 2_000);
+        return this with { DirectBytes = bytes, DirectQueueBytes = random.Chance(0.7) ? 0 : 2 * bytes, MayRelax = false };
+    }
+
     /// <summary>Draws a run. Each kind of fault is missing in some runs, so that no kind hides the effects of another.</summary>
     public static Parameters Draw(ulong seed)
     {
@@ -334,6 +347,7 @@ internal sealed record Parameters
         };
         if (random.Chance(0.25)) drawn = drawn.WithTransactions();
         bool isFree = seed >= FirstFreeSeed;
+        if (isFree && random.Chance(0.5)) drawn = drawn.WithDirectWrites();
         return drawn with { SilenceTimes = isFree && random.Chance(0.7) ? SilenceLimit.Times : 1 };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;

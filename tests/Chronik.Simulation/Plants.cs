@@ -1,12 +1,13 @@
 using Chronik.Groups;
 using Chronik.Raft;
 using Chronik.Replication;
+using Chronik.Storage;
 
 namespace Chronik.Simulation;
 
 /// <summary>
 /// Deliberate bugs around a replica. <see cref="PlantedFault"/> has those of the Raft core, <see cref="ReplicaFault"/> those of the
-/// replica, and <see cref="GroupFault"/> those of the group coordinator.
+/// replica, <see cref="StorageFault"/> those of the storage, and <see cref="GroupFault"/> those of the group coordinator.
 /// </summary>
 internal enum ShellFault
 {
@@ -51,15 +52,20 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
             .Select(fault => new Plant(fault.ToString(), PlantedFault.None, ShellFault.None, fault)),
         .. Enum.GetValues<GroupFault>().Where(fault => fault != GroupFault.None)
             .Select(fault => None with { Name = fault.ToString(), Coordinator = fault }),
+        .. Enum.GetValues<StorageFault>().Where(fault => fault != StorageFault.None)
+            .Select(fault => None with { Name = fault.ToString(), Storage = fault }),
     ];
 
     public GroupFault Coordinator { get; init; }
+
+    public StorageFault Storage { get; init; }
 
     /// <summary>The kind of run that shows the fault.</summary>
     public RunKind Kind => Replica == ReplicaFault.CompactUncopied ? RunKind.Store
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby
+        : Storage != StorageFault.None ? RunKind.Direct
         : Shell == ShellFault.RememberDecisions ? RunKind.Rights
         : RunKind.Usual;
 

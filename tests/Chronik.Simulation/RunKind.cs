@@ -36,5 +36,9 @@ internal sealed record RunKind(string Option, string Help, Func<ulong, Plant?, T
         "--rights", "ACLs, users and quotas change",
         (seed, plant, trace) => Runner.Run(Parameters.Draw(seed) with { HasRights = true }, plant, trace));
 
-    public static readonly IReadOnlyList<RunKind> All = [Usual, Both, Store, Founding, Standby, Share, Groups, Rights];
+    public static readonly RunKind Direct = new(
+        "--direct", "batches are written only to their segments",
+        (seed, plant, trace) => Runner.Run(Parameters.Draw(seed).WithDirectWrites(), plant, trace));
+
+    public static readonly IReadOnlyList<RunKind> All = [Usual, Both, Store, Founding, Standby, Share, Groups, Rights, Direct];
 }

@@ -53,7 +53,10 @@ internal sealed class Simulation
             WalSpareFiles = 1,
             WalFillAheadBytes = parameters.WalFillAheadBytes,
             CheckpointBytes = parameters.CheckpointBytes,
+            DirectBytes = parameters.DirectBytes,
+            DirectQueueBytes = parameters.DirectQueueBytes,
             ReserveBytes = 0,
+            PlantedFault = Plant.Storage,
         };
         Decisions = new DecisionContext
         {

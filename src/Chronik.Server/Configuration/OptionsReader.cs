@@ -143,6 +143,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             CheckpointBytes = Size("chronik.snapshot.threshold", MiB),
             WalQueueBytes = Size(QueueKey, 64 * KiB),
             WalMaxBytes = Size("chronik.storage.wal-max-bytes", 2 * MiB),
+            DirectBytes = Size("chronik.storage.direct-bytes", 0),
+            DirectQueueBytes = Size("chronik.storage.direct-queue-bytes", 0),
         };
         return options.ReserveBytes >= options.WalQueueBytes
             ? options

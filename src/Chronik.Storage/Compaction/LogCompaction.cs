@@ -96,12 +96,16 @@ public sealed class LogCompaction
 
     internal CleaningPass Begin(CleaningTerms terms) => new(_log, _disk, _log.Pool, terms);
 
-    internal void Recover(CleaningState state, Segment[] segments)
+    /// <param name="files">All files of the log, also those that are no longer part of it.</param>
+    internal void Recover(CleaningState state, IEnumerable<SegmentName> files)
     {
         _state = state;
         _durablyCleanedTo = state.CleanedTo.Value;
-        _rewritten = segments.Length == 0 ? 0 : segments.Max(segment => segment.Rewritten);
+        _rewritten = files.Select(file => file.Rewritten).DefaultIfEmpty().Max();
     }
+
+    /// <summary>A number that no file of the log has in its name. Thread-safe.</summary>
+    internal int NextNumber() => Interlocked.Increment(ref _rewritten);
 
     /// <summary>A checkpoint now holds this state. Thread-safe.</summary>
     internal void MadeDurable(CleaningState state) => Volatile.Write(ref _durablyCleanedTo, state.CleanedTo.Value);
@@ -113,7 +117,7 @@ public sealed class LogCompaction
         lock (_filing)
         {
             ObjectDisposedException.ThrowIf(_closed, _log);
-            return Segment.Create(_disk, _log.Directory, first.BaseOffset, first.CreatedMs, ++_rewritten);
+            return Segment.Create(_disk, _log.Directory, first.BaseOffset, first.CreatedMs, NextNumber());
         }
     }
 

@@ -9,7 +9,7 @@ namespace Chronik.Storage;
 /// <param name="Bytes">Length in bytes. Data behind it is not part of the checkpoint.</param>
 /// <param name="CreatedMs">When the first batch was appended.</param>
 /// <param name="MaxTimestampPosition">Position of the first batch with the largest timestamp.</param>
-/// <param name="Rewritten">The number in the name of a compacted segment; 0 for a segment as it was appended.</param>
+/// <param name="Rewritten">See <see cref="SegmentName"/>.</param>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
 internal readonly record struct SegmentInfo(
     long BaseOffset, long Bytes, long MaxTimestamp, long CreatedMs, int IndexEntries, int MaxTimestampPosition, int Rewritten = 0)

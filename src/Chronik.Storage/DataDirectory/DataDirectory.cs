@@ -23,6 +23,8 @@ internal static class DataDirectory
         foreach (string above in changed) disk.SyncDirectory(above);
     }
 
+    public static string LogOf(string directory, PartitionId group) => Path.Combine(directory, LogsName, group.ToString());
+
     public static void RefuseForeign(IDisk disk, string directory)
     {
         foreach (DiskEntry entry in disk.List(directory))
@@ -52,10 +54,14 @@ internal static class DataDirectory
             foreach (string name in (string[])[WalName, CheckpointsName, LogsName]) disk.CreateDirectory(Path.Combine(directory, name));
             disk.SyncDirectory(directory);
             recovery.Finish();
+
+            // The last process may have ended before it synced a checkpoint's name. Files that only the former one needs go now.
+            disk.SyncDirectory(Path.Combine(directory, CheckpointsName));
             foreach (PartitionId deleted in recovery.Deleted)
             {
                 // A crash interrupted the deletion, unless the partition was created again since.
-                bool isNew = recovery.Found.TryGetValue(deleted, out RecoveringGroup? anew) && anew.Stored is not null;
+                bool isNew = recovery.Found.TryGetValue(deleted, out RecoveringGroup? anew)
+                    && (anew.Stored is not null || anew.ReferencedFiles().Count > 0);
                 if (!isNew) RemoveGroup(disk, directory, deleted);
             }
 
@@ -122,7 +128,7 @@ internal static class DataDirectory
         if (hasCheckpoint) disk.Delete(checkpoint);
         if (hasCheckpoint || isRepeated) disk.SyncDirectory(checkpoints);
 
-        string log = Path.Combine(directory, LogsName, group.ToString());
+        string log = LogOf(directory, group);
         bool hasLog = disk.DirectoryExists(log);
         if (hasLog)
         {

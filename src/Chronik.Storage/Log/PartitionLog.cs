@@ -8,7 +8,7 @@ namespace Chronik.Storage;
 /// <remarks>
 /// The writer publishes the new end of the log in this order: index, next offset, segment size. Readers read in the opposite order, so they
 /// never see bytes whose offsets they do not know. Appends are not synced until the next checkpoint. After a crash the log ends at the last
-/// checkpoint, and the WAL has the rest.
+/// checkpoint, and the WAL has the rest, or refers to it (<see cref="Place"/>).
 /// </remarks>
 public sealed class PartitionLog
 {
@@ -19,8 +19,10 @@ public sealed class PartitionLog
     private readonly Writeback _writeback;
     private readonly string _directory;
     private readonly Ballast _ballast;
-    private readonly Func<int> _maxOpenFiles;
-    private readonly List<Segment> _removed = [];
+    private readonly StorageOptions _storage;
+    private readonly RemovedSegments _removed;
+    private readonly IReadOnlyList<ReferencedFile> _referenced; // At the start. A new segment must not replace these files.
+    private PlacedBatches? _placed;
     private long _durableTo;
     private volatile Segment[] _segments = [];
     private volatile LogOptions _options;
@@ -34,10 +36,12 @@ public sealed class PartitionLog
 
     internal PartitionLog(
         PartitionId group, string directory, LogOptions options, IDisk disk, BufferPool pool, TimeProvider time, FailureLatch latch,
-        Writeback writeback, Ballast ballast, Func<int> maxOpenFiles, StoredCheckpoint? stored)
+        Writeback writeback, Ballast ballast, StorageOptions storage, GroupFiles found)
     {
         _ballast = ballast;
-        _maxOpenFiles = maxOpenFiles;
+        _storage = storage;
+        _removed = new RemovedSegments(storage.PlantedFault);
+        _referenced = storage.PlantedFault == StorageFault.CutReferenced ? [] : found.Referenced;
         Group = group;
         _directory = directory;
         _options = options;
@@ -48,8 +52,7 @@ public sealed class PartitionLog
         _writeback = writeback;
         Compaction = new LogCompaction(this, disk, latch);
         _appendedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (stored is not null) Recover(stored);
-        else SegmentRecovery.RemoveUnlisted(disk, directory, []);
+        Recover(found.Stored);
     }
 
     public PartitionId Group { get; }
@@ -101,7 +104,7 @@ public sealed class PartitionLog
     public string? Prepare()
     {
         if (_isPrepared) return null;
-        int most = _maxOpenFiles();
+        int most = _storage.MaxOpenFiles();
         if (_disk.OpenFiles >= most)
             return $"{_disk.OpenFiles} files are open for storage; the process's limit (ulimit -n) and its clients allow {most}";
         try
@@ -114,6 +117,36 @@ public sealed class PartitionLog
         catch (StorageException shortage) when (shortage.IsShortage)
         {
             return shortage.Message;
+        }
+    }
+
+    /// <summary>True while batches are placed and not appended yet.</summary>
+    public bool HasPlaced => _placed is { Any: true };
+
+    /// <summary>
+    /// Writes the batches of uncommitted entries behind the end of the log, where readers do not see them. Then <see cref="Append"/> need
+    /// not write them, and the WAL may refer to them. Only the writer calls this.
+    /// </summary>
+    /// <param name="entries">Their batches must follow the last one that was placed or appended.</param>
+    /// <param name="earlier">How many of the entries the WAL already has.</param>
+    /// <returns>For the WAL's write of the other entries. Null if nothing was placed, for example because the segment is full.</returns>
+    /// <exception cref="StorageException">The write failed, which stops the storage.</exception>
+    public Placement? Place(ReadOnlySpan<LogEntry> entries, int earlier = 0)
+    {
+        // An empty segment must not be sealed: the next one would have the same base offset.
+        if (_segments is not [.., { Bytes: > 0, IsSealed: false } active] || _latch.Failure is not null) return null;
+        try
+        {
+            _placed ??= new PlacedBatches(_storage.PlantedFault);
+            return _placed.Add(active, entries, earlier, _next, _options, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        }
+        catch (StorageException shortage) when (shortage.IsShortage)
+        {
+            return null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new StorageException($"cannot append to {_directory}: {e.Message}", _latch.Fail(e));
         }
     }
 
@@ -135,11 +168,13 @@ public sealed class PartitionLog
         try
         {
             _appendedMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+            if (HasPlaced) batches = batches[PublishPlaced(batches)..];
             while (!batches.IsEmpty)
             {
                 Segment segment = SegmentFor(batches[0]);
                 int count = SegmentRolling.CountThatFit(segment, batches, _options, _appendedMs);
-                AppendTo(segment, batches[..count], areCold);
+                segment.Log.Write(batches[..count], segment.Bytes);
+                Publish(segment, batches[..count], areCold);
                 batches = batches[count..];
             }
         }
@@ -192,8 +227,8 @@ public sealed class PartitionLog
             if (!segments[i].Dirty) segments[i].CloseFiles();
     }
 
-    /// <summary>Collects the data for a checkpoint. Only the writer calls this.</summary>
-    internal LogCapture Capture()
+    /// <summary>Collects the data for a checkpoint up to an entry. Only the writer calls this.</summary>
+    internal LogCapture Capture(LogIndex covered)
     {
         List<Segment> dirty = [.. _segments.Where(segment => segment.Dirty)];
         foreach (Segment segment in dirty) segment.Index.Flush(segment.IndexFile); // First: throws if space is short.
@@ -204,8 +239,7 @@ public sealed class PartitionLog
         }
 
         LogCapture capture = new(
-            this, [.. _segments.Select(s => s.Info)], dirty, [.. _removed], _namesChanged);
-        _removed.Clear();
+            this, [.. _segments.Select(s => s.Info)], dirty, _removed.TakeRemoved(covered), _removed.TakeSealed(covered), _namesChanged);
         _namesChanged = false;
         return capture;
     }
@@ -223,8 +257,7 @@ public sealed class PartitionLog
             segment.Release();
         }
 
-        foreach (Segment segment in _removed) segment.Release();
-        _removed.Clear();
+        _removed.Close();
     }
 
     public LogCompaction Compaction { get; }
@@ -267,7 +300,8 @@ public sealed class PartitionLog
         if (segments.Length > 0)
         {
             Segment last = segments[^1];
-            if (last.Bytes == 0 || SegmentRolling.Fits(last, last.Bytes, last.FirstTimestamp, batch, _options, _appendedMs)) return last;
+            bool fits = last.Bytes == 0 || SegmentRolling.Fits(last, last.Bytes, last.FirstTimestamp, batch, _options, _appendedMs);
+            if (fits && !last.IsSealed) return last;
             if (last.Dirty) last.Index.Flush(last.IndexFile);
         }
 
@@ -282,16 +316,27 @@ public sealed class PartitionLog
             _directoryMade = true;
         }
 
-        Segment segment = Segment.Create(_disk, _directory, _next, _appendedMs);
+        bool isTaken = _referenced.Any(file => file.Name.BaseOffset == _next);
+        Segment segment = Segment.Create(_disk, _directory, _next, _appendedMs, isTaken ? Compaction.NextNumber() : 0);
         _namesChanged = true;
         _segments = [.. _segments, segment];
         _isPrepared = true;
         return segment;
     }
 
-    private void AppendTo(Segment segment, ReadOnlySpan<BufferSlice> batches, bool areCold)
+    /// <summary>Returns how many of the first batches were in place. If the next one differs from the placed one, seals the segment.</summary>
+    private int PublishPlaced(ReadOnlySpan<BufferSlice> batches)
     {
-        segment.Log.Write(batches, segment.Bytes);
+        int count = _placed!.Take(batches);
+        if (count > 0) Publish(_segments[^1], batches[..count], areCold: false);
+        if (count == batches.Length || !_placed.Any) return count;
+        _placed.Clear();
+        if (_storage.PlantedFault != StorageFault.OverwritePlaced) _removed.Seal(_segments[^1]);
+        return count;
+    }
+
+    private void Publish(Segment segment, ReadOnlySpan<BufferSlice> batches, bool areCold)
+    {
         segment.Dirty = true;
         long position = segment.Bytes;
         long next = _next;
@@ -315,8 +360,10 @@ public sealed class PartitionLog
         if (count == 0) return;
         Segment[] segments = _segments;
         _segments = segments[count..];
-        if (_segments.Length == 0) _isPrepared = false;
         Remove(segments.AsSpan(0, count));
+        if (_segments.Length > 0) return;
+        _isPrepared = false;
+        _placed?.Clear();
     }
 
     private void Remove(ReadOnlySpan<Segment> segments)
@@ -328,14 +375,30 @@ public sealed class PartitionLog
         }
     }
 
-    private void Recover(StoredCheckpoint stored)
+    private void Recover(StoredCheckpoint? stored)
     {
-        _next = _durableTo = stored.Checkpoint.LogEndOffset.Value;
-        _logStart = stored.Checkpoint.LogStartOffset.Value;
-        Segment[] segments = SegmentRecovery.Open(_disk, _directory, stored, _options.IndexIntervalBytes);
-        _directoryMade = segments.Length > 0;
-        _segments = segments;
-        Compaction.Recover(stored.Cleaning, segments);
-        _logStart = Math.Max(_logStart, segments.Length > 0 ? segments[0].BaseOffset : _next);
+        _next = _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
+        _segments = SegmentRecovery.Open(_disk, _directory, stored, _referenced, _options.IndexIntervalBytes);
+        _directoryMade = _segments.Length > 0;
+        _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, _segments is [var first, ..] ? first.BaseOffset : _next);
+        Compaction.Recover(
+            stored?.Cleaning ?? CleaningState.None, _segments.Select(one => one.Name).Concat(_referenced.Select(file => file.Name)));
+        foreach (ReferencedFile file in _referenced) Keep(file);
+    }
+
+    /// <summary>Keeps a file unchanged that the WAL refers to. The replica appends its batches again, to a new segment.</summary>
+    private void Keep(ReferencedFile file)
+    {
+        Segment segment = Array.Find(_segments, listed => listed.Name == file.Name)
+            ?? Segment.Recover(_disk, _directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, 0, 0, 0, file.Name.Rewritten));
+        segment.Placed(file.End, file.Last);
+        if (segment.Bytes > 0)
+        {
+            _removed.Seal(segment);
+            return;
+        }
+
+        _segments = [.. _segments.Where(listed => listed != segment)];
+        _removed.Add(segment);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Chronik.Model;
 
 namespace Chronik.Storage;
@@ -21,6 +20,7 @@ internal sealed class Segment
     private IDiskFile? _indexFile;
     private int _references = 1;
     private long _bytes;
+    private long _placedTo;
     private long _writtenBackTo;
     private long _coldFrom;
     private long _coldTo;
@@ -29,11 +29,10 @@ internal sealed class Segment
     private Segment(IDisk disk, string directory, SegmentInfo info)
     {
         _disk = disk;
-        string name = info.BaseOffset.ToString("D20", CultureInfo.InvariantCulture);
-        if (info.Rewritten > 0) name = string.Create(CultureInfo.InvariantCulture, $"{name}-{info.Rewritten}");
-        _path = Path.Combine(directory, name);
         BaseOffset = info.BaseOffset;
         Rewritten = info.Rewritten;
+        _path = Path.Combine(directory, Name.ToString());
+        Sync = new SegmentSync(this);
         CreatedMs = info.CreatedMs;
         MaxTimestamp = info.MaxTimestamp;
         MaxTimestampPosition = info.MaxTimestampPosition;
@@ -48,6 +47,19 @@ internal sealed class Segment
     public long CreatedMs { get; }
 
     public int Rewritten { get; }
+
+    public SegmentName Name => new(BaseOffset, Rewritten);
+
+    public SegmentSync Sync { get; }
+
+    /// <summary>The end of the last placed batch (<see cref="PlacedBatches"/>); 0 if none was placed here.</summary>
+    public long PlacedTo => Volatile.Read(ref _placedTo);
+
+    /// <summary>No entry after this one refers to the file. Only the writer uses it.</summary>
+    public LogIndex LastPlaced { get; private set; }
+
+    /// <summary>True if the segment takes no more batches, because the WAL may refer to bytes behind its end.</summary>
+    public bool IsSealed { get; set; }
 
     public SegmentIndex Index { get; private set; }
 
@@ -151,6 +163,25 @@ internal sealed class Segment
     }
 
     public void Publish(long bytes) => Volatile.Write(ref _bytes, bytes);
+
+    public void Placed(long end, LogIndex last)
+    {
+        if (last > LastPlaced) LastPlaced = last;
+        Volatile.Write(ref _placedTo, end);
+    }
+
+    /// <summary>Removes the bytes behind the end of a sealed segment.</summary>
+    public void Trim()
+    {
+        try
+        {
+            Log.Truncate(Bytes);
+        }
+        catch (StorageException shortage) when (shortage.IsShortage)
+        {
+            // The next start trims the file.
+        }
+    }
 
     /// <summary>
     /// Starts to write new bytes to disk. Leaves out the last page, which will change again. Also drops older cold pages from the page

@@ -1,33 +1,37 @@
 namespace Chronik.Storage;
 
-/// <summary>Opens the segments of a log as of its last checkpoint. Truncates and deletes everything after it.</summary>
+/// <summary>Opens the segments of a log as of its last checkpoint. Removes all later bytes, except in files that the WAL refers to.</summary>
 internal static class SegmentRecovery
 {
-    /// <exception cref="StorageException">A segment is missing, or does not end where the checkpoint says.</exception>
-    public static Segment[] Open(IDisk disk, string directory, StoredCheckpoint stored, int indexInterval)
+    /// <param name="stored">Null if the log has no checkpoint.</param>
+    /// <exception cref="StorageException">A segment is missing, or does not end where the checkpoint or the WAL says.</exception>
+    public static Segment[] Open(
+        IDisk disk, string directory, StoredCheckpoint? stored, IReadOnlyList<ReferencedFile> referenced, int indexInterval)
     {
-        HashSet<string> listed = [];
         Dictionary<string, long> lengths = disk.List(directory).ToDictionary(e => e.Name, e => e.Length);
-        Segment[] segments = [.. stored.Segments.Select(info => Segment.Recover(disk, directory, info))];
+        foreach (ReferencedFile file in referenced) RequireLength(file.Name.LogFile, file.End, "the WAL");
+        HashSet<string> needed = [.. referenced.Select(file => file.Name.LogFile)];
+        Segment[] segments = [.. (stored?.Segments ?? []).Select(info => Segment.Recover(disk, directory, info))];
         for (int i = 0; i < segments.Length; i++)
         {
             Segment segment = segments[i];
-            long length = lengths.GetValueOrDefault(Path.GetFileName(segment.LogPath), -1);
-            if (length < segment.Bytes)
-                throw new StorageException(
-                    $"{segment.LogPath} is {(length < 0 ? "missing" : $"{length} bytes long")}, its checkpoint says {segment.Bytes} bytes")
-                {
-                    IsDamage = true,
-                };
-            if (length > segment.Bytes) segment.Log.Truncate(segment.Bytes);
+            long length = RequireLength(segment.Name.LogFile, segment.Bytes, "its checkpoint");
+            if (needed.Add(segment.Name.LogFile) && length > segment.Bytes) segment.Log.Truncate(segment.Bytes);
             RecoverIndex(disk, indexInterval, segment, lengths.GetValueOrDefault(Path.GetFileName(segment.IndexPath), -1));
-            listed.Add(Path.GetFileName(segment.LogPath));
-            listed.Add(Path.GetFileName(segment.IndexPath));
+            needed.Add(Path.GetFileName(segment.IndexPath));
         }
 
-        if (segments.Length > 0) CheckEnd(segments[^1], stored.Checkpoint.LogEndOffset.Value);
-        RemoveUnlisted(disk, directory, listed);
+        if (segments.Length > 0) CheckEnd(segments[^1], stored!.Checkpoint.LogEndOffset.Value);
+        foreach (string name in lengths.Keys.Where(name => !needed.Contains(name))) disk.Delete(Path.Combine(directory, name));
         return segments;
+
+        long RequireLength(string name, long bytes, string source)
+        {
+            long length = lengths.GetValueOrDefault(name, -1);
+            if (length >= bytes) return length;
+            string state = length < 0 ? "missing" : $"{length} bytes long";
+            throw new StorageException($"{Path.Combine(directory, name)} is {state}, {source} says {bytes} bytes") { IsDamage = true };
+        }
     }
 
     private static void RecoverIndex(IDisk disk, int indexInterval, Segment segment, long length)
@@ -55,13 +59,5 @@ internal static class SegmentRecovery
         BatchHeader last = position < end ? segment.HeaderAt(position, end) : default;
         if (last.LastOffset + 1 == next && position + last.Bytes == end) return;
         throw new StorageException($"{segment.LogPath} does not end at offset {next}, as its checkpoint says") { IsDamage = true };
-    }
-
-    public static void RemoveUnlisted(IDisk disk, string directory, HashSet<string> listed)
-    {
-        foreach (DiskEntry entry in disk.List(directory))
-        {
-            if (!listed.Contains(entry.Name)) disk.Delete(Path.Combine(directory, entry.Name));
-        }
     }
 }

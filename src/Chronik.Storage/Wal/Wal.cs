@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Chronik.Model;
 
 namespace Chronik.Storage;
@@ -9,6 +10,7 @@ namespace Chronik.Storage;
 /// <remarks>
 /// <code>
 ///   Append ──► queue ──► encode ──► pwritev ──► fdatasync ──► index ──► Completed
+///                └─► large flows: sync of their segment, then only references are encoded
 ///   Read ──► index ──► file
 ///   Release (after a checkpoint) ──► index ──► oldest files become spare
 /// </code>
@@ -20,20 +22,22 @@ public sealed class Wal
     private const int CheckpointsCarried = 2; // Times CheckpointBytes: the limit for a copy, which is read into memory.
 
     private readonly StorageOptions _options;
+    private readonly IDisk _disk;
     private readonly BufferPool _pool;
     private readonly WalFiles _folder;
     private readonly WalQueue _queue = new();
     private readonly WalIndex _index;
 
     internal Wal(
-        StorageOptions options, WalFiles folder, BufferPool pool, FailureLatch latch, StorageMeters meters, Ballast ballast,
+        StorageOptions options, IDisk disk, WalFiles folder, BufferPool pool, FailureLatch latch, StorageMeters meters, Ballast ballast,
         WalRecovery recovered)
     {
         _options = options;
+        _disk = disk;
         _pool = pool;
         _folder = folder;
         _index = new WalIndex(options, recovered);
-        Writer = new WalWriter(options, folder, _queue, _index, pool, latch, meters, ballast, recovered);
+        Writer = new WalWriter(options, disk, folder, _queue, _index, pool, latch, meters, ballast, recovered);
     }
 
     public long QueueBytes => _queue.Bytes;
@@ -52,8 +56,8 @@ public sealed class Wal
     internal WalPosition End => _index.End;
 
     /// <summary>
-    /// Queues a write and returns at once. Writes complete in order. Entries must follow the partition's last one without a gap. Otherwise
-    /// only this write fails, with an <see cref="InvariantViolationException"/>.
+    /// Queues a write and returns at once. A partition's writes complete in order. Entries must follow its last one without a gap.
+    /// Otherwise only this write fails, with an <see cref="InvariantViolationException"/>.
     /// </summary>
     public void Append(WalWrite write)
     {
@@ -82,40 +86,32 @@ public sealed class Wal
     /// Reads an entry with its payload, which the caller releases. Returns false if the entry is not written yet, or covered by a
     /// checkpoint.
     /// </summary>
-    /// <exception cref="StorageException">The entry is damaged.</exception>
+    /// <exception cref="StorageException">The entry is damaged, or it lies in a segment and no file handle is free.</exception>
     public bool TryReadEntry(PartitionId group, LogIndex index, out LogEntry entry)
     {
         entry = default;
         if (!_index.TryBeginRead(group, index, out WalFile? file, out WalLocation location)) return false;
-        PooledBuffer buffer = _pool.Rent(WalFormat.HeaderBytes + location.PayloadBytes);
         try
         {
-            int read = SegmentSearch.Read(file.File, buffer.Span, location.Position);
-            if (read < buffer.Length || !WalFormat.TryRead(buffer.Span, location.Generation, location.Position, out WalHeader header)
-                || header.Type != WalRecordType.Entry || header.A != index.Value || header.Group != group
-                || header.Length != location.PayloadBytes)
-            {
-                throw new StorageException(
-                    $"{file.File.Path} is damaged at position {location.Position}: entry {index} of partition {group} cannot be read")
-                {
-                    IsDamage = true,
-                };
-            }
-
-            BufferSlice payload = BufferSlice.Empty;
-            if (location.PayloadBytes > 0) payload = buffer.Slice(WalFormat.HeaderBytes, location.PayloadBytes);
-            else buffer.Release();
-            entry = new LogEntry(index, new Term(header.B), header.Kind, new KafkaOffset(header.C), payload);
-            return true;
-        }
-        catch
-        {
-            buffer.Release();
-            throw;
+            entry = ReadRecord(file, location, group, index);
         }
         finally
         {
             _index.EndRead(file);
+        }
+
+        if (!location.IsReference) return true;
+        WalReference reference = MemoryMarshal.Read<WalReference>(entry.Payload.Span);
+        entry.Payload.Release();
+        try
+        {
+            entry = entry with { Payload = reference.Read(_disk, DataDirectory.LogOf(_options.DataDirectory, group), _pool) };
+            return true;
+        }
+        catch (StorageException) when (!_index.IsStillAt(group, index, location))
+        {
+            entry = default;
+            return false; // A checkpoint has deleted the file meanwhile.
         }
     }
 
@@ -172,4 +168,34 @@ public sealed class Wal
     }
 
     internal void CloseFiles() => _index.CloseFiles();
+
+    private LogEntry ReadRecord(WalFile file, WalLocation location, PartitionId group, LogIndex index)
+    {
+        (WalRecordType type, int length) =
+            location.IsReference ? (WalRecordType.Reference, WalReference.Bytes) : (WalRecordType.Entry, location.PayloadBytes);
+        PooledBuffer buffer = _pool.Rent(WalFormat.HeaderBytes + length);
+        try
+        {
+            int read = SegmentSearch.Read(file.File, buffer.Span, location.Position);
+            if (read < buffer.Length || !WalFormat.TryRead(buffer.Span, location.Generation, location.Position, out WalHeader header)
+                || header.Type != type || header.A != index.Value || header.Group != group || header.Length != length)
+            {
+                throw new StorageException(
+                    $"{file.File.Path} is damaged at position {location.Position}: entry {index} of partition {group} cannot be read")
+                {
+                    IsDamage = true,
+                };
+            }
+
+            BufferSlice payload = BufferSlice.Empty;
+            if (length > 0) payload = buffer.Slice(WalFormat.HeaderBytes, length);
+            else buffer.Release();
+            return new LogEntry(index, new Term(header.B), header.Kind, new KafkaOffset(header.C), payload);
+        }
+        catch
+        {
+            buffer.Release();
+            throw;
+        }
+    }
 }

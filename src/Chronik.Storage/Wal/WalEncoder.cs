@@ -36,39 +36,32 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _used = WalFormat.HeaderBytes;
     }
 
-    public long Add(
-        WalRecordType type, PartitionId group, long a, long b = 0, long c = 0, EntryKind kind = default, BufferSlice payload = default)
+    public void Add(WalRecordType type, PartitionId group, long a, long b = 0) => AddHeader(type, group, a, b, 0, default, default);
+
+    /// <summary>Returns the position of the record.</summary>
+    public long AddEntry(PartitionId group, in LogEntry entry)
     {
-        long position = Position;
-        WalHeader header = new()
+        BufferSlice payload = entry.Payload;
+        long position = AddHeader(WalRecordType.Entry, group, entry, payload.Span);
+        if (payload.Length < GatherFromBytes)
         {
-            Length = payload.Length,
-            Generation = _generation,
-            Position = position,
-            Type = type,
-            Kind = kind,
-            Topic = group.Topic.Value,
-            Partition = group.Partition,
-            A = a,
-            B = b,
-            C = c,
-        };
-        WalFormat.WriteHeader(Reserve(WalFormat.HeaderBytes), header, payload.Span);
-        int padding = -payload.Length & 7;
-        if (payload.Length >= GatherFromBytes)
-        {
-            CloseSlice();
-            _slices.Add(payload);
-            _bytes += payload.Length;
-            Reserve(padding).Clear();
-        }
-        else
-        {
-            Span<byte> copy = Reserve(payload.Length + padding);
-            payload.Span.CopyTo(copy);
-            copy[payload.Length..].Clear();
+            Copy(payload.Span);
+            return position;
         }
 
+        CloseSlice();
+        _slices.Add(payload);
+        _bytes += payload.Length;
+        Reserve(-payload.Length & 7).Clear();
+        return position;
+    }
+
+    /// <summary>Returns the position of the record.</summary>
+    public long AddReference(PartitionId group, in LogEntry entry, in WalReference reference)
+    {
+        ReadOnlySpan<byte> payload = MemoryMarshal.AsBytes(new ReadOnlySpan<WalReference>(in reference));
+        long position = AddHeader(WalRecordType.Reference, group, entry, payload);
+        Copy(payload);
         return position;
     }
 
@@ -107,6 +100,36 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
     {
         foreach (PooledBuffer block in _staging) block.Release();
         _staging.Clear();
+    }
+
+    private long AddHeader(WalRecordType type, PartitionId group, in LogEntry entry, ReadOnlySpan<byte> payload) =>
+        AddHeader(type, group, entry.Index.Value, entry.Term.Value, entry.NextOffset.Value, entry.Kind, payload);
+
+    private long AddHeader(WalRecordType type, PartitionId group, long a, long b, long c, EntryKind kind, ReadOnlySpan<byte> payload)
+    {
+        long position = Position;
+        WalHeader header = new()
+        {
+            Length = payload.Length,
+            Generation = _generation,
+            Position = position,
+            Type = type,
+            Kind = kind,
+            Topic = group.Topic.Value,
+            Partition = group.Partition,
+            A = a,
+            B = b,
+            C = c,
+        };
+        WalFormat.WriteHeader(Reserve(WalFormat.HeaderBytes), header, payload);
+        return position;
+    }
+
+    private void Copy(ReadOnlySpan<byte> payload)
+    {
+        Span<byte> copy = Reserve(payload.Length + (-payload.Length & 7));
+        payload.CopyTo(copy);
+        copy[payload.Length..].Clear();
     }
 
     private Span<byte> Reserve(int length)

@@ -12,6 +12,12 @@ internal sealed class WalFile(uint generation, IDiskFile file, long end)
     /// <summary>The position of the next write. The WAL's writer sets it.</summary>
     public long End { get; set; } = end;
 
+    /// <summary>Size of the batches that this file refers to. The WAL's writer sets it.</summary>
+    public long ReferencedBytes { get; set; }
+
+    /// <summary>How many bytes a start may have to read because of this file.</summary>
+    public long Weight => End + ReferencedBytes;
+
     /// <summary>Number of current reads. A file with readers is not reused. Guarded by the lock of <see cref="WalIndex"/>.</summary>
     public int Readers { get; set; }
 }

@@ -23,6 +23,9 @@ internal enum WalRecordType : byte
 
     /// <summary>Removes all earlier records of the partition.</summary>
     DeleteGroup = 5,
+
+    /// <summary>An entry whose batch lies in a segment. A, B, C as for an entry; a <see cref="WalReference"/> follows.</summary>
+    Reference = 6,
 }
 
 /// <summary>The start of a record in the WAL, or its end.</summary>

@@ -3,7 +3,8 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>The place of an entry's record.</summary>
-internal readonly record struct WalLocation(uint Generation, uint Position, int PayloadBytes);
+/// <param name="PayloadBytes">For a reference, the size of its batch.</param>
+internal readonly record struct WalLocation(uint Generation, uint Position, int PayloadBytes, bool IsReference = false);
 
 /// <summary>The WAL's entries of one partition after its checkpoint, and the oldest file that it needs.</summary>
 /// <remarks>Guarded by the lock of <see cref="WalIndex"/>. An idle partition without entries has no array.</remarks>

@@ -56,9 +56,13 @@ internal sealed class WalIndex
         }
     }
 
-    public void SetEnd(WalFile file, long end)
+    public void SetEnd(WalFile file, long end, long referenced)
     {
-        lock (_lock) file.End = end;
+        lock (_lock)
+        {
+            file.End = end;
+            if (_options.PlantedFault != StorageFault.IgnoreReferenced) file.ReferencedBytes += referenced;
+        }
     }
 
     /// <summary>Checks that each write continues its partition's log. Adds the reason of a refusal, or null, per write.</summary>
@@ -113,6 +117,12 @@ internal sealed class WalIndex
             file.Readers++;
             return true;
         }
+    }
+
+    /// <summary>False once a checkpoint covers the entry, or it was removed.</summary>
+    public bool IsStillAt(PartitionId id, LogIndex index, WalLocation location)
+    {
+        lock (_lock) return _groups.TryGetValue(id, out WalGroup? group) && group.TryFind(index, out WalLocation now) && now == location;
     }
 
     public void EndRead(WalFile file)
@@ -234,13 +244,13 @@ internal sealed class WalIndex
         _askedAt = _current.Generation;
         long bytes = 0;
         int files = _files.Count;
-        foreach (WalFile file in _files.Values) bytes += file.End;
+        foreach (WalFile file in _files.Values) bytes += file.Weight;
         uint upTo = 0;
         foreach (WalFile file in _files.Values)
         {
             if (file == _current || (bytes <= _options.WalMaxBytes && files <= _options.WalMaxFiles)) break;
             upTo = file.Generation;
-            bytes -= file.End;
+            bytes -= file.Weight;
             files--;
         }
 

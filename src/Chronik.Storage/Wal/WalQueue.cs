@@ -6,6 +6,7 @@ internal sealed class WalQueue
     private List<WalWrite> _writes = [];
     private long _bytes;
     private bool _isAwaited; // The writer waits for work.
+    private bool _isWoken; // The writer has work that is not in this queue.
     private bool _stopping;
     private bool _stopped;
 
@@ -25,11 +26,25 @@ internal sealed class WalQueue
     }
 
     /// <summary>
-    /// Takes all queued writes in exchange for an empty list. Only the writer calls this and the methods below, except Stop.
+    /// Takes all queued writes in exchange for an empty list. Only the writer calls this and the methods below, except Wake and Stop.
     /// </summary>
     public void Take(ref List<WalWrite> empty)
     {
-        lock (_lock) (_writes, empty) = (empty, _writes);
+        lock (_lock)
+        {
+            (_writes, empty) = (empty, _writes);
+            _isWoken = false;
+        }
+    }
+
+    /// <summary>Ends the writer's wait, because a segment was synced. Thread-safe.</summary>
+    public void Wake()
+    {
+        lock (_lock)
+        {
+            _isWoken = true;
+            if (_isAwaited) Monitor.Pulse(_lock);
+        }
     }
 
     /// <summary>Call this after a failed write, too.</summary>
@@ -43,7 +58,7 @@ internal sealed class WalQueue
     {
         lock (_lock)
         {
-            while (_writes.Count == 0)
+            while (_writes.Count == 0 && !_isWoken)
             {
                 if (_stopping) return false;
                 _isAwaited = true;

@@ -210,13 +210,14 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
         {
             WalHeader record = MemoryMarshal.Read<WalHeader>(write[at..]);
             _replaying = new WalPosition(file.Generation, position + at);
-            Replay(record, file.Generation);
+            Replay(record, write.Slice(at + WalFormat.HeaderBytes, record.Length), file);
             at += WalFormat.RecordBytes(record.Length);
         }
     }
 
-    private void Replay(in WalHeader record, uint generation)
+    private void Replay(in WalHeader record, ReadOnlySpan<byte> payload, WalFile file)
     {
+        uint generation = file.Generation;
         if (record.Version > 0 || !Enum.IsDefined(record.Type) || (record.Type == WalRecordType.Entry && !Enum.IsDefined(record.Kind)))
             throw OfNewerVersion(record, generation);
         RecoveringGroup group = GroupOf(record.Group);
@@ -229,13 +230,12 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
                 group.TruncateFrom(new LogIndex(record.A));
                 break;
             case WalRecordType.Entry:
-                LogEntry entry = new(new LogIndex(record.A), new Term(record.B), record.Kind, new KafkaOffset(record.C), BufferSlice.Empty);
-                if (!group.TryAdd(entry, new WalLocation(generation, (uint)_replaying.Position, record.Length)))
-                {
-                    group.Gap ??= $"{folder.PathOf(generation)} has entry {entry.Index} of partition {group.Id} "
-                        + $"at position {_replaying.Position}, which cannot follow entry {group.Index.Last}";
-                }
-
+                Add(group, record, null);
+                break;
+            case WalRecordType.Reference when record is { Kind: EntryKind.Batch, Length: WalReference.Bytes }:
+                WalReference reference = MemoryMarshal.Read<WalReference>(payload);
+                file.ReferencedBytes += reference.Batch.Bytes;
+                Add(group, record, reference);
                 break;
             case WalRecordType.DeleteGroup:
                 Delete(group);
@@ -245,9 +245,19 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
         }
     }
 
+    private void Add(RecoveringGroup group, in WalHeader record, WalReference? reference)
+    {
+        LogEntry entry = new(new LogIndex(record.A), new Term(record.B), record.Kind, new KafkaOffset(record.C), BufferSlice.Empty);
+        uint generation = (uint)_replaying.Generation;
+        WalLocation location = new(generation, (uint)_replaying.Position, reference?.Batch.Bytes ?? record.Length, reference.HasValue);
+        if (group.TryAdd(entry, location, reference)) return;
+        group.Gap ??= $"{folder.PathOf(generation)} has entry {entry.Index} of partition {group.Id} "
+            + $"at position {_replaying.Position}, which cannot follow entry {group.Index.Last}";
+    }
+
     private StorageException OfNewerVersion(in WalHeader record, uint generation) => new(
         $"{folder.PathOf(generation)} has a record of type {(byte)record.Type}, kind {(byte)record.Kind}, version {record.Version} at "
-        + $"position {_replaying.Position}: this program reads types to {(byte)WalRecordType.DeleteGroup}, kinds to "
+        + $"position {_replaying.Position}: this program reads types to {(byte)WalRecordType.Reference}, kinds to "
         + $"{(byte)EntryKind.Share}, version 0");
 
     private void Delete(RecoveringGroup group)
@@ -276,105 +286,4 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
         {
             IsDamage = true,
         };
-}
-
-internal sealed class RecoveringGroup
-{
-    private readonly List<LogEntry> _entries = [];
-
-    public RecoveringGroup(PartitionId id, StoredCheckpoint? stored)
-    {
-        Id = id;
-        Stored = stored;
-        Index = new WalGroup(id);
-        if (stored is null) return;
-        HardState = stored.Checkpoint.HardState;
-        Index.Release(stored.Checkpoint.Index, HardState);
-    }
-
-    public PartitionId Id { get; }
-
-    public StoredCheckpoint? Stored { get; }
-
-    public WalGroup Index { get; }
-
-    public HardState HardState { get; private set; } = new(Term.Zero, NodeId.None);
-
-    public IReadOnlyList<LogEntry> Entries => _entries;
-
-    /// <summary>
-    /// The first gap in the entries, as an error text. It counts only at the end of the WAL: a later record may truncate these entries or
-    /// delete the partition, whose first entries may be gone together with their file and checkpoint.
-    /// </summary>
-    public string? Gap { get; set; }
-
-    private LogIndex CheckpointIndex => Stored?.Checkpoint.Index ?? LogIndex.Zero;
-
-    public void SetHardState(HardState state, uint generation)
-    {
-        if (!WalGroup.IsNewer(state, HardState)) return;
-        HardState = state;
-        Index.SetHardState(state, generation);
-    }
-
-    public void TruncateFrom(LogIndex index)
-    {
-        if (index <= Index.Last.Next) Gap = null;
-        Index.TruncateFrom(index);
-        while (_entries.Count > 0 && _entries[^1].Index >= index) _entries.RemoveAt(_entries.Count - 1);
-    }
-
-    public bool TryAdd(LogEntry entry, WalLocation location)
-    {
-        if (entry.Index <= CheckpointIndex) return true;
-        if (Gap is not null || entry.Index != Index.Last.Next) return false;
-        Index.Add(entry.Index, location);
-        _entries.Add(entry);
-        return true;
-    }
-}
-
-/// <summary>Reads a file from front to back through one large buffer.</summary>
-internal sealed class WalWindow(IDiskFile file) : IDisposable
-{
-    private const int WindowBytes = 4 << 20;
-
-    private byte[] _buffer = System.Buffers.ArrayPool<byte>.Shared.Rent(WindowBytes);
-    private long _start;
-    private int _count;
-
-    public long Length { get; } = file.Length;
-
-    public bool Moved
-    {
-        get
-        {
-            bool moved = field;
-            field = false;
-            return moved;
-        }
-        private set;
-    }
-
-    /// <summary>Returns the bytes at a position; fewer at the end of the file. Valid until the next call.</summary>
-    public ReadOnlySpan<byte> Get(long position, int length)
-    {
-        if (position < _start || position + length > _start + _count)
-        {
-            if (length > _buffer.Length)
-            {
-                System.Buffers.ArrayPool<byte>.Shared.Return(_buffer);
-                _buffer = System.Buffers.ArrayPool<byte>.Shared.Rent(length);
-            }
-
-            _start = position;
-            _count = SegmentSearch.ReadWhole(file, _buffer, position);
-            Moved = true;
-        }
-
-        int from = (int)(position - _start);
-        return _buffer.AsSpan(from, Math.Max(0, Math.Min(length, _count - from)));
-    }
-
-    public void Dispose() => System.Buffers.ArrayPool<byte>.Shared.Return(_buffer);
 }

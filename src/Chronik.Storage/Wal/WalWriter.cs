@@ -9,7 +9,9 @@ namespace Chronik.Storage;
 /// </summary>
 internal sealed class WalWriter
 {
-    private static readonly TimeSpan LongestWrite = TimeSpan.FromSeconds(5); // A longer write is reported.
+    /// <summary>A longer write is reported.</summary>
+    public static readonly TimeSpan LongestWrite = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan ShortagePause = TimeSpan.FromMilliseconds(250);
 
     private readonly StorageOptions _options;
@@ -17,6 +19,8 @@ internal sealed class WalWriter
     private readonly WalQueue _queue;
     private readonly WalIndex _index;
     private readonly WalEncoder _encoder;
+    private readonly SyncThreads _syncs;
+    private readonly DirectWrites _direct;
     private readonly FailureLatch _latch;
     private readonly StorageMeters _meters;
     private readonly Ballast _ballast;
@@ -35,14 +39,16 @@ internal sealed class WalWriter
     private bool _isShort; // The last write lacked space or a file handle.
 
     public WalWriter(
-        StorageOptions options, WalFiles folder, WalQueue queue, WalIndex index, BufferPool pool, FailureLatch latch, StorageMeters meters,
-        Ballast ballast, WalRecovery recovered)
+        StorageOptions options, IDisk disk, WalFiles folder, WalQueue queue, WalIndex index, BufferPool pool, FailureLatch latch,
+        StorageMeters meters, Ballast ballast, WalRecovery recovered)
     {
         _options = options;
         _folder = folder;
         _queue = queue;
         _index = index;
         _encoder = new WalEncoder(pool);
+        _syncs = new SyncThreads(options, disk, latch, queue.Wake, stall => ShortageChanged?.Invoke(stall));
+        _direct = new DirectWrites(options, queue, _syncs);
         _latch = latch;
         _meters = meters;
         _ballast = ballast;
@@ -73,11 +79,12 @@ internal sealed class WalWriter
     public bool WriteQueued()
     {
         _queue.Take(ref _taken);
+        _direct.Route(_taken);
         _takenNext = 0;
         bool any = _taken.Count > 0;
         while (_takenNext < _taken.Count) WriteGroup();
         _taken.Clear();
-        return any;
+        return (!_options.OwnThreads && _syncs.RunQueued()) || any;
     }
 
     /// <summary>
@@ -87,6 +94,7 @@ internal sealed class WalWriter
     public void CloseCleanly()
     {
         _queue.Close();
+        _direct.Close();
         WriteQueued();
         try
         {
@@ -149,10 +157,11 @@ internal sealed class WalWriter
         _group.Clear();
         _refusals.Clear();
         long bytes = 0;
-        while (_takenNext < _taken.Count && (_group.Count == 0 || bytes + _taken[_takenNext].QueuedBytes <= _options.WalWriteBytes))
+        for (; _takenNext < _taken.Count; _takenNext++)
         {
-            WalWrite write = _taken[_takenNext++];
-            bytes += write.QueuedBytes;
+            WalWrite write = _taken[_takenNext];
+            bytes += write.QueuedBytes - write.ReferencedBytes;
+            if (bytes > _options.WalWriteBytes && _group.Count > 0) break;
             _group.Add(write);
         }
 
@@ -193,11 +202,13 @@ internal sealed class WalWriter
     private void WriteAndSync()
     {
         long length = 0;
+        long referenced = 0;
         bool sync = false;
         for (int i = 0; i < _group.Count; i++)
         {
             if (_refusals[i] is not null) continue;
             length += _group[i].QueuedBytes;
+            referenced += _group[i].ReferencedBytes;
             sync |= _group[i].Sync;
         }
 
@@ -208,9 +219,9 @@ internal sealed class WalWriter
         long end = file.End + _encoder.End(_durable);
         _folder.BeforeWrite(end);
         file.File.Write(_encoder.Slices, file.End);
-        _meters.Written(end - file.End, _group.Count, Stopwatch.GetElapsedTime(started));
+        _meters.Written(end - file.End, referenced, _group.Count, Stopwatch.GetElapsedTime(started));
         _encoder.Reset();
-        _index.SetEnd(file, end);
+        _index.SetEnd(file, end, referenced);
         _unsynced = true;
         if (sync) SyncIfNeeded();
     }
@@ -228,7 +239,7 @@ internal sealed class WalWriter
     private WalFile FileFor(long length)
     {
         long bytes = WalFormat.HeaderBytes + length;
-        if (_current is { } current && (current.End == 0 || current.End + bytes <= _options.WalFileBytes)) return current;
+        if (_current is { } current && (current.End == 0 || current.Weight + bytes <= _options.WalFileBytes)) return current;
 
         // The first write of the next file says that this one is durable to its end.
         SyncIfNeeded();
@@ -251,14 +262,23 @@ internal sealed class WalWriter
             if (write.DeletesGroup) _encoder.Add(WalRecordType.DeleteGroup, write.Group, 0);
             if (write.HardState is { } state) _encoder.Add(WalRecordType.HardState, write.Group, state.Vote.Value, state.Term.Value);
             if (write.TruncateFrom is { } from) _encoder.Add(WalRecordType.Truncate, write.Group, from.Value);
-            for (int n = 0; n < write.Entries.Count; n++)
-            {
-                LogEntry entry = write.Entries[n];
-                long position = _encoder.Add(
-                    WalRecordType.Entry, write.Group, entry.Index.Value, entry.Term.Value, entry.NextOffset.Value, entry.Kind,
-                    entry.Payload);
-                _entries.Add(new WrittenEntry(entry.Index, new WalLocation(file.Generation, (uint)position, entry.Payload.Length)));
-            }
+            EncodeEntries(write, file.Generation);
+        }
+    }
+
+    private void EncodeEntries(WalWrite write, uint generation)
+    {
+        int place = (int)(write.Placement?.From ?? 0);
+        for (int n = 0; n < write.Entries.Count; n++)
+        {
+            LogEntry entry = write.Entries[n];
+            BufferSlice payload = entry.Payload;
+            bool refers = write.IsDirect && entry.Kind == EntryKind.Batch;
+            long position = refers
+                ? _encoder.AddReference(write.Group, entry, new(write.Placement!.Segment.Name, place, BatchStamp.Of(payload.Span)))
+                : _encoder.AddEntry(write.Group, entry);
+            if (refers) place += payload.Length;
+            _entries.Add(new WrittenEntry(entry.Index, new WalLocation(generation, (uint)position, payload.Length, refers)));
         }
     }
 

@@ -56,6 +56,12 @@ public sealed class PlantTests
         { "AssignWithoutTopics", 1, 100 },
         { "ArchiveAtOnce", 1, 100 },
         { "BeginAgain", 1, 100 },
+        { "ReferBeforeSync", 3, 100 },
+        { "ReferBeforeName", 3, 100 },
+        { "OvertakeDirect", 3, 100 },
+        { "DeleteReferenced", 4, 100 },
+        { "PublishUnchecked", 3, 100 },
+        { "CutReferenced", 3, 100 },
     };
 
     [Theory]
@@ -71,5 +77,6 @@ public sealed class PlantTests
     [Fact]
     public void Every_planted_fault_has_a_budget_or_its_own_test() => Assert.Equal(
         Plant.All.Select(plant => plant.Name).Order(),
-        Budgets.Select(row => (string)row[0]).Concat(LeaseTests.OwnPlants).Append(MoveTests.OwnPlant).Order());
+        Budgets.Select(row => (string)row[0]).Concat(LeaseTests.OwnPlants).Append(MoveTests.OwnPlant)
+            .Concat(DirectWriteTests.OwnPlants).Order());
 }

@@ -1,0 +1,25 @@
+using System.Runtime.InteropServices;
+using Chronik.Model;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>Writes the batches of a large flow to their segment before they are committed, so that the WAL needs no copy.</summary>
+internal sealed class BatchPlacing(GroupContext group, PartitionLog log, HeldPayloads held)
+{
+    /// <summary>Call this for the entries of a write, which are the last ones of the core's log. Null if they were not placed.</summary>
+    public Placement? Place(LogEntry[] entries)
+    {
+        long least = group.Node.Storage.DirectBytes;
+        if (entries.Length == 0 || least == 0 || (held.Bytes < least && !log.HasPlaced)) return null;
+
+        // Without a sync, a reference could survive a power failure that its batch does not.
+        if (group.Config.Durability != Durability.Fsync) return null;
+        if (group.Node.Level() < FeatureLevel.Secured && !group.Has(ReplicaFault.ReferAtAnyLevel)) return null;
+        if (log.HasPlaced) return log.Place(entries);
+
+        // The batches of earlier writes come first in the segment.
+        List<LogEntry> unapplied = group.Core.Unapplied(through: group.Core.LastIndex);
+        return log.Place(CollectionsMarshal.AsSpan(unapplied), unapplied.Count - entries.Length);
+    }
+}

@@ -1,0 +1,77 @@
+using System.Runtime.InteropServices;
+using Chronik.Model;
+
+namespace Chronik.Storage;
+
+/// <summary>
+/// Batches that lie behind the end of the active segment, and are not committed yet. The WAL may refer to them instead of holding a copy
+/// (docs/decisions/write-once.md). Only the log's writer uses this class.
+/// </summary>
+/// <remarks>
+/// <code>
+///   segment   | published: readers see these | placed | placed | placed |
+///                                            ^ Segment.Bytes            ^ Segment.PlacedTo
+/// </code>
+/// Placed bytes are never overwritten. If another batch is committed in their place, the segment is sealed, and the log continues in a new
+/// file.
+/// </remarks>
+internal sealed class PlacedBatches(StorageFault fault)
+{
+    private readonly Queue<BatchStamp> _placed = new();
+    private readonly List<BufferSlice> _writing = [];
+    private long _next; // The offset after the last placed batch.
+
+    public bool Any => _placed.Count > 0;
+
+    /// <summary>Writes the batches of the entries to the segment. Writes nothing unless all of them continue it and fit into it.</summary>
+    /// <param name="earlier">How many of the entries belong to earlier writes.</param>
+    /// <param name="next">The offset after the last published batch.</param>
+    /// <returns>The place of the other entries' batches; null if there are none.</returns>
+    public Placement? Add(Segment segment, ReadOnlySpan<LogEntry> entries, int earlier, long next, LogOptions options, long nowMs)
+    {
+        long start = Any ? segment.PlacedTo : segment.Bytes;
+        (long from, long end) = (start, start);
+        if (Any) next = _next;
+        try
+        {
+            for (int i = 0; i < entries.Length; i++)
+            {
+                if (entries[i].Kind != EntryKind.Batch) continue;
+                BufferSlice batch = entries[i].Payload;
+                if (!BatchHeader.TryRead(batch.Span, out BatchHeader header) || header.BaseOffset != next || header.Bytes != batch.Length
+                    || !SegmentRolling.Fits(segment, end, segment.FirstTimestamp, batch, options, nowMs)) return null;
+                _writing.Add(batch);
+                (next, end) = (header.LastOffset + 1, end + batch.Length);
+                if (i < earlier) from = end;
+            }
+
+            if (end == from) return null;
+            segment.Log.Write(CollectionsMarshal.AsSpan(_writing), start);
+            foreach (BufferSlice batch in _writing) _placed.Enqueue(BatchStamp.Of(batch.Span));
+        }
+        finally
+        {
+            _writing.Clear();
+        }
+
+        _next = next;
+        segment.Placed(end, entries[^1].Index);
+        Invariant.Require(segment.TryAcquire());
+        return new Placement(segment, from, end);
+    }
+
+    /// <summary>Counts the first of these committed batches that are in place, and forgets them.</summary>
+    public int Take(ReadOnlySpan<BufferSlice> batches)
+    {
+        int count = 0;
+        for (; count < batches.Length && _placed.TryPeek(out BatchStamp placed); count++)
+        {
+            if (placed != BatchStamp.Of(batches[count].Span) && fault != StorageFault.PublishUnchecked) break;
+            _placed.Dequeue();
+        }
+
+        return count;
+    }
+
+    public void Clear() => _placed.Clear();
+}

@@ -1,0 +1,16 @@
+namespace Chronik.Storage;
+
+/// <summary>Where the batches of one <see cref="WalWrite"/> lie in a segment, one after the other.</summary>
+/// <remarks>Holds a reference to the segment until that write completes.</remarks>
+public sealed class Placement
+{
+    internal Placement(Segment segment, long from, long to) => (Segment, From, To) = (segment, from, to);
+
+    internal Segment Segment { get; }
+
+    internal long From { get; }
+
+    internal long To { get; }
+
+    internal long Bytes => To - From;
+}

@@ -1,0 +1,47 @@
+using Chronik.Model;
+
+namespace Chronik.Storage;
+
+/// <summary>
+/// The bytes that a log no longer needs: removed segments, and the placed batches behind the end of sealed ones. They stay until a
+/// checkpoint covers the last entry that may refer to them. Only the log's writer uses this class.
+/// </summary>
+internal sealed class RemovedSegments(StorageFault fault)
+{
+    private readonly List<Segment> _removed = [];
+    private readonly List<Segment> _sealed = [];
+
+    /// <summary>Takes over the log's reference to a segment.</summary>
+    public void Add(Segment segment)
+    {
+        _sealed.Remove(segment);
+        _removed.Add(segment);
+    }
+
+    public void Seal(Segment segment)
+    {
+        segment.IsSealed = true;
+        _sealed.Add(segment);
+    }
+
+    /// <summary>The segments to delete after a checkpoint, each with a reference.</summary>
+    public List<Segment> TakeRemoved(LogIndex covered) => Take(_removed, covered);
+
+    /// <summary>The segments to trim after a checkpoint, each with a reference.</summary>
+    public List<Segment> TakeSealed(LogIndex covered) => Take(_sealed, covered).FindAll(segment => segment.TryAcquire());
+
+    public void Close()
+    {
+        foreach (Segment segment in _removed) segment.Release();
+        _removed.Clear();
+        _sealed.Clear();
+    }
+
+    private List<Segment> Take(List<Segment> segments, LogIndex covered)
+    {
+        Predicate<Segment> isFree = segment => segment.LastPlaced <= covered || fault == StorageFault.DeleteReferenced;
+        List<Segment> free = segments.FindAll(isFree);
+        segments.RemoveAll(isFree);
+        return free;
+    }
+}

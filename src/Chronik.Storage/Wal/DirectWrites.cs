@@ -1,0 +1,82 @@
+using Chronik.Model;
+
+namespace Chronik.Storage;
+
+/// <summary>
+/// Decides for each write with a <see cref="Placement"/> whether the WAL gets its batches, or only references. For references, the segment
+/// must be synced first. The partition's later writes wait meanwhile; those of other partitions pass. Only the WAL's thread uses this class.
+/// </summary>
+internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncThreads threads)
+{
+    private readonly Dictionary<PartitionId, Waiting> _waiting = [];
+    private bool _isClosed;
+
+    /// <summary>Takes out the writes that must wait, and adds those that have waited long enough.</summary>
+    public void Route(List<WalWrite> writes)
+    {
+        int passed = 0;
+        for (int i = 0; i < writes.Count; i++)
+        {
+            if (WaitingOf(writes[i]) is { } waiting) waiting.Add(writes[i]);
+            else writes[passed++] = writes[i];
+        }
+
+        writes.RemoveRange(passed, writes.Count - passed);
+        foreach ((PartitionId group, Waiting waiting) in _waiting)
+        {
+            if (waiting.Sync is { IsDone: false }) continue;
+            while (waiting.Writes.TryPeek(out WalWrite? first) && IsReady(first, waiting)) writes.Add(waiting.Take());
+            if (waiting.Writes.Count == 0) _waiting.Remove(group);
+        }
+    }
+
+    /// <summary>Waits for the running syncs, and starts no more.</summary>
+    public void Close()
+    {
+        _isClosed = true;
+        threads.Stop();
+    }
+
+    private Waiting? WaitingOf(WalWrite write)
+    {
+        if (write.Placement is null && (_waiting.Count == 0 || options.PlantedFault == StorageFault.OvertakeDirect)) return null;
+        if (!_waiting.TryGetValue(write.Group, out Waiting? waiting) && write.Placement is not null)
+            _waiting.Add(write.Group, waiting = new Waiting());
+        return waiting;
+    }
+
+    /// <summary>False if the write waits for a sync, which starts now.</summary>
+    private bool IsReady(WalWrite write, Waiting waiting)
+    {
+        if (write.Placement is not { } placed) return true;
+        write.IsDirect = placed.Segment.Sync.IsDurableTo(placed.To);
+
+        // A sync of its own pays only for many bytes, and only while the disk is busy. On an idle disk it would double the latency.
+        bool pays = waiting.Bytes >= options.DirectBytes && queue.Bytes >= options.DirectQueueBytes;
+        if (write.IsDirect || !pays || _isClosed || waiting.Sync is { HasFailed: true }) return true;
+        waiting.Sync = threads.Start(placed.Segment);
+        return false;
+    }
+
+    private sealed class Waiting
+    {
+        public Queue<WalWrite> Writes { get; } = new();
+
+        public long Bytes { get; private set; }
+
+        /// <summary>The latest sync for these writes.</summary>
+        public SyncJob? Sync { get; set; }
+
+        public void Add(WalWrite write)
+        {
+            Writes.Enqueue(write);
+            Bytes += write.QueuedBytes;
+        }
+
+        public WalWrite Take()
+        {
+            Bytes -= Writes.Peek().QueuedBytes;
+            return Writes.Dequeue();
+        }
+    }
+}

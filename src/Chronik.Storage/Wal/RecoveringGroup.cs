@@ -1,0 +1,66 @@
+using Chronik.Model;
+
+namespace Chronik.Storage;
+
+/// <summary>One partition while the WAL is read: its checkpoint, and the records after it.</summary>
+internal sealed class RecoveringGroup
+{
+    private readonly List<LogEntry> _entries = [];
+    private readonly List<ReferencedFile> _references = []; // One for each entry that is a reference.
+
+    public RecoveringGroup(PartitionId id, StoredCheckpoint? stored)
+    {
+        Id = id;
+        Stored = stored;
+        Index = new WalGroup(id);
+        if (stored is null) return;
+        HardState = stored.Checkpoint.HardState;
+        Index.Release(stored.Checkpoint.Index, HardState);
+    }
+
+    public PartitionId Id { get; }
+
+    public StoredCheckpoint? Stored { get; }
+
+    public WalGroup Index { get; }
+
+    public HardState HardState { get; private set; } = new(Term.Zero, NodeId.None);
+
+    public IReadOnlyList<LogEntry> Entries => _entries;
+
+    /// <summary>
+    /// The first gap in the entries, as an error text. It counts only at the end of the WAL: a later record may truncate these entries or
+    /// delete the partition, whose first entries may be gone together with their file and checkpoint.
+    /// </summary>
+    public string? Gap { get; set; }
+
+    private LogIndex CheckpointIndex => Stored?.Checkpoint.Index ?? LogIndex.Zero;
+
+    public void SetHardState(HardState state, uint generation)
+    {
+        if (!WalGroup.IsNewer(state, HardState)) return;
+        HardState = state;
+        Index.SetHardState(state, generation);
+    }
+
+    public void TruncateFrom(LogIndex index)
+    {
+        if (index <= Index.Last.Next) Gap = null;
+        Index.TruncateFrom(index);
+        while (_entries.Count > 0 && _entries[^1].Index >= index) _entries.RemoveAt(_entries.Count - 1);
+        while (_references.Count > 0 && _references[^1].Last >= index) _references.RemoveAt(_references.Count - 1);
+    }
+
+    public IReadOnlyList<ReferencedFile> ReferencedFiles() =>
+        _references.Count == 0 ? [] : [.. _references.GroupBy(one => one.Name).Select(file => file.Last())];
+
+    public bool TryAdd(LogEntry entry, WalLocation location, WalReference? reference)
+    {
+        if (entry.Index <= CheckpointIndex) return true;
+        if (Gap is not null || entry.Index != Index.Last.Next) return false;
+        Index.Add(entry.Index, location);
+        _entries.Add(entry);
+        if (reference is { } to) _references.Add(new ReferencedFile(to.Segment, (long)to.Position + to.Batch.Bytes, entry.Index));
+        return true;
+    }
+}

@@ -1,0 +1,159 @@
+using Chronik.Model;
+using Chronik.Storage.Testing;
+
+namespace Chronik.Storage.Tests;
+
+/// <summary>Batches that the WAL only refers to. The simulator covers crashes at any moment.</summary>
+public sealed class DirectWriteTests : IDisposable
+{
+    private const string Folder = "/data/logs/aaaaaaaa000000000000000000000001-0";
+
+    private readonly BufferPool _pool = new();
+    private readonly List<LogEntry> _entries = [];
+    private MemoryDisk _disk = new();
+    private HookedDisk _hooks = null!;
+    private NodeStorage _storage = null!;
+    private PartitionLog _log = null!;
+
+    public void Dispose()
+    {
+        _storage.Dispose();
+        foreach (LogEntry entry in _entries) entry.Payload.Release();
+        Assert.Equal(0, _pool.LentBytes);
+    }
+
+    [Theory]
+    [InlineData(8_000, 0, true)]
+    [InlineData(12_000, 0, false)] // Too few bytes of the partition wait.
+    [InlineData(8_000, 12_000, false)] // The disk is idle.
+    public void Only_large_flows_on_a_busy_disk_pass_the_WAL_by(long partitionBytes, long nodeBytes, bool isDirect)
+    {
+        Begin(Make.Small() with { DirectBytes = partitionBytes, DirectQueueBytes = nodeBytes });
+        long before = _storage.Wal.SizeBytes;
+        Write(10_000);
+        _storage.RunQueued();
+        Assert.Equal(isDirect, _storage.Wal.SizeBytes - before < 10_000);
+        AssertReadable(_entries[1]);
+    }
+
+    [Fact]
+    public void Readers_see_a_placed_batch_only_after_its_commit_which_writes_nothing()
+    {
+        Begin();
+        Write(10_000);
+        Assert.Equal(_entries[0].Payload.Span.ToArray(), Make.ReadAll(_log, KafkaOffset.Zero));
+        _hooks.Writing = _ => Assert.Fail("the batch is written again");
+        _log.Append([_entries[1].Payload]);
+        _hooks.Writing = null;
+        Assert.Equal(_entries[1].Payload.Span.ToArray(), Make.ReadAll(_log, new KafkaOffset(1)));
+    }
+
+    [Fact]
+    public void A_slow_segment_delays_only_its_own_partition()
+    {
+        Begin(Make.Small() with { DirectBytes = 1, DirectQueueBytes = 0, OwnThreads = true });
+        using ManualResetEventSlim slow = new();
+        _hooks.SyncingDirectory = path => slow.Wait(path == Folder ? Timeout.Infinite : 0);
+        Outcome first = Write(10_000);
+        Outcome second = new(() => Assert.True(first.Done));
+        _storage.Wal.Append(new WalWrite { Group = Make.GroupA, HardState = new HardState(new Term(2), NodeId.None), Completion = second });
+        Outcome other = new GroupWriter(_storage, _pool, Make.GroupB).Append(1, [1]);
+        bool hasPassed = SpinWait.SpinUntil(() => other.Done, TimeSpan.FromSeconds(30)) && !first.Done && !second.Done;
+        slow.Set();
+        Assert.True(hasPassed);
+        Assert.True(SpinWait.SpinUntil(() => second.Done, TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
+    public void Without_a_file_handle_for_the_folder_the_WAL_takes_the_batch()
+    {
+        Begin();
+        _hooks.SyncingDirectory = path => _ = path == Folder ? throw new StorageException("no handle") { IsShortage = true } : 0;
+        Outcome outcome = Write(10_000);
+        _storage.RunQueued();
+        Assert.Equal((true, null), (outcome.Done, outcome.Failure));
+        Restart();
+        AssertReadable(_entries[1]);
+    }
+
+    [Fact]
+    public void A_start_keeps_referenced_bytes_until_a_checkpoint_covers_them()
+    {
+        Begin();
+        Make.Checkpoint(_storage, _log, 1);
+        Write(10_000);
+        _storage.RunQueued();
+        Restart();
+        Make.Checkpoint(_storage, _log, 1);
+        AssertReadable(_entries[1]);
+        _log.Append([_entries[1].Payload]);
+        Make.Checkpoint(_storage, _log, 2);
+        Assert.Equal(
+            _entries.Select(entry => (long)entry.Payload.Length),
+            _disk.List(Folder).Where(file => file.Name.EndsWith(".log", StringComparison.Ordinal)).OrderBy(file => file.Name)
+                .Select(file => file.Length));
+    }
+
+    [Fact]
+    public void A_partition_that_was_deleted_and_created_again_keeps_its_referenced_batches()
+    {
+        Begin(deletesFirst: true);
+        Write(10_000);
+        _storage.RunQueued();
+        Restart();
+        AssertReadable(_entries[1]);
+    }
+
+    [Theory]
+    [InlineData(5)] // The base offset, which the batch's checksum does not cover.
+    [InlineData(5_000)]
+    public void A_flipped_bit_in_a_referenced_batch_is_damage(int at)
+    {
+        Begin();
+        Write(10_000);
+        _storage.RunQueued();
+        _disk.FlipBit($"{Folder}/00000000000000000000.log", _entries[0].Payload.Length + at, 0);
+        Assert.True(Assert.Throws<StorageException>(() => _storage.Wal.Read(Make.GroupA, new LogIndex(2))).IsDamage);
+    }
+
+    /// <summary>Opens a log with one committed batch.</summary>
+    private void Begin(StorageOptions? options = null, bool deletesFirst = false)
+    {
+        _storage = Make.Open(_hooks = new HookedDisk(_disk), options ?? Make.Small() with { DirectBytes = 1, DirectQueueBytes = 0 }, _pool);
+        if (deletesFirst)
+        {
+            _storage.DeleteGroup(Make.GroupA);
+            _storage.RunQueued();
+        }
+
+        _log = _storage.OpenLog(Make.GroupA, LogOptions.Default);
+        Write(100);
+        _log.Append([_entries[0].Payload]);
+        if (options?.OwnThreads != true) _storage.RunQueued();
+    }
+
+    private void Restart()
+    {
+        _disk = _disk.Crash();
+        _storage.Dispose();
+        _storage = Make.Open(_disk, pool: _pool);
+        _log = _storage.OpenLog(Make.GroupA, LogOptions.Default);
+    }
+
+    private Outcome Write(int valueBytes)
+    {
+        BufferSlice batch = _pool.Copy(Make.Batch(_entries.Count, 1, valueBytes: valueBytes));
+        LogEntry entry = new(new LogIndex(_entries.Count + 1), new Term(1), EntryKind.Batch, new KafkaOffset(_entries.Count + 1), batch);
+        _entries.Add(entry);
+        Outcome outcome = new();
+        _storage.Wal.Append(new WalWrite { Group = Make.GroupA, Entries = [entry], Placement = _log.Place([entry]), Completion = outcome });
+        return outcome;
+    }
+
+    private void AssertReadable(LogEntry entry)
+    {
+        BufferSlice read = _storage.Wal.Read(Make.GroupA, entry.Index);
+        Assert.Equal(entry.Payload.Span.ToArray(), read.Span.ToArray());
+        read.Release();
+    }
+}
