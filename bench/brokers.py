@@ -1,4 +1,5 @@
 """Starts, queries and stops the brokers that `run` measures."""
+import contextlib
 import json
 import os
 import signal
@@ -73,6 +74,21 @@ def load(name, address, pids, arguments):
     if result.get("errors"):
         print(f"  {name}: {' '.join(map(str, arguments))}: {run.stdout.strip()}", file=sys.stderr)
     return result
+
+
+def in_turn(brokers, turn):
+    """The brokers in an order that changes with each turn. Each gets a clean disk, so that none pays for another one's dirty pages."""
+    for broker in brokers if turn % 2 == 0 else reversed(brokers):
+        os.sync()
+        yield broker
+
+
+def evict(folder):
+    """Removes the files below a folder from the page cache."""
+    for parent, _, names in os.walk(folder):
+        for name in names:
+            with contextlib.suppress(FileNotFoundError), open(os.path.join(parent, name), "rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def disk_p99(folder, seconds=3):

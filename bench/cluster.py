@@ -6,7 +6,7 @@ import sys
 import threading
 import time
 
-from brokers import CACHE, OURS, Broker, answers, kafka_nodes, load, own_folder
+from brokers import CACHE, OURS, Broker, answers, in_turn, kafka_nodes, load, own_folder
 
 ROWS = ["cluster-produce", "cluster-open", "cluster-failover", "cluster-rolling", "cluster-idle", "cluster-create", "cluster-catchup"]
 NODES = 3
@@ -168,7 +168,7 @@ def measure(options, rows, home, work, brokers, table):
         if row in rows:
             for turn in range(options.rounds):
                 progress(f"cluster: {text} ({turn + 1} of {options.rounds})")
-                for cluster in clusters:
+                for cluster in in_turn(clusters, turn):
                     run(cluster)
 
     fastest = {}
@@ -177,8 +177,8 @@ def measure(options, rows, home, work, brokers, table):
         label = "3 nodes: produce, 6 partitions"
         r = cluster.load("produce", "--topic", "six", "--seconds", options.seconds)
         fastest[cluster.name] = max(fastest.get(cluster.name, 0), r.get("mb_s", 0))
-        table.add(label, "MB/s", cluster.name, r.get("mb_s"), cache=(">=", 1.5))
-        table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"), cache=("<=", 0.5))
+        table.add(label, "MB/s", cluster.name, r.get("mb_s"), cache=(">=", 6))
+        table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"), cache=("<=", 0.1))
         table.add(label + ": ack p99", "ms", cluster.name, r.get("p99_ms"))
 
     def half_load(cluster):
@@ -195,8 +195,8 @@ def measure(options, rows, home, work, brokers, table):
 
     def failover(cluster):
         r = cluster.gap("--topic", "gap", "--partitions", 30, *rf, "--seconds", options.failover)
-        table.add("leader killed: longest time without an append", "ms", cluster.name, r.get("victim_ms"), cache=("<=", 0.1), absolute=("<=", 3000))
-        table.add("leader killed: partitions of others", "ms", cluster.name, r.get("other_ms"), absolute=("<=", 100))
+        table.add("leader killed: longest time without an append", "ms", cluster.name, r.get("victim_ms"), cache=("<=", 0.1), absolute=("<=", 150))
+        table.add("leader killed: partitions of others", "ms", cluster.name, r.get("other_ms"), absolute=("<=", 50))
 
     def rolling(cluster):
         r = cluster.rolling(5, "--topic", "rolling", "--partitions", 30, *rf, "--seconds", options.rolling)
@@ -224,7 +224,7 @@ def measure(options, rows, home, work, brokers, table):
         progress("cluster: 1,000 partitions")
         for cluster in clusters:
             cluster.load("create", "--topic", "idle", "--topics", 100, "--partitions", 10, *rf)
-        time.sleep(60)  # .NET still compiles the code that the creation has used often.
+        time.sleep(options.large_pause)
         for cluster in clusters:
             before = cluster.cpu()
             time.sleep(10)

@@ -32,8 +32,9 @@ internal sealed class NodeReadiness(
             long changes = partitions.Additions + peers.Leaders.Removals;
             if (changes == Volatile.Read(ref _allLedAt) && partitions.Count is var count) return (count, count);
             ICollection<Partition> all = partitions.All;
-            if (all.All(partition => peers.Leaders.Locate(partition.Id) is not null)) Volatile.Write(ref _allLedAt, changes);
-            return (all.Count(partition => IsLed(partition.Id)), all.Count);
+            List<Partition> unlisted = [.. all.Where(partition => peers.Leaders.Locate(partition.Id) is null)];
+            if (unlisted.Count == 0) Volatile.Write(ref _allLedAt, changes);
+            return (all.Count - unlisted.Count(partition => !IsLed(partition.Id)), all.Count);
         }
     }
 

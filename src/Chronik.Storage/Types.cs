@@ -163,7 +163,7 @@ public sealed class WalWrite
 
 public interface IWalCompletion
 {
-    /// <summary>Called once per <see cref="Wal.Append"/>, in order for each partition, on the WAL's thread. It must return at once.</summary>
+    /// <summary>Called once per <see cref="Wal.Append"/>, in order for each partition, on the WAL's thread. Must not block.</summary>
     /// <param name="failure">
     /// Null if the write succeeded, and is durable if it asked for a sync. After a failure the data may or may not be on disk.
     /// </param>

@@ -71,8 +71,18 @@ internal static class ClusterLogs
     }
 
     /// <summary>The sum of a figure over all partitions; null if one of them is unknown.</summary>
-    public static long? Sum(this LogFigures?[]? logs, Func<LogFigures, long> figure) =>
-        logs is null || Array.Exists(logs, log => log is null) ? null : logs.Select(log => figure(log!.Value)).Sum();
+    public static long? Sum(this LogFigures?[]? logs, Func<LogFigures, long> figure)
+    {
+        if (logs is null) return null;
+        long sum = 0;
+        foreach (LogFigures? log in logs)
+        {
+            if (log is not { } known) return null;
+            sum += figure(known);
+        }
+
+        return sum;
+    }
 
     public static LogFigures? Find(this Dictionary<string, LogFigures?[]> logs, TopicPartition partition) =>
         logs.TryGetValue(partition.Topic, out LogFigures?[]? all) && partition.Partition < all.Length ? all[partition.Partition] : null;

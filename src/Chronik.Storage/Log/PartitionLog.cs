@@ -324,7 +324,7 @@ public sealed class PartitionLog
         return segment;
     }
 
-    /// <summary>Returns how many of the first batches were in place. If the next one differs from the placed one, seals the segment.</summary>
+    /// <summary>Returns how many of the first batches were in place. Seals the segment if the next one is not the placed one.</summary>
     private int PublishPlaced(ReadOnlySpan<BufferSlice> batches)
     {
         int count = _placed!.Take(batches);

@@ -1,6 +1,6 @@
 namespace Chronik.Storage;
 
-/// <summary>Opens the segments of a log as of its last checkpoint. Removes all later bytes, except in files that the WAL refers to.</summary>
+/// <summary>Opens the segments of a log as of its last checkpoint. Removes later bytes, except in files that the WAL refers to.</summary>
 internal static class SegmentRecovery
 {
     /// <param name="stored">Null if the log has no checkpoint.</param>

@@ -1,6 +1,6 @@
 namespace Chronik.Storage;
 
-/// <summary>Syncs a segment's file, for checkpoints and for direct writes, and knows which placed batches are durable. Thread-safe.</summary>
+/// <summary>Syncs a segment's file for checkpoints and direct writes, and knows which placed batches are durable. Thread-safe.</summary>
 /// <remarks>
 /// Linux reports lost bytes to only one sync of a handle. So syncs take turns, and each one after a failure fails, too.
 /// </remarks>

@@ -4,7 +4,7 @@ namespace Chronik.Storage;
 
 /// <summary>
 /// Decides for each write with a <see cref="Placement"/> whether the WAL gets its batches, or only references. For references, the segment
-/// must be synced first. The partition's later writes wait meanwhile; those of other partitions pass. Only the WAL's thread uses this class.
+/// must be synced first. The partition's later writes wait meanwhile; those of other partitions pass. Only the WAL's thread uses this.
 /// </summary>
 internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncThreads threads)
 {

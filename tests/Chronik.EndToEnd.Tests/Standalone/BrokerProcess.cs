@@ -25,6 +25,9 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
 
     public List<string> Arguments { get; } = [];
 
+    /// <summary>The files of code that the running process has loaded.</summary>
+    public IEnumerable<string> Modules => _process!.Modules.Cast<ProcessModule>().Select(module => module.ModuleName);
+
     /// <summary>Starts the process, and returns its ready line.</summary>
     public async Task<string> StartAsync()
     {

@@ -2,13 +2,15 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using Chronik.Load;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
 /// <summary>
 /// A process is killed with SIGKILL while two producers write. Afterwards, every acknowledged record must exist once and in order. One
-/// producer is idempotent, and repeats open batches unchanged. The other one never repeats a batch.
+/// producer is idempotent, and repeats open batches unchanged. The other one never repeats a batch. Every second process writes all
+/// batches directly, and the others none.
 /// </summary>
 public sealed class KillTests
 {
@@ -44,8 +46,11 @@ public sealed class KillTests
                 // The kill depends only on the writers' progress, so it may happen anywhere in a write or a sync.
                 int more = AcknowledgedBetweenKills + random.Next(AcknowledgedBetweenKills);
                 await Task.WhenAll(writers.Select(w => w.AcknowledgedAsync(more)));
+                Assert.Equal(broker.Arguments.Count > 0, await HasWrittenDirectlyAsync(broker));
                 up.Reset();
                 broker.Kill();
+                if (broker.Arguments.Count > 0) broker.Arguments.Clear();
+                else broker.Arguments.AddRange("--set", "chronik.storage.direct-bytes=1", "--set", "chronik.storage.direct-queue-bytes=0");
                 await broker.StartAsync();
                 up.Set();
             }
@@ -70,6 +75,19 @@ public sealed class KillTests
             {
                 Assert.Equal(Enumerable.Range(0, found.Count).Select(i => (long)i), found);
             }
+        }
+    }
+
+    private static async Task<bool> HasWrittenDirectlyAsync(BrokerProcess broker)
+    {
+        using HttpClient http = new();
+        for (int attempt = 0; ; attempt++, await Task.Delay(100))
+        {
+            // A node builds its metrics a moment after it is ready.
+            using HttpResponseMessage answer = await http.GetAsync($"http://127.0.0.1:{broker.HttpPort}/metrics");
+            if (!answer.IsSuccessStatusCode && attempt < 300) continue;
+            string metrics = await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
+            return Regex.IsMatch(metrics, @"^chronik_wal_referenced_bytes_total\S* [1-9]", RegexOptions.Multiline);
         }
     }
 

@@ -36,6 +36,14 @@ public sealed class ProcessTests
     }
 
     [Fact]
+    public async Task A_node_without_seeds_loads_neither_remoting_nor_cluster()
+    {
+        await using BrokerProcess broker = new();
+        await broker.StartAsync();
+        Assert.Equal(["Akka.dll"], broker.Modules.Intersect(["Akka.dll", "Akka.Remote.dll", "Akka.Cluster.dll"]));
+    }
+
+    [Fact]
     public async Task A_damaged_start_profile_does_no_harm_and_is_not_kept()
     {
         await using BrokerProcess broker = new();

@@ -41,7 +41,7 @@ internal static class MetricTable
         ["chronik.readindex.latency"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
         ["chronik.readindex.rounds"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
         ["chronik.readindex.timeouts"] = ("tests/Chronik.Broker.Tests/PartitionMetersTests.cs", "chronik.readindex."),
-        ["chronik.wal.referenced"] = ("tests/Chronik.EndToEnd.Tests/Standalone/DirectWriteTests.cs", "chronik_wal_referenced_bytes_total"),
+        ["chronik.wal.referenced"] = ("tests/Chronik.EndToEnd.Tests/Standalone/KillTests.cs", "chronik_wal_referenced_bytes_total"),
         ["chronik.partition.recovering"] = ("tests/Chronik.Broker.Tests/Cluster/IsrTests.cs", "chronik.partition.recovering"),
         ["chronik.client.byte.rate"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.byte.rate\""),
         ["chronik.client.request.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.request.time\""),

@@ -37,12 +37,19 @@ internal sealed class Browser : IAsyncDisposable
 internal sealed class Tab : IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _failures = new();
+    private readonly ConcurrentQueue<string> _requests = new(); // Those that did not succeed, with the reason.
+    private int _temporary; // How many of them are worth another try.
 
     public Tab(IPage page)
     {
         Page = page;
         page.PageError += (_, error) => _failures.Enqueue(error);
         page.Dialog += (_, dialog) => _failures.Enqueue($"a script has opened a dialog: {dialog.Message}");
+        page.RequestFailed += (_, request) => Note(request, request.Failure!, request.Failure != "net::ERR_ABORTED");
+        page.Response += (_, answer) =>
+        {
+            if (answer.Status >= 400) Note(answer.Request, $"{answer.Status}", answer.Status == 503);
+        };
         page.Console += (_, line) =>
         {
             if (line.Type == "error" && !line.Text.StartsWith("Failed to load resource", StringComparison.Ordinal))
@@ -55,12 +62,23 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>Goes to another address of the console, without loading the page again.</summary>
     public Task GoAsync(string address) => Page.EvaluateAsync("address => { location.hash = address; }", address);
 
-    /// <summary>Clicks the button or the link with this name. While dialogs are open, only the last one counts.</summary>
-    public Task ClickAsync(string name)
+    public Task ClickAsync(string name) => Control(name).ClickAsync();
+
+    /// <summary>
+    /// Goes to the second step of a change, and waits for its plan. Tries again after a temporary failure, as a user would: Chromium gives
+    /// up new connections whenever the machine's addresses change, and other tests change them.
+    /// </summary>
+    public async Task ReviewAsync(string plan)
     {
-        ILocator place = Page.Locator("body, dialog[open]").Last;
-        LocatorGetByRoleOptions named = new() { Name = name, Exact = true };
-        return place.GetByRole(AriaRole.Button, named).Or(place.GetByRole(AriaRole.Link, named)).Last.ClickAsync();
+        for (int attempt = 0; attempt < 3; attempt++)
+        {
+            int before = _temporary;
+            await Control("Review").PressAsync("Enter");
+            await UntilAsync("() => !!document.querySelector('dialog[open] [aria-busy=false] :is(#plan, [role=alert])')");
+            if (_temporary == before || await Page.Locator("#plan").IsVisibleAsync()) break;
+        }
+
+        await ShowsAsync(plan);
     }
 
     /// <summary>The visible field whose label begins with a text.</summary>
@@ -86,7 +104,8 @@ internal sealed class Tab : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            Assert.Fail($"{condition} {string.Join(" | ", argument)}\n{await Page.InnerTextAsync("body")}");
+            string shown = await Page.Locator("body, dialog[open]").Last.InnerTextAsync();
+            Assert.Fail($"{condition} {string.Join(" | ", argument)}\nfailed: {string.Join(", ", _requests.TakeLast(4))}\n{shown}");
         }
     }
 
@@ -94,5 +113,19 @@ internal sealed class Tab : IAsyncDisposable
     {
         await Page.Context.DisposeAsync();
         Assert.Empty(_failures);
+    }
+
+    /// <summary>The button or the link with this name. While dialogs are open, only the last one counts.</summary>
+    private ILocator Control(string name)
+    {
+        ILocator place = Page.Locator("body, dialog[open]").Last;
+        LocatorGetByRoleOptions named = new() { Name = name, Exact = true };
+        return place.GetByRole(AriaRole.Button, named).Or(place.GetByRole(AriaRole.Link, named)).Last;
+    }
+
+    private void Note(IRequest request, string reason, bool isTemporary)
+    {
+        _requests.Enqueue($"{new Uri(request.Url).AbsolutePath} {reason}");
+        if (isTemporary) Interlocked.Increment(ref _temporary);
     }
 }

@@ -94,8 +94,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
         {
             await tab.ClickAsync(button);
             if (field is var (label, value)) await tab.Field(label).FillAsync(value);
-            await tab.ClickAsync("Review");
-            await tab.ShowsAsync(plan);
+            await tab.ReviewAsync(plan);
             await tab.ClickAsync(verb);
             await tab.ShowsAsync(done);
         }

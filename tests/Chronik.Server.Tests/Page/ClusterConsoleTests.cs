@@ -94,8 +94,7 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
 
         async Task AgreeAsync(string plan, string verb)
         {
-            await tab.ClickAsync("Review");
-            await tab.ShowsAsync(plan);
+            await tab.ReviewAsync(plan);
             await tab.ClickAsync(verb);
         }
     }

@@ -28,6 +28,22 @@ export async function request({ method = 'GET', path, params, body, signal }) {
 
 export const ask = async asked => (await request(asked)).json();
 
+const early = new Map();
+
+/** Sends the first request of a view before that view is drawn. The view's usePolled takes the answer. */
+export function askEarly(path, params) {
+  const answer = ask({ path, params });
+  answer.catch(() => { /* The view shows the failure. */ });
+  early.set(urlOf(path, params), answer);
+  return answer;
+}
+
+function takeEarly(url) {
+  const answer = early.get(url);
+  early.delete(url);
+  return answer;
+}
+
 /** The lines of an answer, as many at a time as have arrived. */
 export async function* lines(asked) {
   const reader = (await request(asked)).body.pipeThrough(new TextDecoderStream()).getReader();
@@ -55,7 +71,7 @@ export function usePolled(path, params, seconds = 3) {
       running?.abort();
       const { signal } = running = new AbortController();
       try {
-        const data = await ask({ path, params, signal });
+        const data = await (takeEarly(urlOf(path, params)) ?? ask({ path, params, signal }));
         if (!signal.aborted) setState({ path, data, at: Date.now() });
       } catch (error) {
         if (!signal.aborted) setState(old => old.path === path && !(error.status < 500) ? { ...old, error } : { path, error });

@@ -1,7 +1,7 @@
 // The first page: how the cluster is, and the ways to its topics and groups. A fresh broker helps with the first record.
 import { html } from './preact.js';
 import { link } from './address.js';
-import { usePolled } from './api.js';
+import { askEarly, usePolled } from './api.js';
 import { ClusterCharts } from './charts.js';
 import { count } from './format.js';
 import { GroupTable } from './groups.js';
@@ -33,9 +33,18 @@ function Welcome({ session }) {
     </section>`;
 }
 
+const largest = { order: 'records', limit: 5 };
+const slowest = { order: 'lag', limit: 5 };
+
+/** Lets the broker collect the overview's figures while the browser draws the page. */
+export function prepareOverview(session) {
+  if (!session.refusal) askEarly('topics', largest);
+  askEarly('groups', slowest);
+}
+
 export function Overview({ session, cluster }) {
-  const topics = usePolled(session.refusal ? null : 'topics', { order: 'records', limit: 5 });
-  const groups = usePolled('groups', { order: 'lag', limit: 5 }, 5);
+  const topics = usePolled(session.refusal ? null : 'topics', largest);
+  const groups = usePolled('groups', slowest, 5);
   const report = cluster.data;
   const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
   const groupCount = groups.data && (groups.data.isIncomplete ? 'at least ' : '') + count(groups.data.total);

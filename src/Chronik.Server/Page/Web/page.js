@@ -1,13 +1,13 @@
 // The frame of the console: the navigation, the keyboard, and the view that the address names.
 import { html, render, useLayoutEffect, useRef, useState } from './preact.js';
 import { go, link, useAddress } from './address.js';
-import { usePolled } from './api.js';
+import { askEarly, usePolled } from './api.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { findings } from './health.js';
 import { Nodes } from './nodes.js';
-import { Overview } from './overview.js';
+import { Overview, prepareOverview } from './overview.js';
 import { Partitions } from './partitions.js';
 import { Badge, Dialog, Heading, isTyping, Loaded } from './parts.js';
 import { Rights } from './rights.js';
@@ -23,6 +23,8 @@ const pages = [
   { part: 'partitions', title: 'Partitions', key: 'p', view: Partitions, isForOperators: true },
   { part: 'rights', title: 'Rights', key: 'r', view: Rights, isForOperators: true },
 ];
+
+const isOperator = session => session.may.includes('Describe');
 
 const NotFound = () => html`<${Heading} title="No such page" /><p><a href=${link([])}>Go to the overview</a></p>`;
 
@@ -84,7 +86,7 @@ function Alarm({ cluster }) {
 function Console() {
   const { parts, params } = useAddress();
   const caller = usePolled('session', {}, 30);
-  const session = caller.data && { ...caller.data, isOperator: caller.data.may.includes('Describe') };
+  const session = caller.data && { ...caller.data, isOperator: isOperator(caller.data) };
   const page = pages.find(one => one.part === (parts[0] ?? ''));
   const cluster = usePolled(session?.isOperator || (session && page?.part === 'nodes') ? 'cluster' : null);
   const [hasHelp, setHelp] = useState(false);
@@ -127,4 +129,11 @@ function Console() {
     </main>`;
 }
 
-render(html`<${Console} />`, document.getElementById('console'));
+function prepare(session) {
+  if (isOperator(session)) askEarly('cluster');
+  if (['', '#/'].includes(location.hash)) prepareOverview(session);
+}
+
+const show = () => render(html`<${Console} />`, document.getElementById('console'));
+
+askEarly('session').then(prepare).then(show, show);
