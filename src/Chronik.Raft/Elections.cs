@@ -62,6 +62,10 @@ internal sealed class Elections(
     {
         bool granted = MayVote && request.Term > state.Term && !stickiness.IsLoyal && IsUpToDate(request);
         replies.SendVote(request, MessageKind.PreVoteReply, granted, granted ? request.Term : state.Term);
+
+        // After a leader's end, the preferred voter often lacks its last entry. Then the next in turn need not wait.
+        if (!IsUpToDate(request) && state.Role == RaftRole.Follower && timer.IsSecondInTurn && CanStand && !stickiness.IsLoyal)
+            AskForVotes();
     }
 
     public void AnswerVote(in RaftMessage request)

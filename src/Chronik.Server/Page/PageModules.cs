@@ -9,18 +9,16 @@ namespace Chronik.Server.Page;
 /// </summary>
 /// <remarks>
 /// A module imports with one line for each other module, and exports with <c>export const</c> or <c>export function</c>. Imports must not
-/// form a circle. The vendored file stays a module of its own.
+/// form a circle. The vendored file has one list of exports at its end.
 /// </remarks>
 internal static partial class PageModules
 {
-    private const string Vendored = "preact";
-
     /// <param name="first">The name of the module that starts the console, without .js.</param>
     /// <param name="read">Returns the text of a file.</param>
     public static string Join(string first, Func<string, string> read)
     {
-        StringBuilder script = new($"import * as ${Vendored} from './{Vendored}.js';\n");
-        HashSet<string> joined = [Vendored];
+        StringBuilder script = new();
+        HashSet<string> joined = [];
         Add(first);
         return script.ToString();
 
@@ -31,6 +29,12 @@ internal static partial class PageModules
             foreach (Match import in Import().Matches(text)) Add(import.Groups["module"].Value);
             string exported = string.Join(", ", Export().Matches(text).Select(export => export.Groups["name"].Value));
             text = Export().Replace(Import().Replace(text, "const ${names} = $$${module};"), "${declaration}");
+            if (ExportList().Match(text) is { Success: true } list)
+            {
+                exported = Renamed().Replace(list.Groups["names"].Value, "${outside}: ${inside}");
+                text = text[..list.Index];
+            }
+
             script.Append($"\nconst ${name} = (() => {{\n{text}return {{ {exported} }};\n}})();\n");
         }
     }
@@ -40,4 +44,10 @@ internal static partial class PageModules
 
     [GeneratedRegex(@"^export (?<declaration>(?:const|(?:async )?function\*?) (?<name>\w+))", RegexOptions.Multiline)]
     private static partial Regex Export();
+
+    [GeneratedRegex(@"export\{(?<names>[^}]*)\};\s*\z")]
+    private static partial Regex ExportList();
+
+    [GeneratedRegex(@"(?<inside>[\w$]+) as (?<outside>\w+)")]
+    private static partial Regex Renamed();
 }

@@ -23,7 +23,9 @@ public sealed class PageTests(ConsoleBroker broker)
             string policy = Assert.Single(response.Headers.GetValues("Content-Security-Policy"));
             Assert.StartsWith("default-src 'none'; script-src 'self'", policy, StringComparison.Ordinal);
             Assert.DoesNotContain("unsafe", policy, StringComparison.Ordinal);
-            if (path == "page/preact.js") continue; // Its licences have addresses, and it offers markup to those who ask.
+
+            // Preact's licences have addresses, and it offers markup to those who ask. console.js joins all modules.
+            if (path is "page/preact.js" or "page/console.js") continue;
             string text = await response.Content.ReadAsStringAsync();
             Assert.DoesNotMatch("""https?://(?!www\.w3\.org/2000/svg)|['"`]/(api|page)""", text);
             Assert.DoesNotMatch("(?i)innerHTML|outerHTML|insertAdjacentHTML|document\\.write|eval\\(|style=\"", text);

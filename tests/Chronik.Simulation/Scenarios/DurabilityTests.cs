@@ -6,6 +6,23 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class DurabilityTests
 {
     [Fact]
+    public void A_killed_leader_is_replaced_within_two_ticks_although_the_preferred_voter_lacks_a_record() => Scenario.Each(10, seed =>
+    {
+        using Scenario scenario = new(Parameters.Calm(seed) with { NoticesDeath = true });
+        int old = scenario.AwaitLeader().Node.Id;
+        int preferred = scenario.Replica(old).Core.Membership.Voters.First(voter => voter.Value != old).Value;
+        scenario.Sim.Network.Cut(old, preferred);
+        scenario.Produce(1);
+        scenario.Nodes[old].Crash(CrashKind.Kill);
+        scenario.Sim.RunFor(5_000); // The record is lost on its way.
+        scenario.Sim.Network.RestoreAll();
+        scenario.Nodes[old].Contacts.SendEnds();
+        long died = scenario.Sim.Now;
+        scenario.AwaitLeader(Scenario.Partition, old);
+        Assert.InRange(scenario.Sim.Now - died, 0, (2 * scenario.Sim.Parameters.TickMicros) + 15_000);
+    });
+
+    [Fact]
     public void Random_faults_on_five_nodes_break_nothing() =>
         Scenario.Seeds(15, drawn => drawn with { Nodes = 5 });
 
