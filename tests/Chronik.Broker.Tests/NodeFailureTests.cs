@@ -140,22 +140,25 @@ public sealed class NodeFailureTests
         await NodeFixture.UntilAsync(() => !second.Disk.DirectoryExists($"/data/logs/{damaged.Id}"));
     }
 
-    [Fact]
-    public async Task A_disk_failure_between_two_batches_answers_each_once()
+    [Theory]
+    [InlineData("relaxed", 2)] // The batches are applied in two parts.
+    [InlineData("fsync", 1)] // The batches are placed before their commit.
+    public async Task A_disk_failure_under_two_batches_answers_each_once(string durability, int failingWrite)
     {
         await using NodeFixture node = await NodeFixture.StartAsync();
-        Partition partition = await node.CreateAsync("t");
+        Partition partition = await node.CreateAsync("t", 1, KeyValuePair.Create("durability", (string?)durability));
         using ManualResetEventSlim goOn = new();
         Task<AppendResult> held = AppendAsync(node, partition, 10, () => goOn.Wait(NodeFixture.Patience));
         Assert.Equal(KafkaError.None, (await held.WaitAsync(NodeFixture.Patience)).Error);
 
-        // The replica is blocked in the answer above. So these two batches are written together and applied in two parts.
+        // The replica is blocked in the answer above. So these two batches are proposed together.
         Task<AppendResult> large = AppendAsync(node, partition, 2 << 20);
         Task<AppendResult> small = AppendAsync(node, partition, 10);
         string log = $"/data/logs/{partition.Id}/";
         int writes = 0;
         node.Disk.Fault = (_, operation, path) =>
-            operation == DiskOperation.Write && path.StartsWith(log, StringComparison.Ordinal) && Interlocked.Increment(ref writes) == 2
+            operation == DiskOperation.Write && path.StartsWith(log, StringComparison.Ordinal)
+            && Interlocked.Increment(ref writes) == failingWrite
                 ? new IOException("injected")
                 : null;
         goOn.Set();

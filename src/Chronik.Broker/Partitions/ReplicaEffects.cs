@@ -80,6 +80,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     {
         if (areNeeded) node.Ticker.Wake(_self);
         else node.Ticker.Sleep(_self);
+        node.Peers.IsCrowded = node.Ticker.AwakeCount > PeerHub.CrowdedGroups;
     }
 
     void IReplicaEffects.Register(ImmutableArray<NodeId> others) => node.Peers.Register(spec.Group, _self, others);

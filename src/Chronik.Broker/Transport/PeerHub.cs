@@ -23,6 +23,8 @@ namespace Chronik.Broker.Transport;
 /// </remarks>
 internal sealed class PeerHub : INodes, IDisposable
 {
+    public const int CrowdedGroups = 200;
+
     private readonly ConcurrentDictionary<NodeId, PeerLink> _links = new();
     private readonly HostedGroups _hosted = new();
     private readonly FrameReceiver _receiver;
@@ -67,6 +69,14 @@ internal sealed class PeerHub : INodes, IDisposable
 
     /// <summary>The partitions that this node leads.</summary>
     public Announcements Announcements { get; } = new();
+
+    /// <summary>
+    /// True while more than <see cref="CrowdedGroups"/> are awake. A frame costs Akka.Remote more than a message costs a replica, so
+    /// elections and heartbeats then wait to share frames.
+    /// </summary>
+    public bool IsCrowded { get; set; }
+
+    public TimeProvider Time => _time;
 
     public PeerOptions Options { get; }
 
@@ -188,8 +198,10 @@ internal sealed class PeerHub : INodes, IDisposable
         Invariant.Require(message.LoadCount == 0);
         if (!_links.TryGetValue(to, out PeerLink? link)) return false;
         bool isBulk = message.Entries is { Count: > 0 };
-        bool canWait = message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply;
-        return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), canWait);
+        Urgency urgency = IsCrowded && group != PartitionId.Metadata && !IsAwaitedByProducers(message) ? Urgency.Later
+            : message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply ? Urgency.Soon
+            : Urgency.Now;
+        return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), urgency);
     }
 
     /// <summary>Sends a step of a snapshot transfer. False when it was dropped.</summary>
@@ -202,7 +214,7 @@ internal sealed class PeerHub : INodes, IDisposable
         LeaderLocation location = new(Self, epoch, isr);
         Leaders.Set(group, location);
         Announcements.Set(group, location);
-        foreach (PeerLink link in _links.Values) link.Announce();
+        foreach (PeerLink link in _links.Values) link.Announce(IsCrowded ? Urgency.Later : Urgency.Soon);
     }
 
     /// <summary>Tells every peer that this node leads a partition no longer.</summary>
@@ -224,6 +236,9 @@ internal sealed class PeerHub : INodes, IDisposable
         _timer.Dispose();
         Meters.Dispose();
     }
+
+    private static bool IsAwaitedByProducers(in RaftMessage message) =>
+        message.Kind == MessageKind.AppendReply || message.Entries is { Count: > 1 } or [{ Kind: not EntryKind.NoOp }];
 
     private void RunTimer()
     {

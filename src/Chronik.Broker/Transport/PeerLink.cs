@@ -32,8 +32,8 @@ internal sealed class PeerLink
         Directory = directory;
         SilenceLimit limit = new((long)(hub.Options.Silence.TotalSeconds * hub.TimestampsPerSecond));
         Contact = new PeerContact(Random.Shared.NextInt64(1, long.MaxValue / 2), limit);
-        _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes) { Peer = control };
-        _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes) { Peer = bulk };
+        _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes, hub.Time) { Peer = control };
+        _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes, hub.Time) { Peer = bulk };
     }
 
     public NodeId Node { get; }
@@ -68,7 +68,7 @@ internal sealed class PeerLink
     }
 
     /// <summary>False when the message was dropped: the peer is not heard, or its send window is full.</summary>
-    public bool Send(PeerLane lane, in Outgoing message, bool canWait = false)
+    public bool Send(PeerLane lane, in Outgoing message, Urgency urgency = Urgency.Now)
     {
         bool yields = message.Record is { YieldsToOthers: true };
         if (yields) lane = PeerLane.Bulk;
@@ -78,12 +78,12 @@ internal sealed class PeerLink
             return false;
         }
 
-        (lane == PeerLane.Bulk ? _bulk : _control).Add(message, canWait);
+        (lane == PeerLane.Bulk ? _bulk : _control).Add(message, urgency);
         return true;
     }
 
     /// <summary>Queues the announcements that the peer has not been sent.</summary>
-    public void Announce()
+    public void Announce(Urgency urgency = Urgency.Soon)
     {
         if (!IsAlive) return;
         lock (_announcing)
@@ -92,7 +92,7 @@ internal sealed class PeerLink
             {
                 ImmutableArray<Announcement> changes = _hub.Announcements.After(_announced, ChangesAtOnce);
                 if (changes.IsEmpty) return;
-                _control.Add(new Outgoing(default, default, new LeaderChanges(_announced, changes[^1].Change, changes)), canWait: true);
+                _control.Add(new Outgoing(default, default, new LeaderChanges(_announced, changes[^1].Change, changes)), urgency);
                 _announced = changes[^1].Change;
             }
         }
@@ -103,7 +103,7 @@ internal sealed class PeerLink
     {
         (long echo, long number) = Contact.Say();
         Ping ping = new(_hub.Now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number);
-        _control.Add(new Outgoing(default, default, ping), canWait: false);
+        _control.Add(new Outgoing(default, default, ping), Urgency.Now);
     }
 
     public FrameHeader Header(PeerLane lane, long sentBefore) => new()

@@ -38,14 +38,28 @@ internal readonly record struct Outgoing(PartitionId Group, RaftMessage Message,
     }
 }
 
+/// <summary>How long a message may wait for others to share its frame.</summary>
+internal enum Urgency
+{
+    Now,
+
+    /// <summary>Until the actors that are about to run have added their messages.</summary>
+    Soon,
+
+    /// <summary>A few milliseconds.</summary>
+    Later,
+}
+
 /// <summary>
 /// One lane to a peer. The thread that adds the first message sends it at once, together with the messages that other threads add
-/// meanwhile. So a frame holds everything that gathered while the previous one was made. Messages that can wait are left to the thread
-/// pool, where they queue behind the actors that are about to add more. Thread-safe.
+/// meanwhile. So a frame holds everything that gathered while the previous one was made. Less urgent messages are left to the thread
+/// pool or to a timer. Thread-safe.
 /// </summary>
-internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes) : IThreadPoolWorkItem
+internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, TimeProvider time) : IThreadPoolWorkItem
 {
     private const int RoundsAtOnce = 8; // Frames that one thread sends for others before the thread pool continues.
+
+    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _lock = new();
     private List<Outgoing> _queue = [];
@@ -56,6 +70,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes) : I
     private long _sentBytes;
     private bool _sending;
     private bool _scheduled;
+    private bool _isTimed;
 
     public required ICanTell Peer { get; set; }
 
@@ -63,8 +78,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes) : I
 
     public long QueuedBytes => Volatile.Read(ref _queuedBytes) + Volatile.Read(ref _yieldingBytes);
 
-    /// <summary>Queues a message. Sends it at once unless it can wait.</summary>
-    public void Add(in Outgoing message, bool canWait)
+    public void Add(in Outgoing message, Urgency urgency)
     {
         message.Retain();
         lock (_lock)
@@ -81,12 +95,9 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes) : I
             }
 
             if (_sending) return;
-            if (canWait)
-            {
-                Schedule();
-                return;
-            }
-
+            if (urgency == Urgency.Soon) Schedule();
+            if (urgency == Urgency.Later && !_isTimed) _ = ScheduleLaterAsync();
+            if (urgency != Urgency.Now) return;
             _sending = true;
         }
 
@@ -104,6 +115,17 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes) : I
         }
 
         Send();
+    }
+
+    private async Task ScheduleLaterAsync()
+    {
+        _isTimed = true;
+        await Task.Delay(Gathering, time).ConfigureAwait(false);
+        lock (_lock)
+        {
+            _isTimed = false;
+            if (_queue.Count > 0) Schedule();
+        }
     }
 
     private void Schedule()
