@@ -5,14 +5,15 @@ namespace Chronik.Storage;
 /// are 30 s old or a checkpoint syncs them. The WAL's next sync would wait for that in the disk's queue.
 /// </summary>
 /// <remarks>
-/// This is only a hint: checkpoints still sync every segment. A segment is due when it has <see cref="StepBytes"/> of new data. If all
-/// segments together have more than <see cref="TotalBytes"/>, the ones that have waited longest are due, too. Any thread may append; the
-/// maintenance thread starts the writes.
+/// This is only a hint: checkpoints still sync every segment. A segment is due when it has <see cref="StepBytes"/> of new data, and the node
+/// has got as much since the last step. Partitions of one topic grow at the same speed, and would otherwise be due at once. If all segments
+/// together have more than <see cref="TotalBytes"/>, the ones that have waited longest are due, too. Any thread may append; the maintenance
+/// thread starts the writes.
 /// </remarks>
 internal sealed class Writeback(Action wanted)
 {
-    /// <summary>New bytes of a segment that are worth a call. A disk writes them in 1 to 2 ms.</summary>
-    public const int StepBytes = 1 << 20;
+    /// <summary>New bytes of a segment that are worth a call. A disk writes them in about 1 ms.</summary>
+    public const int StepBytes = 512 << 10;
 
     /// <summary>Limit for the new bytes of all segments together.</summary>
     public const int TotalBytes = 16 << 20;
@@ -26,6 +27,7 @@ internal sealed class Writeback(Action wanted)
     private List<Segment> _due = [];
     private List<Segment> _running = [];
     private long _bytes;
+    private long _sinceStep; // New bytes of all segments since one became due.
     private long _bytesUnderWay; // Sum of _underWay.
 
     /// <summary>Notes that a segment has grown. The log's writer calls this after it has published the bytes.</summary>
@@ -38,7 +40,8 @@ internal sealed class Writeback(Action wanted)
             if (segment.Gathering is null) segment.Gathering = _gathering.AddLast(segment);
             segment.Gathered += bytes;
             _bytes += bytes;
-            if (segment.Gathered >= StepBytes) MakeDue(segment);
+            _sinceStep += bytes;
+            if (segment.Gathered >= StepBytes && _sinceStep >= StepBytes) MakeDue(segment);
             while (_bytes > TotalBytes) MakeDue(_gathering.First!.Value);
             wake = wasIdle && _due.Count > 0;
         }
@@ -80,8 +83,8 @@ internal sealed class Writeback(Action wanted)
     }
 
     /// <summary>
-    /// Waits for the oldest write if more than <see cref="AheadBytes"/> are on their way to the disk. Bulk writers call this at least once
-    /// per <see cref="StepBytes"/>. Bytes whose write has not started yet do not count: a checkpoint may keep the maintenance thread busy.
+    /// Waits for the oldest write if more than <see cref="AheadBytes"/> are on their way to the disk. Bulk writers call this after each
+    /// append. Bytes whose write has not started yet do not count: a checkpoint may keep the maintenance thread busy.
     /// Thread-safe.
     /// </summary>
     public void AwaitDisk()
@@ -105,6 +108,7 @@ internal sealed class Writeback(Action wanted)
 
     private void MakeDue(Segment segment)
     {
+        _sinceStep = 0;
         Take(segment);
         _due.Add(segment);
     }

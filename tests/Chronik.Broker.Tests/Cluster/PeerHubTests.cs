@@ -335,6 +335,25 @@ public sealed class PeerHubTests : TestKit
     }
 
     [Fact]
+    public async Task On_a_crowded_node_votes_arrive_later_and_records_do_not_wait()
+    {
+        await ConnectAsync();
+        IgnoreMessages<PeerStatus>();
+        _two.Register(Group, TestActor, [One]);
+        _one.IsCrowded = true;
+        for (int term = 1; term <= 2; term++)
+        {
+            Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(term) }));
+            Assert.Equal(term, (await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience)).Message.Term.Value);
+        }
+
+        int sender = 0;
+        _one.Connect(Two, _two.Directory, _toTwo, new TestLink(() => _two) { Damage = _ => sender = Environment.CurrentManagedThreadId });
+        Assert.True(_one.Send(Two, Group, Append(BufferSlice.Empty)));
+        Assert.Equal(Environment.CurrentManagedThreadId, sender);
+    }
+
+    [Fact]
     public async Task A_failed_send_does_not_affect_later_frames()
     {
         await ConnectAsync();

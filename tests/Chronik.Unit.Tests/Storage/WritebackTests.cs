@@ -36,6 +36,26 @@ public sealed class WritebackTests
     }
 
     [Fact]
+    public void Partitions_that_grow_at_the_same_speed_take_turns()
+    {
+        HookedDisk disk = new(new MemoryDisk());
+        List<(int Round, string Path)> calls = [];
+        int round = 0;
+        disk.StartingWriteback = (file, _, _) => calls.Add((round, file.Path));
+        using NodeStorage storage = Make.Open(disk, pool: _pool);
+        PartitionLog[] logs =
+            [.. Enumerable.Range(0, 6).Select(n => storage.OpenLog(new PartitionId(Make.GroupA.Topic, n), LogOptions.Default))];
+        for (; round < 200; round++)
+        {
+            foreach (PartitionLog log in logs) Make.AppendTo(log, _pool, Make.Batch(round, 1, valueBytes: 16_000));
+            storage.RunQueued();
+        }
+
+        Assert.Distinct(calls.Select(call => call.Round));
+        Assert.Equal(logs.Length, calls.DistinctBy(call => call.Path).Count());
+    }
+
+    [Fact]
     public void Only_written_data_without_readers_leaves_the_systems_cache()
     {
         HookedDisk disk = new(new MemoryDisk());
