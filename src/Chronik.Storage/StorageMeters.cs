@@ -9,7 +9,7 @@ internal sealed class StorageMeters : IDisposable
 
     private readonly Meter _meter;
     private readonly CounterSeries _walBytes;
-    private readonly CounterSeries _directBytes;
+    private readonly CounterSeries _referencedBytes;
     private readonly CounterSeries _walAppends;
     private readonly CounterSeries _walWrites;
     private readonly Histogram<double> _walWriteTime;
@@ -21,7 +21,7 @@ internal sealed class StorageMeters : IDisposable
         _meter = node.Create(MeterName);
         _walBytes = CounterFamily.Single(
             _meter, "chronik.wal.bytes", "By", "Bytes written to the write-ahead log (WAL), padding included.");
-        _directBytes = CounterFamily.Single(
+        _referencedBytes = CounterFamily.Single(
             _meter, "chronik.wal.referenced", "By", "Bytes that were written only to their segments. The WAL has references to them.");
         _walAppends = CounterFamily.Single(_meter, "chronik.wal.appends", "{append}", "Appends written to the WAL.");
         _walWrites = CounterFamily.Single(
@@ -35,7 +35,7 @@ internal sealed class StorageMeters : IDisposable
     public void Written(long bytes, long referenced, int appends, TimeSpan time)
     {
         _walBytes.Add(bytes);
-        _directBytes.Add(referenced);
+        _referencedBytes.Add(referenced);
         _walAppends.Add(appends);
         _walWrites.Add();
         _walWriteTime.Record(time.TotalSeconds);

@@ -6,7 +6,7 @@ namespace Chronik.Storage;
 /// </summary>
 /// <remarks>
 /// This is only a hint: checkpoints still sync every segment. A segment is due when it has <see cref="StepBytes"/> of new data, and the
-/// node has got as much since the last step. Partitions of one topic grow at the same speed, and would otherwise be due at once. If all
+/// node has added as much since the last step. Partitions of one topic grow at the same speed, and would otherwise be due at once. If all
 /// segments together have more than <see cref="TotalBytes"/>, the ones that have waited longest are due, too. Any thread may append; the
 /// maintenance thread starts the writes.
 /// </remarks>

@@ -146,7 +146,7 @@ public sealed class PartitionLog
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageException($"cannot append to {_directory}: {e.Message}", _latch.Fail(e));
+            throw Fail(e);
         }
     }
 
@@ -185,7 +185,7 @@ public sealed class PartitionLog
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageException($"cannot append to {_directory}: {e.Message}", _latch.Fail(e));
+            throw Fail(e);
         }
     }
 
@@ -293,6 +293,9 @@ public sealed class PartitionLog
 
     /// <summary>The offset after the last record of a segment.</summary>
     internal long EndOf(Segment[] segments, int at) => at + 1 < segments.Length ? segments[at + 1].BaseOffset : Volatile.Read(ref _next);
+
+    /// <summary>Stops the storage after a failed write.</summary>
+    private StorageException Fail(Exception failure) => new($"cannot append to {_directory}: {failure.Message}", _latch.Fail(failure));
 
     private Segment SegmentFor(BufferSlice batch)
     {

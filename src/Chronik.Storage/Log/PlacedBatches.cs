@@ -38,7 +38,7 @@ internal sealed class PlacedBatches(StorageFault fault)
             {
                 if (entries[i].Kind != EntryKind.Batch) continue;
                 BufferSlice batch = entries[i].Payload;
-                if (!BatchHeader.TryRead(batch.Span, out BatchHeader header) || header.BaseOffset != next || header.Bytes != batch.Length
+                if (!SegmentRolling.IsBatchAt(batch, next, out BatchHeader header)
                     || !SegmentRolling.Fits(segment, end, segment.FirstTimestamp, batch, options, nowMs)) return null;
                 _writing.Add(batch);
                 (next, end) = (header.LastOffset + 1, end + batch.Length);

@@ -30,12 +30,16 @@ internal static class SegmentRolling
             && header.LastOffset - segment.BaseOffset <= int.MaxValue;
     }
 
+    /// <summary>True if the bytes are exactly one batch, which begins at the given offset.</summary>
+    public static bool IsBatchAt(BufferSlice batch, long offset, out BatchHeader header) =>
+        BatchHeader.TryRead(batch.Span, out header) && header.Bytes == batch.Length && header.BaseOffset == offset;
+
     /// <summary>Throws unless the batches are complete and follow one another from the given offset.</summary>
     public static void RequireContinues(ReadOnlySpan<BufferSlice> batches, long next, PartitionId group)
     {
         foreach (BufferSlice batch in batches)
         {
-            if (!BatchHeader.TryRead(batch.Span, out BatchHeader header) || header.Bytes != batch.Length || header.BaseOffset != next)
+            if (!IsBatchAt(batch, next, out BatchHeader header))
                 throw new InvariantViolationException($"cannot append to partition {group}: this is no batch at offset {next}");
             next = header.LastOffset + 1;
         }

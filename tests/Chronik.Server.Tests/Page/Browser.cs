@@ -64,10 +64,7 @@ internal sealed class Tab : IAsyncDisposable
 
     public Task ClickAsync(string name) => Control(name).ClickAsync();
 
-    /// <summary>
-    /// Goes to the second step of a change, and waits for its plan. Tries again after a temporary failure, as a user would: Chromium gives
-    /// up new connections whenever the machine's addresses change, and other tests change them.
-    /// </summary>
+    /// <summary>Goes to the second step of a change, and waits for its plan. Tries again after a 503 or a network error.</summary>
     public async Task ReviewAsync(string plan)
     {
         for (int attempt = 0; attempt < 3; attempt++)
