@@ -25,8 +25,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
 
     public List<string> Arguments { get; } = [];
 
-    /// <summary>The files of code that the running process has loaded.</summary>
-    public IEnumerable<string> Modules => _process!.Modules.Cast<ProcessModule>().Select(module => module.ModuleName);
+    /// <summary>The files that the running process has mapped. Process.Modules would miss assemblies without native code.</summary>
+    public IEnumerable<string> MappedFiles => System.IO.File.ReadLines($"/proc/{_process!.Id}/maps").Select(line => Path.GetFileName(line));
 
     /// <summary>Starts the process, and returns its ready line.</summary>
     public async Task<string> StartAsync()

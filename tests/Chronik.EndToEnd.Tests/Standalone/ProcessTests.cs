@@ -35,12 +35,12 @@ public sealed class ProcessTests
         Assert.Equal([3], again.ListOffsets("kept", 1, -1));
     }
 
-    [Fact]
+    [LinuxFact]
     public async Task A_node_without_seeds_loads_neither_remoting_nor_cluster()
     {
         await using BrokerProcess broker = new();
         await broker.StartAsync();
-        Assert.Equal(["Akka.dll"], broker.Modules.Intersect(["Akka.dll", "Akka.Remote.dll", "Akka.Cluster.dll"]));
+        Assert.Equal(["Akka.dll"], broker.MappedFiles.Intersect(["Akka.dll", "Akka.Remote.dll", "Akka.Cluster.dll"]));
     }
 
     [Fact]
