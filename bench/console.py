@@ -15,7 +15,7 @@ from brokers import OURS, chronik
 
 ROWS = ["console"]
 TOPICS, PARTITIONS, GROUPS = 1000, 10, 10_000
-OVERVIEW = ["/", "/page/page.css", "/page/console.js", "session", "topics?order=records&limit=5", "groups?order=lag&limit=5", "cluster"]
+OVERVIEW = ["/", "/page/page.css", "/page/console.js"]  # The page brings the answers of the API along.
 REST = 2.5  # Seconds until the broker has forgotten its last answers.
 
 # Opens the overview in a new browser process with an empty cache, and then once more. Prints the milliseconds until its tables and charts

@@ -11,6 +11,7 @@ internal sealed class Connection : IDisposable
 {
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly SslStream? _tls;
+    private BufferedStream? _input; // Reads several small responses with one system call; large reads pass it.
     private byte[] _buffer = new byte[64 * 1024];
     private int _correlation;
 
@@ -81,6 +82,7 @@ internal sealed class Connection : IDisposable
 
     public void Dispose()
     {
+        _input?.Dispose();
         _tls?.Dispose();
         _socket.Dispose();
     }
@@ -227,10 +229,10 @@ internal sealed class Connection : IDisposable
 
     private void Fill(int count)
     {
+        _input ??= new BufferedStream(_tls ?? (Stream)new NetworkStream(_socket), 1024);
         for (int filled = 0; filled < count;)
         {
-            int received = _tls?.Read(_buffer, filled, count - filled)
-                ?? _socket.Receive(_buffer, filled, count - filled, SocketFlags.None);
+            int received = _input.Read(_buffer, filled, count - filled);
             filled += received > 0 ? received : throw new IOException("the broker closed the connection");
         }
     }

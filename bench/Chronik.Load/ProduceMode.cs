@@ -4,8 +4,8 @@ using System.Diagnostics;
 namespace Chronik.Load;
 
 /// <summary>
-/// Each request has a batch for every partition of a leader. Each connection has one thread that sends and one that receives; a leader may
-/// have several connections.
+/// Each request has a batch for every partition of a leader; a leader may have several connections. At a fixed rate, a connection has one
+/// thread that sends and one that receives. Otherwise one thread does both: with two, small requests cost as much here as in the broker.
 /// </summary>
 internal static class ProduceMode
 {
@@ -77,6 +77,8 @@ internal static class ProduceMode
 
         public string? FirstError { get; private set; }
 
+        private bool IsPaced => options.Rate > 0;
+
         public void Start()
         {
             if (options.Idempotent)
@@ -84,7 +86,8 @@ internal static class ProduceMode
                 _producer = _connection.InitProducerId();
             }
 
-            _threads.AddRange([new Thread(Send), new Thread(Receive)]);
+            _threads.Add(new Thread(Send));
+            if (IsPaced) _threads.Add(new Thread(Receive));
             _threads.ForEach(t => t.Start());
         }
 
@@ -99,7 +102,7 @@ internal static class ProduceMode
             (long id, short epoch) = _producer;
             byte[] batch = RecordBatches.Build(options.BatchRecords, options.RecordSize, id, epoch, out _);
             byte[] frame = Request(batch, out int[]? batchesAt);
-            Pacer? pacer = options.Rate > 0 ? new Pacer(options.Rate / options.Connections / ofAll / options.BatchRecords) : null;
+            Pacer? pacer = IsPaced ? new Pacer(options.Rate / options.Connections / ofAll / options.BatchRecords) : null;
             long end = Stopwatch.GetTimestamp() + (long)(options.Duration.TotalSeconds * Stopwatch.Frequency);
             int sequence = 0;
             _batchLength = batch.Length;
@@ -117,6 +120,7 @@ internal static class ProduceMode
                 }
 
                 long? due = pacer?.Next();
+                if (!IsPaced && _window.CurrentCount == 0) Receive(_due.Take());
                 _window.Wait();
                 try
                 {
@@ -132,31 +136,34 @@ internal static class ProduceMode
             }
 
             _due.CompleteAdding();
+            if (!IsPaced) Receive();
         }
 
         private void Receive()
         {
-            foreach (long due in _due.GetConsumingEnumerable())
-            {
-                if (options.Acks == 0)
-                {
-                    Count();
-                }
-                else if (!_broken)
-                {
-                    try
-                    {
-                        Read(_connection.Receive());
-                        Times.Add(Stopwatch.GetTimestamp() - due);
-                    }
-                    catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
-                    {
-                        Fail(e.Message);
-                    }
-                }
+            foreach (long due in _due.GetConsumingEnumerable()) Receive(due);
+        }
 
-                _window.Release();
+        private void Receive(long due)
+        {
+            if (options.Acks == 0)
+            {
+                Count();
             }
+            else if (!_broken)
+            {
+                try
+                {
+                    Read(_connection.Receive());
+                    Times.Add(Stopwatch.GetTimestamp() - due);
+                }
+                catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException)
+                {
+                    Fail(e.Message);
+                }
+            }
+
+            _window.Release();
         }
 
         private void Read(ReadOnlySpan<byte> body)

@@ -38,17 +38,18 @@ internal sealed class NodeParts : IDisposable
         _dataDirectory = dataDirectory;
         Settings = options.Settings;
         NodeIdentity identity = storage.Identity;
+        Ticker ticker = new(time, options.ElectionTimeout / new RaftOptions { Self = NodeId.None }.ElectionTimeoutTicks);
         PeerHub peers = new(identity.NodeId, identity.DirectoryId, time, buffers, new PeerOptions
         {
             PingInterval = options.ElectionTimeout / 5,
             Silence = options.ElectionTimeout * 2,
+            IsCrowded = () => ticker.IsCrowded,
             NewestLevel = options.NewestLevel,
             Meters = storage.Meters,
         });
         if (identity.IsFormed) peers.Form(identity.ClusterId);
         Readiness = new NodeReadiness(storage, Partitions, peers, Published, time, options.Cluster is not null);
         Locator = new PartitionLocator(identity.NodeId, Partitions, peers.Leaders);
-        Ticker ticker = new(time, options.ElectionTimeout / new RaftOptions { Self = NodeId.None }.ElectionTimeoutTicks);
         PartitionMeters meters = new(storage.Meters, identity.NodeId, Partitions);
         Node = new NodeContext(identity.NodeId, storage, buffers, time, ticker, options.Limits, meters, peers)
         {

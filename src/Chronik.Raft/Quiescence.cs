@@ -32,9 +32,13 @@ internal sealed class Quiescence(
     /// <summary>True while this leader waits for its followers to sleep.</summary>
     public bool IsAsking => _sleepRound == rounds.Latest && AskedTicks < state.Options.ElectionTimeoutTicks && IsSettled();
 
+    /// <summary>A group that wakes without work counts as idle for so many ticks.</summary>
+    private int TicksOfWoken => Math.Max(0, state.Options.QuiesceTicks - (WokenRounds * state.Options.HeartbeatTicks));
+
     /// <summary>True if the group has been idle for long enough, and every reachable member has everything.</summary>
-    public bool MaySleep() =>
-        state.Options.QuiesceTicks > 0 && state.Now - state.WorkedAt >= state.Options.QuiesceTicks && IsSettled();
+    /// <param name="isCrowded">True: a group that was woken without work skips its heartbeats, because thousands may do the same.</param>
+    public bool MaySleep(bool isCrowded) => state.Options.QuiesceTicks > 0
+        && state.Now - state.WorkedAt >= (isCrowded ? TicksOfWoken : state.Options.QuiesceTicks) && IsSettled();
 
     public void AskToSleep()
     {
@@ -53,8 +57,7 @@ internal sealed class Quiescence(
     }
 
     /// <summary>Thousands of groups wake when a node dies or returns. Those without work sleep again after a few heartbeats.</summary>
-    public void SleepSoon() =>
-        state.WorkedAt = state.Now - Math.Max(0, state.Options.QuiesceTicks - (WokenRounds * state.Options.HeartbeatTicks));
+    public void SleepSoon() => state.WorkedAt = state.Now - TicksOfWoken;
 
     /// <summary>True if the group can sleep on without a node: the leader reaches a majority, or the follower its leader.</summary>
     public bool SleepsOnWithout(NodeId lost) => state.IsAsleep

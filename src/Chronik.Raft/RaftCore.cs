@@ -118,6 +118,11 @@ public sealed class RaftCore
     /// <summary>A sleeping group needs no ticks.</summary>
     public bool IsAsleep => _state.IsAsleep;
 
+    /// <summary>
+    /// True for a follower that has just heard from its leader. Its ticks only count the leader's silence, so they may come late.
+    /// </summary>
+    public bool IsCalm => _elections.IsCalm;
+
     /// <summary>True if this member has lost data, and neither votes nor counts (<see cref="RaftRestart.IsRecovering"/>).</summary>
     public bool IsRecovering => _state.IsRecovering;
 
@@ -208,7 +213,7 @@ public sealed class RaftCore
         switch (input.Kind)
         {
             case RaftInput.InputKind.Tick:
-                Tick(input.Ok);
+                Tick(input.Ok, input.IsCrowded);
                 break;
             case RaftInput.InputKind.Propose:
                 if (_state.IsLeader && !IsHandingOver) _leader.Propose(input.Proposals!);
@@ -260,7 +265,7 @@ public sealed class RaftCore
         }
     }
 
-    private void Tick(bool leaderNodeAnswers)
+    private void Tick(bool leaderNodeAnswers, bool isCrowded)
     {
         if (IsAsleep) return;
         _state.Now++;
@@ -271,7 +276,7 @@ public sealed class RaftCore
         }
 
         if (_transfer.HasTakenTooLong) GiveUpTransfer();
-        if (_state.IsLeader) _leader.Tick();
+        if (_state.IsLeader) _leader.Tick(isCrowded);
     }
 
     private void DiskDone(ulong number)

@@ -51,6 +51,9 @@ public readonly struct RaftInput
 
     internal bool Ok { get; private init; }
 
+    /// <summary>For a tick: true while many groups of this node are awake. A leader without work then sleeps as soon as it can.</summary>
+    public bool IsCrowded { get; init; }
+
     /// <summary>
     /// One tick has passed. The first tick makes a group's only voter start an election, so the shell sends it at once. A sleeping group
     /// (<see cref="RaftCore.IsAsleep"/>) needs none.

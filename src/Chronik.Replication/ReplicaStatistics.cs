@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// <summary>The replica writes this after each step, without a lock or an allocation; any thread may read it.</summary>
 internal sealed class ReplicaStatistics
 {
-    private readonly ConcurrentDictionary<NodeId, long> _ends = new(concurrencyLevel: 1, capacity: 3);
+    private volatile ConcurrentDictionary<NodeId, long>? _ends; // Only a leader has one.
     private volatile FollowerStatistics[] _followers = [];
     private long _term;
     private long _commit;
@@ -49,9 +49,10 @@ internal sealed class ReplicaStatistics
     /// The end of a follower's log, as it last told this leader. Unknown if it has not, if this replica does not lead, or if the follower's
     /// log is damaged or cannot be written. No reader is sent to an unknown end.
     /// </summary>
-    public KafkaOffset EndOf(NodeId follower) => new(_ends.GetValueOrDefault(follower, KafkaOffset.Unknown.Value));
+    public KafkaOffset EndOf(NodeId follower) =>
+        _ends is { } ends && ends.TryGetValue(follower, out long end) ? new(end) : KafkaOffset.Unknown;
 
-    public void SetEnd(NodeId follower, KafkaOffset end) => _ends[follower] = end.Value;
+    public void SetEnd(NodeId follower, KafkaOffset end) => (_ends ??= new(concurrencyLevel: 1, capacity: 3))[follower] = end.Value;
 
     public void Update(RaftCore core)
     {
@@ -76,7 +77,7 @@ internal sealed class ReplicaStatistics
     public void StopLeading()
     {
         _followers = [];
-        _ends.Clear();
+        _ends = null;
     }
 
     public void Acknowledged(RaftCore core, in RaftMessage reply)

@@ -38,7 +38,8 @@ internal static class HttpEndpoints
 
     private static Task AnswerAsync(ChronikHost host, RequestDelegate? scrape, HttpContext context)
     {
-        if (PageEndpoints.Has(context.Request.Path)) return PageEndpoints.RespondAsync(host.Page, context);
+        if (PageEndpoints.Has(context.Request.Path))
+            return PageEndpoints.RespondAsync(host.Page, context, () => FirstView.SendAsync(host, context));
         if (context.Request.Path == Metrics && scrape is not null)
         {
             return scrape(context);

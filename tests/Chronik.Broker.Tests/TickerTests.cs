@@ -16,8 +16,8 @@ public sealed class TickerTests
         using Ticker ticker = new(time, Interval);
         Replica busy = new();
         Replica idle = new();
-        ticker.Wake(busy);
-        ticker.Wake(idle);
+        ticker.Wake(busy, new Tick());
+        ticker.Wake(idle, new Tick());
         for (int i = 0; i < 20; i++)
         {
             time.Advance(Interval);
@@ -28,6 +28,26 @@ public sealed class TickerTests
         busy.Ticks[0].Taken();
         time.Advance(Interval);
         Assert.Equal(2, busy.Ticks.Count);
+    }
+
+    [Theory]
+    [InlineData(200, 20)]
+    [InlineData(201, 5)]
+    public void Only_a_crowded_node_gives_calm_followers_fewer_ticks(int awake, int ticksOfCalm)
+    {
+        HandTime time = new();
+        using Ticker ticker = new(time, Interval);
+        Replica[] replicas = [.. Enumerable.Range(0, awake).Select(_ => new Replica())];
+        foreach (Replica replica in replicas) ticker.Wake(replica, new Tick { IsCalm = replica == replicas[0] });
+        for (int i = 0; i < 20; i++)
+        {
+            time.Advance(Interval);
+            foreach (Replica replica in replicas) replica.Ticks.LastOrDefault()?.Taken();
+        }
+
+        Assert.Equal((ticksOfCalm, 20), (replicas[0].Ticks.Count, replicas[1].Ticks.Count));
+        ticker.Sleep(replicas[1]);
+        Assert.False(ticker.IsCrowded);
     }
 
     private sealed class Replica : MinimalActorRef

@@ -23,6 +23,9 @@ internal sealed record Parameters
     /// <summary>The first number of voters in each partition's group. The metadata group has all nodes.</summary>
     public int Replicas { get; init; } = 3;
 
+    /// <summary>True if all nodes behave as if hundreds of their groups were awake.</summary>
+    public bool IsCrowded { get; init; }
+
     public long TickMicros { get; init; } = 50_000;
 
     public int ElectionTicks { get; init; } = 10;
@@ -348,7 +351,8 @@ internal sealed record Parameters
         if (random.Chance(0.25)) drawn = drawn.WithTransactions();
         bool isFree = seed >= FirstFreeSeed;
         if (isFree && random.Chance(0.5)) drawn = drawn.WithDirectWrites();
-        return drawn with { SilenceTimes = isFree && random.Chance(0.7) ? SilenceLimit.Times : 1 };
+        drawn = drawn with { SilenceTimes = isFree && random.Chance(0.7) ? SilenceLimit.Times : 1 };
+        return drawn with { IsCrowded = isFree && random.Chance(0.4) };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;
     }

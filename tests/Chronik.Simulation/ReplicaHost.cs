@@ -28,6 +28,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     private readonly Action _tick;
     private bool _needsTicks;
     private bool _hasTick;
+    private long _ticks;
 
     public ReplicaHost(Simulation sim, Node node, int group, bool recovering)
     {
@@ -46,7 +47,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         _tick = () =>
         {
             _hasTick = false;
-            if (_needsTicks) Input(_replica!.Tick);
+            if (_needsTicks) Input(() => _replica!.Tick(Sim.Parameters.IsCrowded));
         };
         _replica = new Replica(ReplicaSettings.Of(sim, node, group, recovering), node.Context!, this);
         _check.Restarted(node.Id, _observer.Applied, AppliedNext);
@@ -124,6 +125,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     public void Tick()
     {
         if (!_needsTicks || _hasTick) return;
+        if (Sim.Parameters.IsCrowded && ++_ticks % Replica.CalmTicks != 0 && _replica is { Core.IsCalm: true }) return;
         _hasTick = true;
         Take(_tick);
     }

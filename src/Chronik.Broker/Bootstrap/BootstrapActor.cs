@@ -28,11 +28,17 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     /// <summary>Released versions find each other by this name: never change it.</summary>
     public const string Name = "forming";
 
+    // A member that hears nothing new for so many intervals greets less often. A node that starts greets the others itself.
+    private const int RoundsUntilCalm = 20;
+    private const int CalmFactor = 4;
+
     private readonly ClusterBootstrapSetup _setup;
+    private readonly BareFrames _bare = BareFrames.Of(Context.System);
     private readonly IActorRef _partitions;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly NodeBootstrap _bootstrap;
     private readonly BootstrapProgress _progress;
+    private int _quietRounds;
 
     public BootstrapActor(ClusterBootstrapSetup setup, IActorRef partitions)
     {
@@ -48,6 +54,8 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         });
         ReceiveAny(message =>
         {
+            if (_quietRounds >= RoundsUntilCalm) GreetEvery(_setup.GreetInterval);
+            _quietRounds = 0;
             if (_bootstrap.Receive(message) is { } answer) Sender.Tell(answer);
         });
     }
@@ -85,7 +93,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
             facts.Id, facts.Directory,
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.ControlName}"),
             _setup.Reach(address, $"chronik/{PeersActor.Name}/{PeersActor.BulkName}"),
-            facts.Protocol.Max);
+            facts.Protocol.Max, _bare.To(address));
     }
 
     void IBootstrapEffects.Disconnect(Address address, NodeId node)
@@ -99,7 +107,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(nameof(GreetAgain), GreetAgain.Instance, _setup.GreetInterval);
+        GreetEvery(_setup.GreetInterval);
         _bootstrap.Start();
     }
 
@@ -110,9 +118,13 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         Context.ActorSelection($"../{MembershipActor.Name}").Tell(TellMembers.Instance);
     }
 
+    private void GreetEvery(TimeSpan interval) => Timers.StartPeriodicTimer(nameof(GreetAgain), GreetAgain.Instance, interval);
+
     private void GreetAll()
     {
         if (_bootstrap.IsRefused) return;
+        if (Identity.IsFormed && _quietRounds < RoundsUntilCalm && ++_quietRounds == RoundsUntilCalm)
+            GreetEvery(CalmFactor * _setup.GreetInterval);
         _bootstrap.GreetAll();
         if (Identity.IsFormed || _bootstrap.IsRefused) return;
         _progress.Say(_bootstrap.Facts(), _bootstrap.KnowsWhoIsThere);

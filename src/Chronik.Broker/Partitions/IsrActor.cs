@@ -4,12 +4,13 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Partitions;
 
-/// <summary>Reports the in-sync replicas of one partition, for one term in which this node leads it.</summary>
+/// <summary>Reports the changes of one partition's in-sync replicas, for one term in which this node leads it.</summary>
 /// <remarks>
 /// <code>
 ///   replica - IsrFound -->| isr |-- IsrFound, IsrEnded --> event stream, for the node's reporter
 /// </code>
-/// It keeps no state over a restart: the next term starts with the in-sync replicas in the metadata.
+/// The replica reports the first set of a term itself: when a node dies, thousands of terms begin, and an actor for each would delay them.
+/// The actor keeps no state over a restart: the next term starts with the in-sync replicas in the metadata.
 /// </remarks>
 internal sealed class IsrActor(IsrFound first) : UntypedActor
 {

@@ -33,6 +33,9 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
 {
     private const int EventsPerSnapshot = 1_000;
 
+    private static readonly Deploy Internal = new();
+    private static readonly Deploy InTurns = Internal.WithDispatcher(ReplicaExecutor.Dispatcher);
+
     private readonly NodeContext _node;
     private readonly LocalPartitions _partitions;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
@@ -44,6 +47,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private readonly HashSet<PartitionId> _dropping = []; // Their files are being deleted.
 
     private Compactor? _compactor;
+    private long _snapshotAt; // The last event that the latest snapshot covers.
 
     public PartitionsActor(NodeContext node, LocalPartitions partitions)
     {
@@ -55,6 +59,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Recover<ReplicaUnassigned>(unassigned => _replicas.Assigned.Remove(unassigned.Group));
         Recover<SnapshotOffer>(offer =>
         {
+            _snapshotAt = offer.Metadata.SequenceNr;
             foreach (ReplicaAssigned assigned in ((ReplicaAssignments)offer.Snapshot).All) _replicas.Assigned[assigned.Group] = assigned;
         });
         Recover<RecoveryCompleted>(_ =>
@@ -236,8 +241,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         {
             IsRecovering = isLost,
         };
-        Props props = Props.Create(() => new ReplicaActor(_node, spec));
-        if (!TopicNames.IsInternal(assigned.Name.Topic)) props = props.WithDispatcher(ReplicaExecutor.Dispatcher);
+        // Props.Create would build an expression, and WithDispatcher would parse HOCON, for each of thousands of replicas.
+        Props props = new(TopicNames.IsInternal(assigned.Name.Topic) ? Internal : InTurns, typeof(ReplicaActor), [_node, spec]);
         IActorRef replica = Context.ActorOf(props, ActorNames.Of(assigned));
         Context.Watch(replica);
         _replicas.Add(assigned.Group, replica);
@@ -326,9 +331,12 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     void IReplicaRepairs.LookAgain(PartitionId group, string reason, TimeSpan after) =>
         Timers.StartSingleTimer((nameof(AskAgain), group), new AskAgain(group, reason), after);
 
+    /// <summary>A snapshot lists all replicas. So it waits for events in proportion, or creating replicas would take quadratic time.</summary>
     private void SnapshotNowAndThen()
     {
-        if (LastSequenceNr % EventsPerSnapshot == 0) SaveSnapshot(new ReplicaAssignments([.. _replicas.Assigned.Values]));
+        if (LastSequenceNr - _snapshotAt < Math.Max(EventsPerSnapshot, _replicas.Assigned.Count / 2)) return;
+        _snapshotAt = LastSequenceNr;
+        SaveSnapshot(new ReplicaAssignments([.. _replicas.Assigned.Values]));
     }
 
     private sealed record AskAgain(PartitionId Group, string Reason);

@@ -24,7 +24,7 @@ namespace Chronik.Broker.Partitions;
 ///   storage ------ StartCheckpoint ----->|       |-- ReplicaRecovered, ReplicaDamaged, RecordsDeleted ---> partitions
 ///   partitions --- ApplyRetention,       |       |-- ReplicaSuspect --> partitions, once it does not lead
 ///                  Configure,            |       |
-///                  WantMembers,          |       |-- creates isr-{epoch} while it leads
+///                  WantMembers,          |       |-- creates isr-{epoch} when the in-sync replicas change
 ///                  GiveUpLog ----------->|       |-- creates snapshot-{n}, which sends to a member far behind, or receives
 ///   compactor ---- MayCompact,           |       |-- creates read-index-{n} for the first read that must be current
 ///                  ReplaceSegments,      |       |
@@ -42,7 +42,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 {
     private readonly NodeContext _node;
     private readonly ReplicaSpec _spec;
-    private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self;
     private readonly Replica _replica;
     private readonly ReplicaEffects _effects;
@@ -59,7 +58,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             RecoveringLife = spec.IsRecovering ? Random.Shared.NextInt64() : null,
         };
-        _effects = new ReplicaEffects(node, spec, Context, this, _logger);
+        _effects = new ReplicaEffects(node, spec, Context, this);
         _replica = new Replica(options, node.Replicas, _effects);
         _effects.Partition = new Partition(spec.Name, spec.Group, _self, _replica.View, _replica.Lease, _replica.Statistics);
         spec.Started(_effects.Partition);
@@ -81,6 +80,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         try
         {
             Handle(message);
+            _effects.Tick.IsCalm = _replica.Core.IsCalm;
         }
         catch (Exception failure)
         {
@@ -121,7 +121,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Tick tick:
                 tick.Taken();
-                _replica.Tick();
+                _replica.Tick(_node.Ticker.IsCrowded);
                 break;
             case PeerStatus { HasEnded: true } ended:
                 _replica.PeerEnded(ended.Node);
@@ -231,7 +231,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         _failure = failure.Message;
         _stopError = KafkaError.KafkaStorageError;
-        _logger.Error(failure, "{0} stops: {1}", _spec.Name, failure.Message);
+        Context.GetLogger().Error(failure, "{0} stops: {1}", _spec.Name, failure.Message);
         if (_replica.IsDamage(failure))
             Context.Parent.Tell(new ReplicaDamaged(_spec.Group, failure.Message, _replica.Core.Membership.Voters), _self);
         Context.Stop(_self);

@@ -10,20 +10,22 @@ using Chronik.Storage;
 namespace Chronik.Broker.Partitions;
 
 /// <summary>Carries out the effects of a replica. All methods run on its actor's thread unless they say otherwise.</summary>
-internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorContext context, IWithTimers timers, ILoggingAdapter logger)
+internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorContext context, IWithTimers timers)
     : IReplicaEffects, IWalCompletion
 {
     private static readonly ImmutableArray<TaskDue> Tasks = [.. Enum.GetValues<ReplicaTask>().Select(task => new TaskDue(task))];
 
     private readonly IActorRef _self = context.Self;
-    private IActorRef? _isr; // Runs while the replica leads.
-    private IsrFound? _inSync; // The last message to the isr actor.
+    private IActorRef? _isr; // Runs from the first change of the in-sync replicas until the replica stops leading.
+    private IsrFound? _inSync; // The latest in-sync replicas.
     private IActorRef? _reads; // Runs while there are reads to confirm.
     private int _snapshots;
     private int _readIndexes;
 
     /// <summary>Set as soon as the replica has been created.</summary>
     public Partition? Partition { get; set; }
+
+    public Tick Tick { get; } = new();
 
     /// <summary>Handles the end of a child. The isr actor is started again with its last message.</summary>
     public void Ended(IActorRef child)
@@ -78,9 +80,8 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.NeedTicks(bool areNeeded)
     {
-        if (areNeeded) node.Ticker.Wake(_self);
+        if (areNeeded) node.Ticker.Wake(_self, Tick);
         else node.Ticker.Sleep(_self);
-        node.Peers.IsCrowded = node.Ticker.AwakeCount > PeerHub.CrowdedGroups;
     }
 
     void IReplicaEffects.Register(ImmutableArray<NodeId> others) => node.Peers.Register(spec.Group, _self, others);
@@ -90,19 +91,21 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     void IReplicaEffects.LeadershipBegan(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
         AnnounceInSync(epoch, inSync);
-        StartIsr();
+        context.System.EventStream.Publish(_inSync);
         context.System.EventStream.Publish(new LeadershipChanged(Partition!, true, epoch));
     }
 
     void IReplicaEffects.InSyncChanged(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
         AnnounceInSync(epoch, inSync);
-        _isr?.Tell(_inSync, _self);
+        if (_isr is null) StartIsr();
+        else _isr.Tell(_inSync, _self);
     }
 
     void IReplicaEffects.LeadershipEnded(LeaderEpoch epoch)
     {
-        if (_isr is not null)
+        if (_isr is null) context.System.EventStream.Publish(new IsrEnded(spec.Group, _inSync!.Epoch));
+        else
         {
             context.Unwatch(_isr);
             context.Stop(_isr);
@@ -129,7 +132,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
         else context.Parent.Tell(report, _self);
     }
 
-    void IReplicaEffects.Log(string line) => logger.Info("{0}", line);
+    void IReplicaEffects.Log(string line) => context.GetLogger().Info("{0}", line);
 
     private ISnapshotTransfer StartSnapshot(Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
     {

@@ -16,11 +16,15 @@ namespace Chronik.Broker.Partitions;
 /// </remarks>
 internal sealed class Ticker : IDisposable
 {
+    private const int CrowdedGroups = 200;
+
     private readonly object _gate = new();
     private readonly Dictionary<IActorRef, Tick> _awake = [];
     private readonly ITimer _timer;
     private readonly TimeProvider _time;
     private KeyValuePair<IActorRef, Tick>[]? _told; // The awake groups, kept until the set changes.
+    private volatile int _awakeCount;
+    private long _rounds;
     private long _notBefore; // The earliest time of the next tick.
 
     public Ticker(TimeProvider time, TimeSpan interval)
@@ -37,17 +41,17 @@ internal sealed class Ticker : IDisposable
     /// <summary>The length of a leader's lease, in the clock's timestamps.</summary>
     public long LeaseTimestamps { get; }
 
-    public int AwakeCount
-    {
-        get { lock (_gate) return _awake.Count; }
-    }
+    public int AwakeCount => _awakeCount;
 
-    public void Wake(IActorRef group)
+    /// <summary>True while so many groups are awake that their ticks, votes and heartbeats are a large part of the node's work.</summary>
+    public bool IsCrowded => _awakeCount > CrowdedGroups;
+
+    public void Wake(IActorRef group, Tick tick)
     {
         lock (_gate)
         {
-            if (!_awake.TryAdd(group, new Tick())) return;
-            _told = null;
+            if (!_awake.TryAdd(group, tick)) return;
+            (_told, _awakeCount) = (null, _awake.Count);
             if (_awake.Count == 1) _timer.Change(Interval, Interval);
         }
     }
@@ -57,7 +61,7 @@ internal sealed class Ticker : IDisposable
         lock (_gate)
         {
             if (!_awake.Remove(group)) return;
-            _told = null;
+            (_told, _awakeCount) = (null, _awake.Count);
             if (_awake.Count == 0) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }
@@ -67,6 +71,7 @@ internal sealed class Ticker : IDisposable
     private void TellTick()
     {
         KeyValuePair<IActorRef, Tick>[] awake;
+        bool skipsCalm;
         long interval = (long)(Interval.TotalSeconds * _time.TimestampFrequency);
         lock (_gate)
         {
@@ -74,9 +79,10 @@ internal sealed class Ticker : IDisposable
             if (now < _notBefore) return;
             _notBefore = Math.Max(_notBefore + interval, now + (interval / 2));
             awake = _told ??= [.. _awake];
+            skipsCalm = IsCrowded && ++_rounds % Replica.CalmTicks != 0;
         }
 
         foreach ((IActorRef group, Tick tick) in awake)
-            if (tick.TrySend()) group.Tell(tick, ActorRefs.NoSender);
+            if (!(skipsCalm && tick.IsCalm) && tick.TrySend()) group.Tell(tick, ActorRefs.NoSender);
     }
 }

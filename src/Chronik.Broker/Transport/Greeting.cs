@@ -4,9 +4,9 @@ using System.Text;
 namespace Chronik.Broker.Transport;
 
 /// <summary>
-/// The first bytes in each direction: 8 bytes of magic, u16 version, u16 length, and two texts, each with a u16 length. The node that opens
-/// the connection speaks first. Version 1 belongs to releases that used the original Akka.Remote transport. They answer a greeting of
-/// another version with their own, so both sides recognise each other.
+/// The first bytes in each direction: 8 bytes of magic, u16 version, u16 length, two texts, each with a u16 length, and a byte of flags,
+/// which older nodes neither send nor read. The node that opens the connection speaks first. Version 1 belongs to releases that used the
+/// original Akka.Remote transport. They answer a greeting of another version with their own, so both sides recognise each other.
 /// </summary>
 /// <param name="From">The sender's public address.</param>
 /// <param name="Text">
@@ -18,6 +18,10 @@ internal sealed record Greeting(string From, string Text)
     private const ushort OldVersion = 1;
     private const int PrefaceBytes = 12;
     private const int MaximumBytes = 2 << 10;
+    private const byte BareFlag = 1;
+
+    /// <summary>True if the sender reads <see cref="BareFrames"/>.</summary>
+    public bool ReadsBareFrames { get; init; } = true;
 
     private static ReadOnlySpan<byte> Magic => "AkRemote"u8;
 
@@ -25,6 +29,7 @@ internal sealed record Greeting(string From, string Text)
     {
         byte[] bytes = new byte[PrefaceBytes + MaximumBytes];
         int end = Write(bytes, Write(bytes, PrefaceBytes, From), Text);
+        if (ReadsBareFrames) bytes[end++] = BareFlag;
         Magic.CopyTo(bytes);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(8), Version);
         BinaryPrimitives.WriteUInt16LittleEndian(bytes.AsSpan(10), (ushort)(end - PrefaceBytes));
@@ -54,8 +59,8 @@ internal sealed record Greeting(string From, string Text)
             };
         }
 
-        return length == rest.Length && Read(rest, 0, out int next) is { } address && Read(rest, next, out _) is { } text
-            ? new Greeting(address, text)
+        return length == rest.Length && Read(rest, 0, out int next) is { } address && Read(rest, next, out int end) is { } text
+            ? new Greeting(address, text) { ReadsBareFrames = end < rest.Length && (rest[end] & BareFlag) != 0 }
             : throw new StrangerException("sent a damaged greeting");
     }
 
@@ -70,7 +75,8 @@ internal sealed record Greeting(string From, string Text)
     private static int Write(byte[] to, int at, string text)
     {
         Encoding.UTF8.GetEncoder().Convert(
-            text, to.AsSpan(at + sizeof(ushort), (MaximumBytes / 2) - sizeof(ushort)), flush: true, out _, out int length, out _);
+            text, to.AsSpan(at + sizeof(ushort), (MaximumBytes / 2) - sizeof(ushort) - 1), flush: true,
+            out _, out int length, out _);
         BinaryPrimitives.WriteUInt16LittleEndian(to.AsSpan(at), (ushort)length);
         return at + sizeof(ushort) + length;
     }

@@ -15,6 +15,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     private readonly PeerSocket _socket;
     private readonly SendQueue _queue;
     private readonly long _limit;
+    private readonly BareFrames _bare;
     private readonly Action _tooLarge;
     private readonly Action<PeerConnection, Exception?> _ended;
     private readonly List<ArraySegment<byte>> _write = [];
@@ -25,15 +26,18 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     /// <param name="remote">The other node.</param>
     /// <param name="socket">The connection; this object disposes it.</param>
     /// <param name="limit">The largest envelope or frame, and the bytes of each kind that may wait.</param>
+    /// <param name="bare">Receives the bare frames.</param>
     /// <param name="tooLarge">Called for each received envelope or frame above the limit; it is dropped.</param>
     /// <param name="ended">Called once when the connection has ended, with the error if there was one.</param>
     public PeerConnection(
-        Address local, Address remote, PeerSocket socket, long limit, Action tooLarge, Action<PeerConnection, Exception?> ended)
+        Address local, Address remote, PeerSocket socket, long limit, BareFrames bare, Action tooLarge,
+        Action<PeerConnection, Exception?> ended)
         : base(local, remote)
     {
         _socket = socket;
         _limit = limit;
         _queue = new SendQueue(limit);
+        _bare = bare;
         _tooLarge = tooLarge;
         _ended = ended;
         ReadHandlerSource.Task.ContinueWith(
@@ -50,10 +54,11 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     public override bool Write(ByteString payload)
     {
         byte[]? frame = SideFrames.Take(payload, out int ticketAt);
-        SendResult result = _queue.Add(payload, frame, ticketAt);
-        if (result == SendResult.WaitsForSender) SameThreadExecutor.Queue(this);
-        return result != SendResult.Closed;
+        return Add(payload, frame, frame is null ? 0 : ticketAt);
     }
+
+    /// <summary>Queues a frame without an envelope. False when the connection is closed.</summary>
+    public bool WriteBare(byte[] frame) => Add(UnsafeByteOperations.UnsafeWrap(frame), null, PieceHead.BareMark);
 
     /// <summary>Closes the connection after the queue is empty, or after 5 s.</summary>
     [Obsolete("Akka.Remote calls the overload that says why.")]
@@ -65,6 +70,13 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     }
 
     void IThreadPoolWorkItem.Execute() => _ = SendAsync();
+
+    private bool Add(ByteString envelope, byte[]? frame, int ticketAt)
+    {
+        SendResult result = _queue.Add(envelope, frame, ticketAt);
+        if (result == SendResult.WaitsForSender) SameThreadExecutor.Queue(this);
+        return result != SendResult.Closed;
+    }
 
     private async Task SendAsync()
     {
@@ -93,7 +105,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
         ArrivedFrames arrived = SideFrames.Open();
         try
         {
-            PieceReader pieces = new(_limit, arrived, envelope => listener.Notify(new InboundPayload(envelope)), _tooLarge);
+            PieceReader pieces = new(_limit, arrived, envelope => listener.Notify(new InboundPayload(envelope)), _bare.Receive, _tooLarge);
             for (int inRow = 0; ;)
             {
                 ValueTask<int> receiving = _socket.ReceiveAsync(pieces.Free);

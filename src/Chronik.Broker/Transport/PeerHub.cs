@@ -23,8 +23,6 @@ namespace Chronik.Broker.Transport;
 /// </remarks>
 internal sealed class PeerHub : INodes, IDisposable
 {
-    public const int CrowdedGroups = 200;
-
     private readonly ConcurrentDictionary<NodeId, PeerLink> _links = new();
     private readonly HostedGroups _hosted = new();
     private readonly FrameReceiver _receiver;
@@ -48,7 +46,9 @@ internal sealed class PeerHub : INodes, IDisposable
         _time = time;
         _receiver = new FrameReceiver(this, _hosted, buffers);
         Meters = new PeerMeters(options.Meters, () => _links.Values.Count(link => link.IsAlive));
-        _timer = time.CreateTimer(static hub => ((PeerHub)hub!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = time == TimeProvider.System
+            ? new PingTimer(OnTimer)
+            : time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Raised on any thread when a peer is heard (true) or lost (false). Handlers must not block.</summary>
@@ -69,12 +69,6 @@ internal sealed class PeerHub : INodes, IDisposable
 
     /// <summary>The partitions that this node leads.</summary>
     public Announcements Announcements { get; } = new();
-
-    /// <summary>
-    /// True while more than <see cref="CrowdedGroups"/> are awake. A frame costs Akka.Remote more than a message costs a replica, so
-    /// elections and heartbeats then wait to share frames.
-    /// </summary>
-    public bool IsCrowded { get; set; }
 
     public TimeProvider Time => _time;
 
@@ -99,20 +93,23 @@ internal sealed class PeerHub : INodes, IDisposable
     /// <param name="control">Receives the control lane.</param>
     /// <param name="bulk">Receives the bulk lane.</param>
     /// <param name="newestLevel">The newest feature level that the node supports.</param>
-    public void Connect(NodeId node, Guid directory, ICanTell control, ICanTell bulk, int newestLevel = FeatureLevel.Newest)
+    /// <param name="sendBare">Sends a ping's frame past Akka.Remote, or returns false (<see cref="BareFrames"/>).</param>
+    public void Connect(
+        NodeId node, Guid directory, ICanTell control, ICanTell bulk, int newestLevel = FeatureLevel.Newest,
+        Func<byte[], bool>? sendBare = null)
     {
         Invariant.Require(node != Self);
         _stopping.TryRemove(node, out _); // This may be a new process; a process that stops says so again.
         if (_links.TryGetValue(node, out PeerLink? known) && known.Directory == directory)
         {
-            known.NewestLevel = newestLevel;
+            (known.NewestLevel, known.SendBare) = (newestLevel, sendBare);
             known.Redirect(control, bulk);
             known.Ping();
             return;
         }
 
         Disconnect(node);
-        PeerLink link = new(this, node, directory, control, bulk) { NewestLevel = newestLevel };
+        PeerLink link = new(this, node, directory, control, bulk) { NewestLevel = newestLevel, SendBare = sendBare };
         _links[node] = link;
         RunTimer();
         link.Ping();
@@ -198,9 +195,7 @@ internal sealed class PeerHub : INodes, IDisposable
         Invariant.Require(message.LoadCount == 0);
         if (!_links.TryGetValue(to, out PeerLink? link)) return false;
         bool isBulk = message.Entries is { Count: > 0 };
-        Urgency urgency = IsCrowded && group != PartitionId.Metadata && !IsAwaitedByProducers(message) ? Urgency.Later
-            : message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply ? Urgency.Soon
-            : Urgency.Now;
+        Urgency urgency = UrgencyOf(message, Options.IsCrowded() && group != PartitionId.Metadata);
         return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), urgency);
     }
 
@@ -214,7 +209,8 @@ internal sealed class PeerHub : INodes, IDisposable
         LeaderLocation location = new(Self, epoch, isr);
         Leaders.Set(group, location);
         Announcements.Set(group, location);
-        foreach (PeerLink link in _links.Values) link.Announce(IsCrowded ? Urgency.Later : Urgency.Soon);
+        if (Options.IsCrowded() && group != PartitionId.Metadata) return; // Each peer's next ping fetches all changes at once.
+        foreach (PeerLink link in _links.Values) link.Announce();
     }
 
     /// <summary>Tells every peer that this node leads a partition no longer.</summary>
@@ -237,8 +233,13 @@ internal sealed class PeerHub : INodes, IDisposable
         Meters.Dispose();
     }
 
-    private static bool IsAwaitedByProducers(in RaftMessage message) =>
-        message.Kind == MessageKind.AppendReply || message.Entries is { Count: > 1 } or [{ Kind: not EntryKind.NoOp }];
+    private static Urgency UrgencyOf(in RaftMessage message, bool isCrowded)
+    {
+        if (message.Entries is { Count: > 1 } or [{ Kind: not EntryKind.NoOp }]) return Urgency.Now;
+        if (!isCrowded) return message.Kind is MessageKind.Heartbeat or MessageKind.HeartbeatReply ? Urgency.Soon : Urgency.Now;
+        bool isAwaitedByClients = message.Kind is MessageKind.AppendReply or MessageKind.ReadIndex or MessageKind.ReadIndexReply;
+        return isAwaitedByClients ? Urgency.Soon : Urgency.Later;
+    }
 
     private void RunTimer()
     {

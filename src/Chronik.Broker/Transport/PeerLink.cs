@@ -47,6 +47,8 @@ internal sealed class PeerLink
         set => Volatile.Write(ref _newestLevel, value);
     }
 
+    public Func<byte[], bool>? SendBare { get; set; }
+
     public PeerMeters Meters => _hub.Meters;
 
     public PeerContact Contact { get; }
@@ -83,7 +85,7 @@ internal sealed class PeerLink
     }
 
     /// <summary>Queues the announcements that the peer has not been sent.</summary>
-    public void Announce(Urgency urgency = Urgency.Soon)
+    public void Announce()
     {
         if (!IsAlive) return;
         lock (_announcing)
@@ -92,18 +94,20 @@ internal sealed class PeerLink
             {
                 ImmutableArray<Announcement> changes = _hub.Announcements.After(_announced, ChangesAtOnce);
                 if (changes.IsEmpty) return;
-                _control.Add(new Outgoing(default, default, new LeaderChanges(_announced, changes[^1].Change, changes)), urgency);
+                _control.Add(new Outgoing(default, default, new LeaderChanges(_announced, changes[^1].Change, changes)), Urgency.Soon);
                 _announced = changes[^1].Change;
             }
         }
     }
 
-    /// <summary>Sends a ping on the control lane, where nothing waits for long.</summary>
+    /// <summary>
+    /// Sends a ping. The pings that make the contact go through Akka.Remote, and so show that Raft messages can arrive. Later ones are bare.
+    /// </summary>
     public void Ping()
     {
         (long echo, long number) = Contact.Say();
-        Ping ping = new(_hub.Now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number);
-        _control.Add(new Outgoing(default, default, ping), Urgency.Now);
+        Outgoing ping = new(default, default, new Ping(_hub.Now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number));
+        if (!IsAlive || SendBare is not { } sendBare || !_control.TrySendBeside(ping, sendBare)) _control.Add(ping, Urgency.Now);
     }
 
     public FrameHeader Header(PeerLane lane, long sentBefore) => new()

@@ -15,6 +15,12 @@ internal sealed record PeerOptions
     /// </summary>
     public long WindowBytes { get; init; } = 16 << 20;
 
+    /// <summary>
+    /// True while many groups are awake. A frame costs Akka.Remote more than a message costs a replica, so messages then wait to share
+    /// frames.
+    /// </summary>
+    public Func<bool> IsCrowded { get; init; } = () => false;
+
     public NodeMeters Meters { get; init; } = new();
 
     public int NewestLevel { get; init; } = FeatureLevel.Newest;

@@ -14,7 +14,8 @@ namespace Chronik.Broker.Transport;
 /// </summary>
 internal sealed class PeerTransport : Akka.Remote.Transport.Transport
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(1);
 
     private readonly TaskCompletionSource<IAssociationEventListener> _upstream = new();
     private readonly List<(PeerConnection Connection, string Node)> _connections = []; // With the other node's public address.
@@ -23,8 +24,10 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private readonly ILoggingAdapter _log;
     private readonly Strangers _strangers;
     private readonly BrokenLinks _broken;
+    private readonly BareFrames _bare;
     private readonly TimeSpan _patience;
     private readonly PeerTls? _tls;
+    private TaskCompletionSource _greeted = new(); // Completes, and is replaced, when another node connects.
     private Address _self = null!;
     private Socket? _listener;
 
@@ -39,6 +42,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         _strangers = new Strangers(_log);
         SideFrames.Enable(system);
         _tls = system.Settings.Setup.Get<PeerTls>() is { HasValue: true } given ? given.Value : null;
+        _bare = BareFrames.Of(system);
         _broken = BrokenLinks.Of(system);
         _broken.Broken += Disconnect;
     }
@@ -92,7 +96,9 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             Greeting answer = await Greeting.ReceiveAsync(socket, time.Token).ConfigureAwait(false)
                 ?? throw new StrangerException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
             if (answer.Text.Length > 0) throw new StrangerException($"refuses the connection: {answer.Text}");
-            return Opened(remoteAddress, end, socket);
+            PeerConnection connection = Opened(remoteAddress, end, socket);
+            if (answer.ReadsBareFrames) _bare.Add(end, connection);
+            return connection;
         }
         catch (Exception e)
         {
@@ -116,12 +122,14 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         return true;
     }
 
-    private static string HostPort(Address address) => $"{address.Host}:{address.Port}";
+    public static string HostPort(Address address) => $"{address.Host}:{address.Port}";
 
+    /// <summary>Tries seldom, because a node may be down for days. A node that starts connects here, which ends the wait.</summary>
     private async Task<PeerSocket> ConnectPatientlyAsync(Address remote, CancellationToken cancellation)
     {
-        while (true)
+        for (TimeSpan wait = FirstRetry; ; wait = LongestRetry)
         {
+            Task greeted = Volatile.Read(ref _greeted).Task;
             SocketException failure;
             try
             {
@@ -132,7 +140,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
                 failure = e;
             }
 
-            await Task.Delay(RetryInterval, cancellation).ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(wait, cancellation), greeted).ConfigureAwait(false);
             if (cancellation.IsCancellationRequested) throw failure;
         }
     }
@@ -153,7 +161,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         string tooLarge = $"sent a message that is larger than the {MaximumPayloadBytes} bytes that this node accepts, so it was dropped: "
             + "set chronik.gateway.max-request-bytes to the same value on all nodes";
         PeerConnection connection = new(
-            _self, remote, socket, MaximumPayloadBytes, () => _strangers.Report(node, tooLarge), Ended);
+            _self, remote, socket, MaximumPayloadBytes, _bare, () => _strangers.Report(node, tooLarge), Ended);
         lock (_connections)
         {
             _connections.Add((connection, node));
@@ -179,6 +187,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             wasClosed = isLast && _closedByNode.Remove(node);
         }
 
+        _bare.Remove(node, connection);
         if (isLast && Address.TryParse($"akka.{SchemeIdentifier}://{System.Name}@{node}", out Address address))
         {
             System.EventStream.Publish(new NodeDisconnected(address));
@@ -263,6 +272,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
                 IPEndPoint from = IPEndPoint.Parse(end);
                 Address remote = new(SchemeIdentifier, System.Name, $"{from.Address}", from.Port);
                 upstream.Notify(new InboundAssociation(Opened(remote, greeting.From, socket)));
+                Interlocked.Exchange(ref _greeted, new TaskCompletionSource()).SetResult();
             }
         }
         catch (Exception e)

@@ -24,6 +24,7 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
 
     private readonly PeerHub _hub;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
+    private readonly BareFrames _bare = BareFrames.Of(Context.System);
     private readonly IActorRef _self;
     private readonly HashSet<NodeId> _lost = []; // Lost nodes that were logged.
 
@@ -38,9 +39,17 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => _hub.LivenessChanged += Noticed;
+    protected override void PreStart()
+    {
+        _hub.LivenessChanged += Noticed;
+        _bare.Receiver = _hub.Receive;
+    }
 
-    protected override void PostStop() => _hub.LivenessChanged -= Noticed;
+    protected override void PostStop()
+    {
+        _hub.LivenessChanged -= Noticed;
+        _bare.Receiver = null;
+    }
 
     private void Noticed(NodeId node, bool isAlive) => _self.Tell(new PeerStatus(node, !isAlive), ActorRefs.NoSender);
 

@@ -10,7 +10,13 @@ namespace Chronik.Broker.Transport;
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
 internal readonly struct PieceHead
 {
+    /// <summary>The <see cref="TicketAt"/> of a bare frame.</summary>
+    public const int BareMark = 1;
+
     public static readonly int Bytes = Unsafe.SizeOf<PieceHead>();
+
+    /// <summary>True if the piece has a frame in the place of the envelope (<see cref="BareFrames"/>).</summary>
+    public bool IsBare => Frame == 0 && TicketAt == BareMark;
 
     /// <summary>Bytes of the envelope after this header; 0 when the piece continues a frame.</summary>
     public int Envelope { get; init; }

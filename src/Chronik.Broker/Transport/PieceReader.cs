@@ -10,8 +10,10 @@ namespace Chronik.Broker.Transport;
 /// <param name="limit">The largest envelope or frame.</param>
 /// <param name="arrived">Keeps whole frames until the serializer collects them.</param>
 /// <param name="received">Called for every whole envelope, in the order of its kind.</param>
+/// <param name="receivedBare">Called for every bare frame.</param>
 /// <param name="tooLarge">Called for each envelope or frame that is skipped.</param>
-internal sealed class PieceReader(long limit, ArrivedFrames arrived, Action<ByteString> received, Action tooLarge)
+internal sealed class PieceReader(
+    long limit, ArrivedFrames arrived, Action<ByteString> received, Action<byte[]> receivedBare, Action tooLarge)
 {
     private const int Direct = 8 << 10; // If at least so many bytes are missing, they are received in their final place, without a copy.
 
@@ -124,7 +126,8 @@ internal sealed class PieceReader(long limit, ArrivedFrames arrived, Action<Byte
     private void End()
     {
         _isInPiece = false;
-        if (_head.Frame == 0 && _envelope is not null) received(UnsafeByteOperations.UnsafeWrap(_envelope));
+        if (_head.IsBare && _envelope is not null) receivedBare(_envelope);
+        else if (_head.Frame == 0 && _envelope is not null) received(UnsafeByteOperations.UnsafeWrap(_envelope));
         if (_frameBytes == 0 || _frameFilled < _frameBytes) return;
         (byte[]? frame, byte[]? envelope) = (_frame, _frameEnvelope);
         _frame = _frameEnvelope = null;

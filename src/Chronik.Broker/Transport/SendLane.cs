@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Chronik.Model;
 using Chronik.Raft;
@@ -104,6 +105,15 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
         Send();
     }
 
+    /// <summary>Sends one message in a frame of its own, another way. It may overtake the lane's messages.</summary>
+    public bool TrySendBeside(in Outgoing message, Func<byte[], bool> send)
+    {
+        byte[] frame = FrameOf([message], FrameFormat.HeaderBytes + message.Bytes);
+        if (!send(frame)) return false;
+        link.Meters.Sent(lane, frame.Length);
+        return true;
+    }
+
     /// <summary>Runs on the thread pool.</summary>
     void IThreadPoolWorkItem.Execute()
     {
@@ -186,13 +196,20 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
             int bytes = FrameFormat.HeaderBytes + _taken[first].Bytes;
             int end = first + 1;
             while (end < _taken.Count && bytes + _taken[end].Bytes <= frameBytes) bytes += _taken[end++].Bytes;
-            byte[] frame = GC.AllocateUninitializedArray<byte>(bytes);
-            FrameWriter writer = new(frame.AsSpan(FrameFormat.HeaderBytes));
-            for (; first < end; first++) _taken[first].Write(ref writer);
-            FrameFormat.Seal(frame, link.Header(lane, _sentBytes));
+            byte[] frame = FrameOf(CollectionsMarshal.AsSpan(_taken)[first..end], bytes);
+            first = end;
             Volatile.Write(ref _sentBytes, _sentBytes + bytes);
             Peer.Tell(new PeerFrame(frame), ActorRefs.NoSender);
             link.Meters.Sent(lane, bytes);
         }
+    }
+
+    private byte[] FrameOf(ReadOnlySpan<Outgoing> messages, int bytes)
+    {
+        byte[] frame = GC.AllocateUninitializedArray<byte>(bytes);
+        FrameWriter writer = new(frame.AsSpan(FrameFormat.HeaderBytes));
+        foreach (ref readonly Outgoing message in messages) message.Write(ref writer);
+        FrameFormat.Seal(frame, link.Header(lane, SentBytes));
+        return frame;
     }
 }

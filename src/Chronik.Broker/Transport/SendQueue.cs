@@ -29,7 +29,7 @@ internal sealed class SendQueue(long limit)
     private const int SmallEnvelope = 4 << 10; // Copied behind its header. A larger envelope is written from its own buffer.
 
     private readonly Lock _lock = new();
-    private readonly Queue<ByteString> _envelopes = new();
+    private readonly Queue<(ByteString Bytes, int TicketAt)> _envelopes = new();
     private readonly Queue<SideFrame> _frames = new();
     private readonly byte[] _heads = new byte[32 << 10];
     private long _envelopeBytes;
@@ -38,6 +38,7 @@ internal sealed class SendQueue(long limit)
     private bool _isSending;
     private bool _isClosed;
 
+    /// <param name="ticketAt">Without a frame: 0, or <see cref="PieceHead.BareMark"/>.</param>
     public SendResult Add(ByteString envelope, byte[]? frame, int ticketAt)
     {
         lock (_lock)
@@ -46,7 +47,7 @@ internal sealed class SendQueue(long limit)
             if (frame is null)
             {
                 if (_envelopeBytes > 0 && _envelopeBytes + envelope.Length > limit) return SendResult.Dropped;
-                _envelopes.Enqueue(envelope);
+                _envelopes.Enqueue((envelope, ticketAt));
                 _envelopeBytes += envelope.Length;
             }
             else
@@ -79,10 +80,10 @@ internal sealed class SendQueue(long limit)
         lock (_lock)
         {
             Writing writing = new(write, _heads);
-            while (writing.HasRoom && _envelopes.TryDequeue(out ByteString? envelope))
+            while (writing.HasRoom && _envelopes.TryDequeue(out (ByteString Bytes, int TicketAt) envelope))
             {
-                _envelopeBytes -= envelope.Length;
-                writing.Add(new PieceHead { Envelope = envelope.Length }, envelope);
+                _envelopeBytes -= envelope.Bytes.Length;
+                writing.Add(new PieceHead { Envelope = envelope.Bytes.Length, TicketAt = envelope.TicketAt }, envelope.Bytes);
             }
 
             for (int left = WriteBytes; left > 0 && writing.HasRoom && _frames.TryPeek(out SideFrame frame);)

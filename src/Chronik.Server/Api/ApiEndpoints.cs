@@ -8,7 +8,7 @@ internal static class ApiEndpoints
 {
     public const string Prefix = "/api";
 
-    private const string Version = "/api/v1/";
+    public const string Version = "/api/v1/";
 
     public static async Task RespondAsync(ChronikHost host, HttpContext context)
     {

@@ -18,6 +18,8 @@ internal sealed class NodeReporter(
 
     private const int TransfersMax = 100;
 
+    private static readonly Lazy<DateTime> StartTime = new(() => Process.GetCurrentProcess().StartTime);
+
     /// <summary>Answers a question. Ignores parts of it that only newer versions know.</summary>
     public async Task<JsonElement> AnswerAsync(JsonElement question)
     {
@@ -47,7 +49,7 @@ internal sealed class NodeReporter(
         return new NodeReport
         {
             Version = typeof(NodeReporter).Assembly.GetName().Version?.ToString(3) ?? "",
-            UptimeSeconds = (long)(DateTime.Now - Process.GetCurrentProcess().StartTime).TotalSeconds,
+            UptimeSeconds = (long)(DateTime.Now - StartTime.Value).TotalSeconds,
             Clock = DateTimeOffset.UtcNow.ToUnixTimeSeconds(),
             Problem = host.WhyNotReady ?? host.Remark,
             Directory = status.DataDirectory,

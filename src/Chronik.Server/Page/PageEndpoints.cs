@@ -15,11 +15,12 @@ internal static class PageEndpoints
     /// <summary>True if a path belongs to the page.</summary>
     public static bool Has(PathString path) => path == "/" || path.Value!.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>True if a path is that of a file. Files have no data of the cluster.</summary>
+    /// <summary>True if a path is that of a file, which every user of the console may load.</summary>
     public static bool IsFile(PathString path) => path == "/" || (Has(path) && Path.HasExtension(path.Value));
 
     /// <summary>Answers a request. Data requests get 503 while the node is starting.</summary>
-    public static async Task RespondAsync(ClusterPage? cluster, HttpContext context)
+    /// <param name="sendPage">Sends the page at "/".</param>
+    public static async Task RespondAsync(ClusterPage? cluster, HttpContext context, Func<Task> sendPage)
     {
         (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
 
@@ -36,9 +37,13 @@ internal static class PageEndpoints
             response.StatusCode = StatusCodes.Status405MethodNotAllowed;
             response.Headers.Allow = "GET";
         }
+        else if (request.Path == "/")
+        {
+            await sendPage().ConfigureAwait(false);
+        }
         else if (IsFile(request.Path))
         {
-            string name = request.Path == "/" ? "page.html" : request.Path.Value![Prefix.Length..];
+            string name = request.Path.Value![Prefix.Length..];
             if (!await PageFiles.TrySendAsync(name, context).ConfigureAwait(false)) response.StatusCode = StatusCodes.Status404NotFound;
         }
         else if (cluster is null)

@@ -14,6 +14,9 @@ internal static class PageFiles
 
     private static readonly ConcurrentDictionary<string, PageFile> Loaded = new();
 
+    /// <summary>The HTML of the console, with an empty place for the first answers.</summary>
+    public static byte[] Page { get; } = Read("page.html")!;
+
     /// <summary>Sends a file, or 304 if the browser has it already. Returns false if there is no such file.</summary>
     public static async Task<bool> TrySendAsync(string name, HttpContext context)
     {

@@ -41,7 +41,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         _system = ActorSystem.Create($"node-{id}", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
         _ticker = new Ticker(options.Time, options.TickInterval);
         _meters = new PartitionMeters(Storage.Meters, id, _local);
-        PeerOptions peers = new() { NewestLevel = options.Level, Meters = Storage.Meters };
+        PeerOptions peers = new() { NewestLevel = options.Level, Meters = Storage.Meters, IsCrowded = () => _ticker.IsCrowded };
         Hub = new PeerHub(id, directory, options.Time, Buffers, peers);
         Hub.Form(ReplicaCluster.ClusterId);
         ChronikPersistence.Install(_system, Storage, Buffers);

@@ -24,6 +24,7 @@ public sealed class PeerHubTests : TestKit
     private readonly PeerHub _two;
     private readonly TestLink _toTwo;
     private readonly TestLink _toOne;
+    private bool _isCrowded;
 
     public PeerHubTests()
         : base(ChronikNode.DefaultConfig())
@@ -340,7 +341,7 @@ public sealed class PeerHubTests : TestKit
         await ConnectAsync();
         IgnoreMessages<PeerStatus>();
         _two.Register(Group, TestActor, [One]);
-        _one.IsCrowded = true;
+        _isCrowded = true;
         for (int term = 1; term <= 2; term++)
         {
             Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(term) }));
@@ -380,7 +381,7 @@ public sealed class PeerHubTests : TestKit
 
     private PeerHub Hub(NodeId id, PeerOptions? options = null)
     {
-        PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options ?? new PeerOptions());
+        PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options ?? new PeerOptions { IsCrowded = () => _isCrowded });
         hub.Form("test");
         return hub;
     }

@@ -17,7 +17,7 @@ public sealed class SendQueueTests
     private readonly PieceReader _reader;
     private int _tooLarge;
 
-    public SendQueueTests() => _reader = new PieceReader(Limit, _arrived, Received, () => _tooLarge++);
+    public SendQueueTests() => _reader = new PieceReader(Limit, _arrived, Received, _ => Assert.Fail("a bare frame"), () => _tooLarge++);
 
     [Theory]
     [InlineData(1)]

@@ -42,7 +42,7 @@ public sealed class PageTests(ConsoleBroker broker)
     {
         long bytes = 0;
         string html = await broker.Api.Http.GetStringAsync("/");
-        foreach (string path in Regex.Matches(html, "\"(page/[^\"]*)\"").Select(link => $"/{link.Groups[1].Value}").Append("/"))
+        foreach (string path in Regex.Matches(html, "\"(page/[^\"]*)\"").Select(link => $"/{link.Groups[1].Value}"))
         {
             using HttpResponseMessage first = await broker.Api.SendAsync("GET", path, null, ("Accept-Encoding", "gzip"));
             Assert.Equal(["gzip"], first.Content.Headers.ContentEncoding);

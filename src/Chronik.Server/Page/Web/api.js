@@ -28,21 +28,8 @@ export async function request({ method = 'GET', path, params, body, signal }) {
 
 export const ask = async asked => (await request(asked)).json();
 
-const early = new Map();
-
-/** Sends the first request of a view before that view is drawn. The view's usePolled takes the answer. */
-export function askEarly(path, params) {
-  const answer = ask({ path, params });
-  answer.catch(() => { /* The view shows the failure. */ });
-  early.set(urlOf(path, params), answer);
-  return answer;
-}
-
-function takeEarly(url) {
-  const answer = early.get(url);
-  early.delete(url);
-  return answer;
-}
+/** The answers that came with the page. Only the first view uses them, because they get old. */
+export const firstAnswers = new Map(Object.entries(JSON.parse(document.getElementById('answers').textContent)));
 
 /** The lines of an answer, as many at a time as have arrived. */
 export async function* lines(asked) {
@@ -62,30 +49,32 @@ export const refresh = () => dispatchEvent(new Event('refresh'));
  * parameters are loading. A path of null asks nothing.
  */
 export function usePolled(path, params, seconds = 3) {
-  const [state, setState] = useState({});
+  const first = firstAnswers.get(path + query(params));
+  const [state, setState] = useState(first ? { path, data: first, at: Date.now() } : {});
   useLayoutEffect(() => {
     if (path === null) return;
     let timer, running;
+    const wake = () => document.hidden || load();
     const load = async () => {
       clearTimeout(timer);
       running?.abort();
       const { signal } = running = new AbortController();
       try {
-        const data = await (takeEarly(urlOf(path, params)) ?? ask({ path, params, signal }));
+        const data = await ask({ path, params, signal });
         if (!signal.aborted) setState({ path, data, at: Date.now() });
       } catch (error) {
         if (!signal.aborted) setState(old => old.path === path && !(error.status < 500) ? { ...old, error } : { path, error });
         if (error.status === 401) return; // Each request would ask for the password again.
       }
-      if (!signal.aborted) timer = setTimeout(() => document.hidden || load(), seconds * 1000);
+      if (!signal.aborted) timer = setTimeout(wake, seconds * 1000);
     };
-    const wake = () => document.hidden || load();
-    load();
+    if (first) timer = setTimeout(wake, seconds * 1000);
+    else load();
     addEventListener('refresh', load);
     addEventListener('visibilitychange', wake);
     return () => {
       clearTimeout(timer);
-      running.abort();
+      running?.abort();
       removeEventListener('refresh', load);
       removeEventListener('visibilitychange', wake);
     };

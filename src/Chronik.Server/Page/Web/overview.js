@@ -1,7 +1,7 @@
 // The first page: how the cluster is, and the ways to its topics and groups. A fresh broker helps with the first record.
 import { html } from './preact.js';
 import { link } from './address.js';
-import { askEarly, usePolled } from './api.js';
+import { usePolled } from './api.js';
 import { ClusterCharts } from './charts.js';
 import { count } from './format.js';
 import { GroupTable } from './groups.js';
@@ -33,14 +33,9 @@ function Welcome({ session }) {
     </section>`;
 }
 
+// FirstView.cs sends the answers to these two requests with the page.
 const largest = { order: 'records', limit: 5 };
 const slowest = { order: 'lag', limit: 5 };
-
-/** Lets the broker collect the overview's figures while the browser draws the page. */
-export function prepareOverview(session) {
-  if (!session.refusal) askEarly('topics', largest);
-  askEarly('groups', slowest);
-}
 
 export function Overview({ session, cluster }) {
   const topics = usePolled(session.refusal ? null : 'topics', largest);

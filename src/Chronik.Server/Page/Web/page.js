@@ -1,13 +1,13 @@
 // The frame of the console: the navigation, the keyboard, and the view that the address names.
 import { html, render, useLayoutEffect, useRef, useState } from './preact.js';
 import { go, link, useAddress } from './address.js';
-import { askEarly, usePolled } from './api.js';
+import { firstAnswers, usePolled } from './api.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { findings } from './health.js';
 import { Nodes } from './nodes.js';
-import { Overview, prepareOverview } from './overview.js';
+import { Overview } from './overview.js';
 import { Partitions } from './partitions.js';
 import { Badge, Dialog, Heading, isTyping, Loaded } from './parts.js';
 import { Rights } from './rights.js';
@@ -129,11 +129,5 @@ function Console() {
     </main>`;
 }
 
-function prepare(session) {
-  if (isOperator(session)) askEarly('cluster');
-  if (['', '#/'].includes(location.hash)) prepareOverview(session);
-}
-
-const show = () => render(html`<${Console} />`, document.getElementById('console'));
-
-askEarly('session').then(prepare).then(show, show);
+render(html`<${Console} />`, document.getElementById('console'));
+firstAnswers.clear();

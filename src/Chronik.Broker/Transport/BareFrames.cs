@@ -1,0 +1,37 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+
+namespace Chronik.Broker.Transport;
+
+/// <summary>
+/// Carries pings on Akka.Remote's connections, but without its envelopes and actors. Those cost several times as much as the system calls,
+/// and an idle node does little else. A bare frame may overtake other messages. Thread-safe.
+/// </summary>
+internal sealed class BareFrames : IExtension
+{
+    // The connections that this node opened, by HOST:PORT, if the other end reads bare frames.
+    private readonly ConcurrentDictionary<string, PeerConnection> _connections = new(StringComparer.Ordinal);
+
+    /// <summary>Takes the frames that arrive, on the connection's thread. Without a receiver they are dropped.</summary>
+    public Action<PeerFrame>? Receiver { get; set; }
+
+    public static BareFrames Of(ActorSystem system) => system.WithExtension<BareFrames, Provider>();
+
+    /// <summary>A way to send frames to a node. It returns false while there is no such connection.</summary>
+    public Func<byte[], bool> To(Address address)
+    {
+        string node = PeerTransport.HostPort(address);
+        return frame => _connections.TryGetValue(node, out PeerConnection? connection) && connection.WriteBare(frame);
+    }
+
+    public void Add(string node, PeerConnection connection) => _connections[node] = connection;
+
+    public void Remove(string node, PeerConnection connection) => _connections.TryRemove(KeyValuePair.Create(node, connection));
+
+    public void Receive(byte[] frame) => Receiver?.Invoke(new PeerFrame(frame));
+
+    public sealed class Provider : ExtensionIdProvider<BareFrames>
+    {
+        public override BareFrames CreateExtension(ExtendedActorSystem system) => new();
+    }
+}

@@ -1,0 +1,76 @@
+namespace Chronik.Broker.Transport;
+
+/// <summary>
+/// A repeating timer on a thread of its own. .NET's timers wake three threads for each round, which was a third of an idle node's work.
+/// Thread-safe.
+/// </summary>
+/// <remarks>
+/// Rounds are left out while the thread pool is stuck. The node serves no client then, so its peers must count it as lost.
+/// </remarks>
+/// <param name="round">Runs on the timer's thread.</param>
+/// <param name="pool">The thread pool's waiting and completed work items.</param>
+internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> pool) : ITimer
+{
+    private const int RoundsUntilStuck = 3;
+
+    private readonly object _gate = new();
+    private TimeSpan _period = Timeout.InfiniteTimeSpan;
+    private Thread? _thread;
+    private bool _isDisposed;
+
+    public PingTimer(Action round)
+        : this(round, () => (ThreadPool.PendingWorkItemCount, ThreadPool.CompletedWorkItemCount))
+    {
+    }
+
+    /// <param name="dueTime">Ignored: the first round comes after one period.</param>
+    public bool Change(TimeSpan dueTime, TimeSpan period)
+    {
+        lock (_gate)
+        {
+            _period = period;
+            Monitor.Pulse(_gate);
+            if (_thread is null && !_isDisposed) (_thread = new Thread(Run) { Name = "chronik-pings", IsBackground = true }).Start();
+            return !_isDisposed;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            Monitor.Pulse(_gate);
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Dispose();
+        return default;
+    }
+
+    private void Run()
+    {
+        for ((long doneBefore, int stuck) = (-1, 0); Wait();)
+        {
+            (long waiting, long done) = pool();
+            (doneBefore, stuck) = (done, waiting > 0 && done == doneBefore ? stuck + 1 : 0);
+            if (stuck < RoundsUntilStuck) round();
+        }
+    }
+
+    /// <summary>Waits for the next round; false when the timer is disposed.</summary>
+    private bool Wait()
+    {
+        lock (_gate)
+        {
+            while (!_isDisposed && Monitor.Wait(_gate, _period))
+            {
+                // The period has changed, and begins again.
+            }
+
+            return !_isDisposed;
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.IO.Compression;
+using System.Text.Json;
+using Chronik.Metadata;
+using Chronik.Server.Api;
+using Chronik.Server.Hosting;
+using Chronik.Server.Page;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Primitives;
+
+namespace Chronik.Server;
+
+/// <summary>
+/// Serves the console's page together with the API's answers for its first view. A browser needs longer for a request than the broker
+/// does, and would send these in two rounds. The answers pass the API's own checks, as requests of the same caller.
+/// </summary>
+internal static class FirstView
+{
+    // The browser needs about so long for the files that the page's head names. The console itself asks for an answer that comes later.
+    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(80);
+
+    public static async Task SendAsync(ChronikHost host, HttpContext context)
+    {
+        // As page.js and overview.js ask. Without the right, a request for the cluster would leave a refusal in the audit log.
+        List<string> addresses = ["session", "topics?order=records&limit=5", "groups?order=lag&limit=5"];
+        if (HttpCaller.Of(context).Sees(AclResourceType.Cluster, AclRule.ClusterName)) addresses.Add("cluster");
+        Task<JsonElement?>[] answers = [.. addresses.Select(address => AskAsync(host, RequestLike(context, address)))];
+
+        HttpResponse response = context.Response;
+        response.ContentType = "text/html; charset=utf-8";
+        response.Headers.CacheControl = "no-store";
+        await using GZipStream? packed =
+            PageFiles.TakesGzip(context.Request) ? new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : null;
+        if (packed is not null) response.Headers.ContentEncoding = "gzip";
+        Stream body = packed ?? response.Body;
+        ReadOnlyMemory<byte> page = PageFiles.Page;
+        int place = page.Span.IndexOf("{}</script>"u8);
+        await body.WriteAsync(page[..place], context.RequestAborted);
+        await body.FlushAsync(context.RequestAborted);
+        await Task.WhenAny(Task.WhenAll(answers), Task.Delay(Patience, context.RequestAborted));
+        await body.WriteAsync(Together(addresses, answers), context.RequestAborted);
+        await body.WriteAsync(page[(place + "{}".Length)..], context.RequestAborted);
+    }
+
+    /// <summary>The writer escapes the characters of HTML, so a name cannot end the element.</summary>
+    private static byte[] Together(List<string> addresses, Task<JsonElement?>[] answers)
+    {
+        using MemoryStream json = new();
+        using (Utf8JsonWriter writer = new(json))
+        {
+            writer.WriteStartObject();
+            foreach ((string address, Task<JsonElement?> answer) in addresses.Zip(answers))
+            {
+                if (answer is not { IsCompletedSuccessfully: true, Result: { } value }) continue;
+                writer.WritePropertyName(address);
+                value.WriteTo(writer);
+            }
+
+            writer.WriteEndObject();
+        }
+
+        return json.ToArray();
+    }
+
+    /// <summary>Copies the caller's facts, because the answer may come after the page's request has ended.</summary>
+    private static DefaultHttpContext RequestLike(HttpContext page, string address)
+    {
+        DefaultHttpContext copy = new();
+        foreach (KeyValuePair<string, StringValues> header in page.Request.Headers) copy.Request.Headers.Add(header);
+        copy.Request.Headers.AcceptEncoding = default;
+        (copy.Request.Method, copy.Request.Scheme) = (HttpMethods.Get, page.Request.Scheme);
+        string[] parts = address.Split('?');
+        copy.Request.Path = ApiEndpoints.Version + parts[0];
+        if (parts is [_, var query]) copy.Request.QueryString = new QueryString($"?{query}");
+        copy.Connection.RemoteIpAddress = page.Connection.RemoteIpAddress;
+        copy.Connection.LocalIpAddress = page.Connection.LocalIpAddress;
+        copy.Features.Set(page.Features.Get<ITlsConnectionFeature>());
+        return copy;
+    }
+
+    /// <summary>Null for a refusal.</summary>
+    private static Task<JsonElement?> AskAsync(ChronikHost host, HttpContext request) => Task.Run<JsonElement?>(async () =>
+    {
+        using MemoryStream body = new();
+        request.Response.Body = body;
+        await ApiEndpoints.RespondAsync(host, request);
+        return request.Response.StatusCode == StatusCodes.Status200OK ? JsonElement.Parse(body.ToArray()) : null;
+    });
+}
