@@ -10,6 +10,10 @@ namespace Chronik.Broker;
 /// Akka's scheduler, on .NET's timers (akka.scheduler.implementation). These sleep until the next one is due, while Akka's own scheduler
 /// wakes up 100 times a second. Actions run on the thread pool. Thread-safe.
 /// </summary>
+/// <remarks>
+/// Actions that repeat in whole seconds move to the same moment of the second, so that an idle node wakes once for all of them. For that,
+/// the first interval of such an action is up to half a second shorter or longer.
+/// </remarks>
 internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log)
     : SchedulerBase(scheduler, log), IDateTimeOffsetNowTimeProvider, IDisposable
 {
@@ -84,6 +88,12 @@ internal sealed class SystemTimerScheduler(Config scheduler, ILoggingAdapter log
                 _timer.Dispose();
                 _cancellation.Unregister();
                 if (_scheduler._isDisposed) return;
+            }
+
+            if (_interval > TimeSpan.Zero && _interval < Longest && _interval.Ticks % TimeSpan.TicksPerSecond == 0)
+            {
+                long offMs = ((Environment.TickCount64 + 500) % 1000) - 500;
+                _timer.Change(_interval - TimeSpan.FromMilliseconds(offMs), _interval);
             }
 
             try

@@ -33,7 +33,7 @@ internal sealed class NodeMetrics : IDisposable
     private readonly ChronikNode _node;
     private readonly RequestDelegate _scrape;
     private readonly Histogram<double> _dispatcherDelay;
-    private readonly Timer _probe;
+    private readonly ICancelable _probe;
 
     public NodeMetrics(
         ChronikHost host, ChronikNode node, NodeStorage storage, GatewayServices gateway, ChronikOptions options, BufferPool buffers,
@@ -71,7 +71,7 @@ internal sealed class NodeMetrics : IDisposable
         _dispatcherDelay = _meter.CreateDurationHistogram(
             "chronik.dispatcher.delay", "Seconds that work waits for a thread of the actors' dispatcher, measured once a second.");
         MessageDispatcher dispatcher = system.Dispatchers.DefaultGlobalDispatcher;
-        _probe = new Timer(_ => Probe(dispatcher), null, ProbeInterval, ProbeInterval);
+        _probe = system.Scheduler.Advanced.ScheduleRepeatedlyCancelable(ProbeInterval, ProbeInterval, () => Probe(dispatcher));
         MeterProviderBuilder builder = Sdk.CreateMeterProviderBuilder().AddMeter("Chronik.*").AddMeter("System.Runtime")
             .AddPrometheusExporter(exporter => exporter.TargetInfoEnabled = false)
             .AddView(instrument => storage.Meters.Owns(instrument) || instrument.Meter.Name == "System.Runtime"
@@ -116,7 +116,7 @@ internal sealed class NodeMetrics : IDisposable
 
     public void Dispose()
     {
-        _probe.Dispose();
+        _probe.Cancel();
         _provider.Dispose();
         _meter.Dispose();
     }
