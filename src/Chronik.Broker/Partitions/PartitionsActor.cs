@@ -331,7 +331,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     void IReplicaRepairs.LookAgain(PartitionId group, string reason, TimeSpan after) =>
         Timers.StartSingleTimer((nameof(AskAgain), group), new AskAgain(group, reason), after);
 
-    /// <summary>A snapshot lists all replicas. So it waits for events in proportion, or creating replicas would take quadratic time.</summary>
+    /// <summary>A snapshot lists all replicas, so more replicas need more events. Otherwise creation takes quadratic time.</summary>
     private void SnapshotNowAndThen()
     {
         if (LastSequenceNr - _snapshotAt < Math.Max(EventsPerSnapshot, _replicas.Assigned.Count / 2)) return;

@@ -101,7 +101,7 @@ internal sealed class PeerLink
     }
 
     /// <summary>
-    /// Sends a ping. The pings that make the contact go through Akka.Remote, and so show that Raft messages can arrive. Later ones are bare.
+    /// The pings that make the contact go through Akka.Remote, and so show that Raft messages can arrive. Later ones are bare.
     /// </summary>
     public void Ping()
     {

@@ -355,6 +355,27 @@ public sealed class PeerHubTests : TestKit
     }
 
     [Fact]
+    public async Task Bare_pings_keep_a_contact_but_do_not_make_one()
+    {
+        int bare = 0;
+        int lost = 0;
+        TestLink broken = new(() => _two) { Damage = _ => throw new IOException($"injected loss {Interlocked.Increment(ref lost)}") };
+        _one.Connect(Two, _two.Directory, broken, broken, sendBare: SendBare);
+        _two.Connect(One, _one.Directory, _toOne, _toOne);
+        await NodeFixture.UntilAsync(() => Volatile.Read(ref lost) > 3);
+        Assert.Equal((0, false), (bare, _two.IsAlive(One)));
+        _one.Connect(Two, _two.Directory, _toTwo, _toTwo, sendBare: SendBare);
+        await NodeFixture.UntilAsync(() => Volatile.Read(ref bare) > 20 && _two.IsAlive(One)); // Twice the silence limit.
+
+        bool SendBare(byte[] frame)
+        {
+            Interlocked.Increment(ref bare);
+            _two.Receive(new PeerFrame(frame));
+            return true;
+        }
+    }
+
+    [Fact]
     public async Task A_failed_send_does_not_affect_later_frames()
     {
         await ConnectAsync();

@@ -47,6 +47,34 @@ public sealed class PeerTransportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_bare_frame_passes_Akka_by_while_the_connection_is_open()
+    {
+        Channel<byte[]> bare = Channel.CreateUnbounded<byte[]>();
+        BareFrames.Of(_two.Transport.System).Receiver = frame => bare.Writer.TryWrite(frame.Bytes);
+        Func<byte[], bool> send = BareFrames.Of(_one.Transport.System).To(_two.Address);
+        Assert.False(send([1]));
+        (TransportEnd.End from, TransportEnd.End to) = await _one.ConnectAsync(_two);
+        from.Send(2);
+        Assert.True(send([3]));
+        from.Send(4);
+        Assert.Equal([2], await to.NextAsync());
+        Assert.Equal([4], await to.NextAsync());
+        Assert.True(bare.Reader.TryRead(out byte[]? arrived));
+        Assert.Equal([3], arrived);
+        from.Handle.Disassociate("the test ends it", NoLogger.Instance);
+        Assert.False(send([5]));
+    }
+
+    [Fact]
+    public async Task An_older_node_gets_no_bare_frames()
+    {
+        using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
+        Address node = _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port);
+        using Socket connection = await ConnectWithoutFlagsAsync(port, node);
+        Assert.False(BareFrames.Of(_one.Transport.System).To(node)([1]));
+    }
+
+    [Fact]
     public async Task A_frame_of_100_MiB_arrives_and_so_does_an_envelope()
     {
         (TransportEnd.End from, TransportEnd.End to) = await _one.ConnectAsync(_two);
@@ -257,16 +285,23 @@ public sealed class PeerTransportTests : IAsyncLifetime
     {
         using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
         Address node = _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port);
-        Task<AssociationHandle> connecting = _one.Transport.Associate(node);
-        using Socket connection = await port.AcceptAsync();
-        await connection.ReceiveAsync(new byte[1_000]);
-        byte[] welcome = [.. "AkRemote"u8, 2, 0, 4, 0, 0, 0, 0, 0];
-        await connection.SendAsync(welcome);
-        _ = new TransportEnd.End(await connecting, reads: true);
+        using Socket connection = await ConnectWithoutFlagsAsync(port, node);
         port.Dispose();
         if (!closes) connection.LingerState = new LingerOption(enable: true, seconds: 0);
         connection.Close();
         return node.WithProtocol($"akka.{node.Protocol}");
+    }
+
+    /// <summary>Connects to a port, and answers there with the greeting of a node of level 3. Returns that node's end.</summary>
+    private async Task<Socket> ConnectWithoutFlagsAsync(Socket port, Address node)
+    {
+        Task<AssociationHandle> connecting = _one.Transport.Associate(node);
+        Socket connection = await port.AcceptAsync();
+        await connection.ReceiveAsync(new byte[1_000]);
+        byte[] welcome = [.. "AkRemote"u8, 2, 0, 4, 0, 0, 0, 0, 0];
+        await connection.SendAsync(welcome);
+        _ = new TransportEnd.End(await connecting, reads: true);
+        return connection;
     }
 
     private async Task<TcpClient> ClientAsync()

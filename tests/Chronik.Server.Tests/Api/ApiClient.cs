@@ -63,6 +63,18 @@ internal sealed class ApiClient : IDisposable
         return ([.. records.Where(record => record.ValueKind == JsonValueKind.Object)], lines[^1].At("progress"));
     }
 
+    /// <summary>Loads the console's page until it brings these answers along. A busy broker leaves out those that are late.</summary>
+    public async Task<JsonElement> FirstAnswersAsync(params string[] addresses)
+    {
+        using CancellationTokenSource patience = new(TestCluster.Patience);
+        while (true)
+        {
+            string page = await Http.GetStringAsync("/", patience.Token);
+            JsonElement answers = JsonElement.Parse(page.Split("type=\"application/json\">")[1].Split("</script>")[0]);
+            if (addresses.All(address => answers.TryGetProperty(address, out _))) return answers;
+        }
+    }
+
     public void Dispose() => Http.Dispose();
 
     private async Task<string> TextAsync(string method, string path, object? body)

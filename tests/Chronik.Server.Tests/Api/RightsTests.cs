@@ -16,6 +16,8 @@ namespace Chronik.Server.Tests.Api;
 [Collection(nameof(ConsoleBroker))]
 public sealed class RightsTests(ConsoleBroker shared)
 {
+    private const string LargestTopics = "topics?order=records&limit=5";
+
     [Fact]
     public async Task Each_route_needs_a_login_and_the_right_that_Kafka_demands()
     {
@@ -69,6 +71,9 @@ public sealed class RightsTests(ConsoleBroker shared)
             new AlterQuotas([new QuotaAlteration([new("user", "alice")], [new("producer_byte_rate", 2048)])]), TestCluster.Patience);
         Assert.Equal("on 3 User:admin", (await admin.GetAsync("rights")).Texts("mode", "total", "superUsers.0"));
         Assert.Equal("alice 2048", (await admin.GetAsync("quotas")).Texts("rows.0.user", "rows.0.limits.producer_byte_rate"));
+        JsonElement first = await alice.FirstAnswersAsync(LargestTopics, "groups?order=lag&limit=5");
+        Assert.Equal(["open", "seen"], first.GetProperty(LargestTopics).Items("rows").Select(row => row.Text("name")));
+        Assert.DoesNotMatch("secret|\"cluster\"", first.GetRawText());
         if (Page.Chromium.Path is not null) await ShowsOnlyWhatIsAllowedAsync(broker.Host);
 
         // Describe on the cluster opens the operators' lists, but not the topics in them.
@@ -85,6 +90,8 @@ public sealed class RightsTests(ConsoleBroker shared)
         await guesser.RefusedAsync(HttpStatusCode.Unauthorized, "GET", "topics/secret/records");
         Assert.Single((await user.SearchAsync("secret")).Records);
         Assert.Equal("up", (await stranger.GetAsync("nodes")).Text("0.state"));
+        await user.FirstAnswersAsync(LargestTopics);
+        Assert.False((await stranger.FirstAnswersAsync("session", "cluster")).TryGetProperty(LargestTopics, out _));
     }
 
     [Theory]

@@ -195,6 +195,26 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await tab.ShowsAsync("1 record found. Searched all 2");
     }
 
+    [ChromiumFact]
+    public async Task The_overview_needs_no_request_and_a_name_cannot_end_its_answers()
+    {
+        const string Group = "</script><!--<script>alert(3)";
+        await broker.CreateAsync("first-view", partitions: 1);
+        await broker.WriteAsync("first-view", [.. Enumerable.Repeat(Record("k", "v"), 2_000)]);
+        await broker.CommitAsync(Group, "first-view", 0);
+        await broker.Api.UntilAsync("groups?order=lag&limit=5", page => page.Items("rows").Any(row => row.Text("id") == Group));
+        await using Tab tab = await OpenAsync("");
+        await tab.Page.RouteAsync("**/api/**", _ => { }); // Requests get no answer.
+        using CancellationTokenSource patience = new(TestCluster.Patience);
+        do
+        {
+            patience.Token.ThrowIfCancellationRequested();
+            await tab.Page.ReloadAsync();
+        }
+        while (await tab.Page.EvaluateAsync<bool>("Object.keys(JSON.parse(document.getElementById('answers').textContent)).length < 4"));
+        await tab.ShowsAsync("first-view", Group, "Elections in 5 s");
+    }
+
     private Task<Tab> OpenAsync(string address) => broker.Browser.OpenAsync(broker.Host.HttpAddress, address);
 
     /// <summary>Passes the requests below a path on, with their own Host, as docs/console.md asks of a proxy.</summary>

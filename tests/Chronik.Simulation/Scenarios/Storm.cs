@@ -16,6 +16,7 @@ internal sealed class Storm : IDisposable
     {
         Speed = new Speed { IsShared = true },
         NoticesDeath = true,
+        IsCrowded = true,
         WalFileBytes = 8 << 20,
         CheckpointBytes = 1 << 20,
         DiskMin = 500,

@@ -239,6 +239,31 @@ public sealed class QuiescenceTests
         Assert.True(leader.Core.IsAsleep);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Only_on_a_crowded_node_a_woken_group_sleeps_with_its_next_tick(bool isCrowded)
+    {
+        Network network = Asleep();
+        network[1].Step(RaftInput.Wake());
+        network.Settle();
+        network[1].Step(RaftInput.Tick() with { IsCrowded = isCrowded });
+        network.Settle();
+        Assert.All(network.Members.Values, member => Assert.Equal(isCrowded, member.Core.IsAsleep));
+    }
+
+    [Fact]
+    public void A_follower_is_calm_only_while_its_leader_has_just_spoken()
+    {
+        Network network = new(3);
+        Member leader = network.Elect();
+        Member silent = network[2], bereft = network[3];
+        Assert.Equal((false, true, true), (leader.Core.IsCalm, silent.Core.IsCalm, bereft.Core.IsCalm));
+        silent.Tick(new RaftOptions { Self = silent.Id }.HeartbeatTicks);
+        bereft.Step(RaftInput.PeerLost(leader.Id));
+        Assert.Equal((false, false), (silent.Core.IsCalm, bereft.Core.IsCalm));
+    }
+
     private static Network Asleep()
     {
         Network network = new(3, options => options with { QuiesceTicks = 20 });
