@@ -64,10 +64,7 @@ internal sealed class NodeActor : ReceiveActor
         {
             IActorRef bootstrap = Context.ActorOf(Props.Create(() => new BootstrapActor(how, partitions)), BootstrapActor.Name);
             if (how.HasMembership)
-            {
                 membership = Context.ActorOf(Props.Create(() => new MembershipActor(bootstrap, how)), MembershipActor.Name);
-                Context.ActorOf(Props.Create(() => new GossipActor()), GossipActor.Name);
-            }
         }
 
         Context.Watch(partitions);

@@ -42,6 +42,7 @@ internal sealed class NodeParts : IDisposable
         PeerHub peers = new(identity.NodeId, identity.DirectoryId, time, buffers, new PeerOptions
         {
             PingInterval = options.ElectionTimeout / 5,
+            HasPingThread = time == BootTime.Instance || time == TimeProvider.System,
             Silence = options.ElectionTimeout * 2,
             IsCrowded = () => ticker.IsCrowded,
             NewestLevel = options.NewestLevel,

@@ -3,7 +3,10 @@ using Akka.Cluster;
 
 namespace Chronik.Broker.Bootstrap;
 
-/// <summary>/user/chronik/gossip: makes Akka.Cluster gossip quickly while its members change.</summary>
+/// <summary>
+/// /system/chronik-gossip: makes Akka.Cluster gossip quickly while its members change. It outlives the node's other actors, because the
+/// node leaves the Akka cluster after their end.
+/// </summary>
 /// <remarks>
 /// <code>
 ///   Akka.Cluster - member and reachability events -->| gossip |-- its own ticks --> Akka.Cluster
@@ -14,7 +17,7 @@ namespace Chronik.Broker.Bootstrap;
 /// </remarks>
 internal sealed class GossipActor : ReceiveActor, IWithTimers
 {
-    public const string Name = "gossip";
+    private const string Name = "chronik-gossip";
 
     private const int RoundsAfterChange = 25;
 
@@ -41,6 +44,8 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     public static IReadOnlyList<object> Ticks { get; } = [.. TickOf("GossipTick"), .. TickOf("LeaderActionsTick")];
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    public static void Start(ActorSystem system) => ((ExtendedActorSystem)system).SystemActorOf(Props.Create<GossipActor>(), Name);
 
     protected override void PreStart() => _cluster.Subscribe(
         Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.IReachabilityEvent));

@@ -9,8 +9,9 @@ namespace Chronik.Broker.Transport;
 /// </summary>
 internal sealed class BareFrames : IExtension
 {
-    // The connections that this node opened, by HOST:PORT, if the other end reads bare frames.
-    private readonly ConcurrentDictionary<string, PeerConnection> _connections = new(StringComparer.Ordinal);
+    // The connections that this node opened, by HOST:PORT, if the other end reads bare frames. They are delegates, because a node without
+    // a cluster must not load Akka.Remote's types.
+    private readonly ConcurrentDictionary<string, Func<byte[], bool>> _connections = new(StringComparer.Ordinal);
 
     /// <summary>Takes the frames that arrive, on the connection's thread. Without a receiver they are dropped.</summary>
     public Action<PeerFrame>? Receiver { get; set; }
@@ -20,13 +21,13 @@ internal sealed class BareFrames : IExtension
     /// <summary>A way to send frames to a node. It returns false while there is no such connection.</summary>
     public Func<byte[], bool> To(Address address)
     {
-        string node = PeerTransport.HostPort(address);
-        return frame => _connections.TryGetValue(node, out PeerConnection? connection) && connection.WriteBare(frame);
+        string node = $"{address.Host}:{address.Port}";
+        return frame => _connections.TryGetValue(node, out Func<byte[], bool>? write) && write(frame);
     }
 
-    public void Add(string node, PeerConnection connection) => _connections[node] = connection;
+    public void Add(string node, Func<byte[], bool> write) => _connections[node] = write;
 
-    public void Remove(string node, PeerConnection connection) => _connections.TryRemove(KeyValuePair.Create(node, connection));
+    public void Remove(string node, Func<byte[], bool> write) => _connections.TryRemove(KeyValuePair.Create(node, write));
 
     public void Receive(byte[] frame) => Receiver?.Invoke(new PeerFrame(frame));
 

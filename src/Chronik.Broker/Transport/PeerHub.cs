@@ -46,7 +46,7 @@ internal sealed class PeerHub : INodes, IDisposable
         _time = time;
         _receiver = new FrameReceiver(this, _hosted, buffers);
         Meters = new PeerMeters(options.Meters, () => _links.Values.Count(link => link.IsAlive));
-        _timer = time == TimeProvider.System || time == BootTime.Instance
+        _timer = options.HasPingThread
             ? new PingTimer(OnTimer)
             : time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }

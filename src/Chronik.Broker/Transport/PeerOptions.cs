@@ -6,6 +6,9 @@ internal sealed record PeerOptions
 {
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>True: a <see cref="PingTimer"/> sends the pings, in real time. False: a timer of the node's clock does.</summary>
+    public bool HasPingThread { get; init; }
+
     /// <summary>After this silence a peer counts as lost, unless it has paused lately. Twice chronik.raft.election-timeout.</summary>
     public TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(1);
 

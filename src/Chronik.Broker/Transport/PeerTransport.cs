@@ -97,7 +97,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
                 ?? throw new StrangerException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
             if (answer.Text.Length > 0) throw new StrangerException($"refuses the connection: {answer.Text}");
             PeerConnection connection = Opened(remoteAddress, end, socket);
-            if (answer.ReadsBareFrames) _bare.Add(end, connection);
+            if (answer.ReadsBareFrames) _bare.Add(end, connection.WriteBare);
             return connection;
         }
         catch (Exception e)
@@ -122,7 +122,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         return true;
     }
 
-    public static string HostPort(Address address) => $"{address.Host}:{address.Port}";
+    private static string HostPort(Address address) => $"{address.Host}:{address.Port}";
 
     /// <summary>Tries seldom, because a node may be down for days. A node that starts connects here, which ends the wait.</summary>
     private async Task<PeerSocket> ConnectPatientlyAsync(Address remote, CancellationToken cancellation)
@@ -187,7 +187,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             wasClosed = isLast && _closedByNode.Remove(node);
         }
 
-        _bare.Remove(node, connection);
+        _bare.Remove(node, connection.WriteBare);
         if (isLast && Address.TryParse($"akka.{SchemeIdentifier}://{System.Name}@{node}", out Address address))
         {
             System.EventStream.Publish(new NodeDisconnected(address));

@@ -402,7 +402,8 @@ public sealed class PeerHubTests : TestKit
 
     private PeerHub Hub(NodeId id, PeerOptions? options = null)
     {
-        PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options ?? new PeerOptions { IsCrowded = () => _isCrowded });
+        options = (options ?? new PeerOptions()) with { HasPingThread = true, IsCrowded = () => _isCrowded };
+        PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options);
         hub.Form("test");
         return hub;
     }

@@ -46,6 +46,7 @@ internal sealed class KnotServer : IDisposable
         Write(nodes);
         await TestCluster.UntilAsync(() =>
         {
+            if (_process.HasExited) throw new InvalidOperationException($"knotd at {Endpoint} has ended with code {_process.ExitCode}");
             using Process reload = Start("knotc", "-c", Configuration, "-b", "zone-reload", "c1.test");
             reload.WaitForExit();
             return reload.ExitCode == 0;
@@ -60,11 +61,24 @@ internal sealed class KnotServer : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
+    /// <summary>The server needs the port for UDP and TCP. From 32768 on, a connection of another test could take it first.</summary>
     private static int FreePort()
     {
-        using Socket socket = new(SocketType.Dgram, ProtocolType.Udp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
+        while (true)
+        {
+            IPEndPoint address = new(IPAddress.Loopback, Random.Shared.Next(10_000, 20_000));
+            using Socket udp = new(SocketType.Dgram, ProtocolType.Udp), tcp = new(SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                udp.Bind(address);
+                tcp.Bind(address);
+                return address.Port;
+            }
+            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
+            {
+                // Tries another port.
+            }
+        }
     }
 
     private static string? Missing()

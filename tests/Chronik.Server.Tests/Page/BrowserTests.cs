@@ -176,7 +176,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await broker.WriteAsync("large", Record("needle", "small"), Record("huge", value));
         await using Tab tab = await OpenAsync("#/topics/large?open=0@1");
         await tab.ShowsAsync("This is only the beginning. The download has all 19 MiB.");
-        Assert.InRange(await tab.Page.EvaluateAsync<int>("document.body.textContent.length"), 60_000, 70_000);
+        Assert.InRange(await tab.Page.EvaluateAsync<int>("document.getElementById('console').textContent.length"), 60_000, 70_000);
         IDownload download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.ClickAsync("Download the value"));
         Assert.Equal(("large-0-1.value", value.Length), (download.SuggestedFilename, new FileInfo(await download.PathAsync()).Length));
 
