@@ -16,7 +16,7 @@ PATIENCE = 300
 
 
 def partitions(address, timeout=10):
-    """The leader and the number of in-sync replicas of each partition, from Metadata; leader -1 for none. Empty without an answer."""
+    """The leader (-1 for none), the number of in-sync replicas and the preferred leader of each partition. Empty without an answer."""
     body = struct.pack(">hhih", 3, 5, 1, 5) + b"bench" + struct.pack(">i", -1) + b"\0"
     try:
         with socket.create_connection(address, timeout=timeout) as s:
@@ -52,25 +52,34 @@ def partitions(address, timeout=10):
         skip(">h")
         at += 1
         for _ in range(number(">i")):
-            error, _, leader = struct.unpack_from(">hii", answer, at)
+            error, _, leader, _, preferred = struct.unpack_from(">hiiii", answer, at)
             at += 10
             _, in_sync, _ = (skip(">i", 4) for _ in ("all replicas", "in-sync ones", "offline ones"))
-            found.append((-1 if error == 5 else leader, in_sync))
+            found.append((-1 if error == 5 else leader, in_sync, preferred))
     return found
 
 
 def leaders(address):
     """Number of partitions that each node leads; key -1 counts those without a leader. Empty without an answer."""
-    return collections.Counter(leader for leader, _ in partitions(address))
+    return collections.Counter(leader for leader, _, _ in partitions(address))
 
 
 def until_in_sync(node, count):
     """Seconds until every partition has all of its replicas in sync."""
     began = time.monotonic()
-    while sum(in_sync == NODES for _, in_sync in partitions(node.address)) < count:
+    while sum(in_sync == NODES for _, in_sync, _ in partitions(node.address)) < count:
         if time.monotonic() - began > PATIENCE:
             return None
         time.sleep(0.2)
+    return time.monotonic() - began
+
+
+def until_returned(node, count, began):
+    """Seconds until every partition has its preferred leader."""
+    while sum(leader == preferred for leader, _, preferred in partitions(node.address)) < count:
+        if time.monotonic() - began > PATIENCE:
+            return None
+        time.sleep(1)
     return time.monotonic() - began
 
 
@@ -123,6 +132,12 @@ def measure_one(options, cluster, count, table):
         print(f"[{time.strftime('%H:%M:%S')}] {cluster.name}: {label}: {what}: {value if value is None else round(value, 2)} {unit}", file=sys.stderr)
         table.add(f"{label}: {what}", unit, cluster.name, value, absolute=goal and ("<=", goal))
 
+    def settle(event, node):
+        """The next event must not meet leaderships on their way back. Kafka returns them only every 5 minutes."""
+        if cluster.name == OURS:
+            add(f"{event}: its leaderships are back", "s", until_returned(node, count, node.began))
+        add(f"{event}: CPU of all afterwards", "s", rest(cluster.nodes, options.large_pause))
+
     cluster.start()
     first, victim, other = cluster.nodes
     time.sleep(2)
@@ -142,7 +157,7 @@ def measure_one(options, cluster, count, table):
     victim.ready(brokers=NODES)
     add("the node returns: it answers", "s", time.monotonic() - victim.began)
     add("the node returns: all led", "s", until_led(victim, count, began=victim.began))
-    add("the node returns: CPU of all afterwards", "s", rest(cluster.nodes, options.large_pause))
+    settle("the node returns", victim)
 
     began = time.monotonic()
     other.stop()
@@ -151,7 +166,7 @@ def measure_one(options, cluster, count, table):
     other.launch()
     other.ready(brokers=NODES)
     add("a node is stopped and started: all led", "s", until_led(other, count, began=other.began))
-    add("a node is stopped and started: CPU of all afterwards", "s", rest(cluster.nodes, options.large_pause))
+    settle("a node is stopped and started", other)
 
     def still(at, node):
         return f"{at}) kill -STOP {node.process.pid}; sleep 3; kill -CONT {node.process.pid};;"
@@ -160,5 +175,7 @@ def measure_one(options, cluster, count, table):
     r = cluster.load("gap", "--topic", "large0-0", "--seconds", 15, "--exec", f"case {{leader}} in {cases} esac")
     add("a leader stands still for 3 s: longest time without an append", "ms", r.get("victim_ms"))
     add("a leader stands still for 3 s: partitions of others", "ms", r.get("other_ms"))
+    if cluster.name == OURS:
+        until_returned(first, count, time.monotonic())
     add("a leader stands still for 3 s: CPU of all afterwards", "s", rest(cluster.nodes, options.large_pause))
     add("idle CPU of a node afterwards", "% of a core", sum(busy(cluster.nodes, 10)) / NODES, 2)

@@ -18,9 +18,13 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     private readonly Dictionary<PartitionId, (NodeId To, long At)> _readySince = [];
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
     private int _returning;
-    private (long Metadata, long Announcements)? _settled; // The versions at which this node led only where it is preferred.
+    private (long Metadata, long Announcements)? _settled; // The versions at which no partition had a reachable, better leader.
 
-    public void Seen(NodeId node, bool isAlive) => _backoff.Seen(node, isAlive);
+    public void Seen(NodeId node, bool isAlive)
+    {
+        _backoff.Seen(node, isAlive);
+        _settled = null;
+    }
 
     /// <summary>Ends the returns, because the node stops.</summary>
     public void Stop() => _toReturn.Clear();
@@ -74,6 +78,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
         {
             if (setup.Node.Peers.Leaders.Locate(partition.Id)?.Leader != setup.Node.Self) continue;
             if (image.Find(partition.Id)?.Replicas[0] is not { } preferred || preferred == setup.Node.Self) continue;
+            if (!setup.Node.Peers.IsAlive(preferred)) continue;
             _settled = null;
             PartitionView view = partition.Published;
             if (!view.IsLeader || !view.Replicas.Contains(preferred) || !view.Isr.Contains(preferred)) continue;
@@ -86,6 +91,6 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     }
 
     private bool MayLead(NodeId node) =>
-        setup.Node.Peers.IsAlive(node) && !setup.Node.Peers.IsStopping(node)
+        !setup.Node.Peers.IsStopping(node)
         && !(setup.Published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsDraining);
 }

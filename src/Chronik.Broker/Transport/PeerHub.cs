@@ -209,8 +209,12 @@ internal sealed class PeerHub : INodes, IDisposable
         LeaderLocation location = new(Self, epoch, isr);
         Leaders.Set(group, location);
         Announcements.Set(group, location);
-        if (Options.IsCrowded() && group != PartitionId.Metadata) return; // Each peer's next ping fetches all changes at once.
-        foreach (PeerLink link in _links.Values) link.Announce();
+        bool mayWait = Options.IsCrowded() && group != PartitionId.Metadata;
+        foreach ((_, PeerLink link) in _links)
+        {
+            if (mayWait) _ = link.AnnounceLaterAsync();
+            else link.Announce();
+        }
     }
 
     /// <summary>Tells every peer that this node leads a partition no longer.</summary>

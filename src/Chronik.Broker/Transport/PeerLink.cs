@@ -24,6 +24,7 @@ internal sealed class PeerLink
     private long _followed = KafkaOffset.Unknown.Value;
     private int _pingsUnheard;
     private int _newestLevel;
+    private bool _announcesLater;
 
     public PeerLink(PeerHub hub, NodeId node, Guid directory, ICanTell control, ICanTell bulk)
     {
@@ -98,6 +99,15 @@ internal sealed class PeerLink
                 _announced = changes[^1].Change;
             }
         }
+    }
+
+    /// <summary>Gathers the announcements of a few milliseconds in one record.</summary>
+    public async Task AnnounceLaterAsync()
+    {
+        if (Interlocked.Exchange(ref _announcesLater, true)) return;
+        await Task.Delay(SendLane.Gathering, _hub.Time).ConfigureAwait(false);
+        Volatile.Write(ref _announcesLater, false);
+        Announce();
     }
 
     /// <summary>

@@ -60,7 +60,8 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
 {
     private const int RoundsAtOnce = 8; // Frames that one thread sends for others before the thread pool continues.
 
-    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
+    /// <summary>The wait of <see cref="Urgency.Later"/>.</summary>
+    public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _lock = new();
     private List<Outgoing> _queue = [];
