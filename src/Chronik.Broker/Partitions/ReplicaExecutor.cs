@@ -8,6 +8,10 @@ namespace Chronik.Broker.Partitions;
 /// Runs the replicas of clients' partitions (chronik.replica-dispatcher) on a few work items of the thread pool. So heartbeats, the
 /// controller and clients' connections do not wait when thousands of replicas have work at once.
 /// </summary>
+/// <remarks>
+/// Replicas that serve clients have a queue of their own, and get most turns. So their clients do not wait for thousands of idle groups
+/// that the loss or return of a node has woken.
+/// </remarks>
 internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
@@ -19,15 +23,20 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
     {
         private const int RunsAtOnce = 16; // Runs of replicas before other work in the pool gets its turn.
 
+        private const int OneIn = 4; // Of so many runs, one prefers the replicas without clients.
+
         // More than the processors, because some workers wait for the disk.
         private static readonly int MostWorkers = 2 * Environment.ProcessorCount;
 
-        private readonly ConcurrentQueue<IRunnable> _waiting = new();
+        private readonly ConcurrentQueue<IRunnable> _serving = new();
+        private readonly ConcurrentQueue<IRunnable> _others = new();
         private int _workers;
+
+        private bool HasWork => !_serving.IsEmpty || !_others.IsEmpty;
 
         public override void Execute(IRunnable run)
         {
-            _waiting.Enqueue(run);
+            (run is Mailbox { MessageQueue: ReplicaMailbox.Queue { ServesClients: true } } ? _serving : _others).Enqueue(run);
             AddWorker();
         }
 
@@ -38,16 +47,21 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 
         void IThreadPoolWorkItem.Execute()
         {
-            for (int left = RunsAtOnce; left > 0 && _waiting.TryDequeue(out IRunnable? run); left--) run.Run();
-            if (!_waiting.IsEmpty)
+            for (int left = RunsAtOnce; left > 0 && Next(prefersOthers: left % OneIn == 1) is { } run; left--) run.Run();
+            if (HasWork)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 return;
             }
 
             Interlocked.Decrement(ref _workers);
-            if (!_waiting.IsEmpty) AddWorker(); // A run may have been queued before the worker's count went down.
+            if (HasWork) AddWorker(); // A run may have been queued before the worker's count went down.
         }
+
+        private IRunnable? Next(bool prefersOthers) =>
+            (prefersOthers && _others.TryDequeue(out IRunnable? run)) || _serving.TryDequeue(out run) || _others.TryDequeue(out run)
+                ? run
+                : null;
 
         private void AddWorker()
         {
