@@ -31,6 +31,9 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     /// <summary>The balancer waits for this long after the brokers change, since several may join. Only draining does not wait.</summary>
     private static readonly TimeSpan QuietTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>While a broker is down, time alone can allow a move. But a plan looks at every partition.</summary>
+    private static readonly TimeSpan DownPause = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan FactsTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(10); // An immediate retry would be refused again.
@@ -46,6 +49,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     private string _brokers = ""; // The brokers that may get replicas, to detect changes.
     private long _brokersChangedAt;
     private long? _settledVersion; // The image in which nothing was left to do.
+    private long _settledAt;
     private bool _isBusy; // A command is being processed.
     private bool _isAsking; // Leaders are being asked for their progress.
     private bool _isStopped;
@@ -159,7 +163,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (_isBusy || Image.Level < FeatureLevel.Operable) return;
         if (SeeOff()) return;
         if (_refusal is not null && _setup.Node.Time.GetElapsedTime(_refusedAt) < RefusalPause) return;
-        if (_settledVersion != Image.Version || _downSince.Count > 0) MoveNext();
+        bool isDue = _downSince.Count > 0 && _setup.Node.Time.GetElapsedTime(_settledAt) >= DownPause;
+        if (_settledVersion != Image.Version || isDue) MoveNext();
     }
 
     /// <summary>Records which brokers are unreachable, and when the set of usable brokers changed.</summary>
@@ -169,8 +174,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         foreach (NodeId node in _downSince.Keys.Where(node => !Image.Brokers.ContainsKey(node)).ToList()) _downSince.Remove(node);
         foreach (NodeId node in Image.Brokers.Keys)
         {
-            if (_setup.Node.Peers.IsAlive(node)) _downSince.Remove(node);
-            else _downSince.TryAdd(node, now);
+            bool hasChanged = _setup.Node.Peers.IsAlive(node) ? _downSince.Remove(node) : _downSince.TryAdd(node, now);
+            if (hasChanged) _settledVersion = null;
         }
 
         string brokers = string.Join(',', Image.Brokers.Values.Where(broker => broker.IsOpen && !_downSince.ContainsKey(broker.Id))
@@ -257,9 +262,11 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         IReadOnlyList<BalancerMove> next = Balancer.Next(Image, input, Scope(input).Scope, free, LeadersAtOnce);
         if (next.Count == 0)
         {
-            if (_tracker.Count > 0 || !isQuiet || Balancer.WhyPaused(Image, input) is not null) return;
-            _settledVersion = Image.Version;
-            _isStarted = false;
+            if (_tracker.Count > 0 || !isQuiet) return;
+            bool isPaused = Balancer.WhyPaused(Image, input) is not null;
+            if (isPaused && _downSince.Count == 0) return;
+            (_settledVersion, _settledAt) = (Image.Version, _setup.Node.Time.GetTimestamp());
+            _isStarted &= isPaused;
             return;
         }
 
