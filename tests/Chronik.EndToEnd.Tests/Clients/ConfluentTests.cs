@@ -170,11 +170,12 @@ public sealed class ConfluentTests
         }
 
         string group = BrokerFixture.NewName("group");
-        using IConsumer<string, string> consumer = protocol == GroupProtocol.Consumer ? Member(group) : Consumer(group);
-        consumer.Subscribe($"^{_topic}-.*");
-        using CancellationTokenSource patience = new(Patience);
-        string[] read = [consumer.Consume(patience.Token).Topic, consumer.Consume(patience.Token).Topic];
-        Assert.Equal(topics, read.Order());
+        string expression = $"^{_topic}-.*";
+        using IConsumer<string, string> consumer = protocol == GroupProtocol.Consumer ? Member(group, expression) : Consumer(group);
+        if (protocol == GroupProtocol.Classic) consumer.Subscribe(expression);
+        string?[] read = [consumer.Consume(Patience)?.Topic, consumer.Consume(Patience)?.Topic];
+        Assert.True(
+            topics.SequenceEqual(read.Order()), $"read [{string.Join(", ", read)}], assigned [{string.Join(", ", consumer.Assignment)}]");
         consumer.Close();
     }
 
@@ -223,7 +224,7 @@ public sealed class ConfluentTests
     }
 
     /// <summary>A member that has subscribed to the topic with the consumer protocol (KIP-848).</summary>
-    private IConsumer<string, string> Member(string group)
+    private IConsumer<string, string> Member(string group, string? subscription = null)
     {
         IConsumer<string, string> member = new ConsumerBuilder<string, string>(new ConsumerConfig
         {
@@ -233,7 +234,7 @@ public sealed class ConfluentTests
             EnableAutoCommit = false,
             GroupProtocol = GroupProtocol.Consumer,
         }).Build();
-        member.Subscribe(_topic);
+        member.Subscribe(subscription ?? _topic);
         return member;
     }
 
