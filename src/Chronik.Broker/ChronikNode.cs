@@ -48,7 +48,7 @@ public sealed class ChronikNode : IBrokerNode
         _parts = new NodeParts(system, storage, buffers, time, dataDirectory, options);
         NodeSetup setup = _parts.Setup(system, options);
         _root = system.ActorOf(Props.Create(() => new NodeActor(setup)), "chronik");
-        if (options.Cluster is { Reach: null }) GossipActor.Start(system);
+        if (setup.Bootstrap is { HasMembership: true }) GossipActor.Start(system);
         storage.CheckpointWanted += group => _parts.Actors.ContinueWith(
             actors => actors.Result.Partitions.Tell(new CheckpointNeeded(group), ActorRefs.NoSender),
             TaskContinuationOptions.ExecuteSynchronously);

@@ -29,8 +29,8 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     public const string Name = "forming";
 
     // A member that hears nothing new for so many intervals greets less often. A node that starts greets the others itself.
-    private const int RoundsUntilCalm = 20;
-    private const int CalmFactor = 4;
+    private const int RoundsUntilSlow = 20;
+    private const int SlowFactor = 4;
 
     private readonly ClusterBootstrapSetup _setup;
     private readonly BareFrames _bare = BareFrames.Of(Context.System);
@@ -54,7 +54,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         });
         ReceiveAny(message =>
         {
-            if (_quietRounds >= RoundsUntilCalm) GreetEvery(_setup.GreetInterval);
+            if (_quietRounds >= RoundsUntilSlow) GreetEvery(_setup.GreetInterval);
             _quietRounds = 0;
             if (_bootstrap.Receive(message) is { } answer) Sender.Tell(answer);
         });
@@ -123,8 +123,8 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     private void GreetAll()
     {
         if (_bootstrap.IsRefused) return;
-        if (Identity.IsFormed && _quietRounds < RoundsUntilCalm && ++_quietRounds == RoundsUntilCalm)
-            GreetEvery(CalmFactor * _setup.GreetInterval);
+        if (Identity.IsFormed && _quietRounds < RoundsUntilSlow && ++_quietRounds == RoundsUntilSlow)
+            GreetEvery(SlowFactor * _setup.GreetInterval);
         _bootstrap.GreetAll();
         if (Identity.IsFormed || _bootstrap.IsRefused) return;
         _progress.Say(_bootstrap.Facts(), _bootstrap.KnowsWhoIsThere);

@@ -4,8 +4,8 @@ using Akka.Actor;
 namespace Chronik.Broker.Transport;
 
 /// <summary>
-/// Carries pings on Akka.Remote's connections, but without its envelopes and actors. Those cost several times as much as the system calls,
-/// and an idle node does little else. A bare frame may overtake other messages. Thread-safe.
+/// Carries pings on Akka.Remote's connections, but without its envelopes and actors. Those cost more than the system calls, and an idle
+/// node does little else. A bare frame may overtake other messages. Thread-safe.
 /// </summary>
 internal sealed class BareFrames : IExtension
 {
