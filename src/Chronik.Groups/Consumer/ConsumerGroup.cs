@@ -79,6 +79,9 @@ internal sealed record ConsumerMember : ImageMember
     /// <summary>What the member may read.</summary>
     public PartitionSet Assigned { get; init; } = PartitionSet.Empty;
 
+    /// <summary>True when the client has said that it owns exactly <see cref="Assigned"/>. Not in the log.</summary>
+    public bool IsAcknowledged { get; init; }
+
     /// <summary>What the member has to give back first. It still owns these partitions.</summary>
     public PartitionSet Revoked { get; init; } = PartitionSet.Empty;
 

@@ -98,6 +98,7 @@ internal sealed class ConsumerRecords()
         Epoch = 0,
         PreviousEpoch = 0,
         Assigned = PartitionSet.Empty,
+        IsAcknowledged = false,
         Revoked = PartitionSet.Empty,
         Target = PartitionSet.Empty,
     };

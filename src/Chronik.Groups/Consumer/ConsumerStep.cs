@@ -70,10 +70,13 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         return null;
     }
 
-    /// <summary>A client that missed a response still uses the epoch before. It cannot own more than it was given.</summary>
+    /// <summary>
+    /// A client that missed a response still uses the epoch before. Its partitions are unchanged if it names none, and the epoch rose only
+    /// after the client had given back what it had to.
+    /// </summary>
     private static bool IsCurrent(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat) =>
         heartbeat.MemberEpoch == member.Epoch
-        || (heartbeat.MemberEpoch == member.PreviousEpoch && ConsumerMessages.OwnedBy(heartbeat)?.IsSubsetOf(member.Assigned) == true);
+        || (heartbeat.MemberEpoch == member.PreviousEpoch && ConsumerMessages.OwnedBy(heartbeat)?.IsSubsetOf(member.Assigned) != false);
 
     private static ConsumerMember Update(
         ConsumerMember member, GroupInput input, ConsumerGroupHeartbeatRequest heartbeat) => member with
@@ -203,19 +206,25 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         return Advance(member, Reconciliation.Advance(member, epoch, reported, _owned ??= OwnedPartitions()), usedEpoch);
     }
 
-    /// <summary>Names the assignment when it has changed, or when the client has sent everything, as after a lost response.</summary>
+    /// <summary>
+    /// Names the assignment when it has changed or the client has sent everything, and then until the client acknowledges it. librdkafka
+    /// drops a response that takes longer than the heartbeat interval, and does not ask for the assignment again.
+    /// </summary>
     private ConsumerGroupHeartbeatResponse Accept(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat)
     {
         bool isFull = heartbeat is { RebalanceTimeoutMs: >= 0, TopicPartitions: not null }
             && (heartbeat.SubscribedTopicNames ?? (object?)heartbeat.SubscribedTopicRegex) is not null;
         bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.HasSamePartitions(member.Assigned) != true;
+        bool isAcknowledged =
+            ConsumerMessages.OwnedBy(heartbeat)?.HasSamePartitions(member.Assigned) ?? (member.IsAcknowledged && !isChanged);
+        if (isAcknowledged != member.IsAcknowledged) Put(member with { IsAcknowledged = isAcknowledged });
         bool isSearching = member.Expression is { } expression && !Image.Expressions.ContainsKey(expression);
         return new ConsumerGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
             HeartbeatIntervalMs = HeartbeatIntervalMs(waits: !member.IsReconciled || isSearching),
-            Assignment = isFull || isChanged ? ConsumerMessages.AssignmentOf(member.Assigned) : null,
+            Assignment = isFull || isChanged || !isAcknowledged ? ConsumerMessages.AssignmentOf(member.Assigned) : null,
         };
     }
 

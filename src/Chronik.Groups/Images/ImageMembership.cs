@@ -129,7 +129,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     /// <summary>A step that begins with <see cref="Image"/>. Several steps may decide about the same input.</summary>
     protected abstract ImageStep<TImage, TMember> NewStep();
 
-    /// <summary>True when an image holds news for other members that are not in the log.</summary>
+    /// <summary>True when an image has changes that are not in the log, and must not be dropped.</summary>
     protected virtual bool HasUnwrittenNews(TImage before, TImage after) => false;
 
     /// <summary>Adapts timers and <see cref="Membership.Bytes"/> to <see cref="Image"/>, which has just changed.</summary>

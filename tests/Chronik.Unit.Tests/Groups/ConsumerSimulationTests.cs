@@ -92,7 +92,7 @@ public class ConsumerSimulationTests
             // The classic protocol does not promise one owner for partitions of cooperative static members that miss a rebalance.
             foreach (string? instance in (string?[])[null, null, null, null, _isCooperative ? null : "i1", _isCooperative ? null : "i2"])
             {
-                Process process = new(instance) { Client = null! };
+                Process process = new(instance, isLikeJava: _processes.Count % 2 == 0) { Client = null! };
                 Start(process);
                 _processes.Add(process);
             }
@@ -362,7 +362,7 @@ public class ConsumerSimulationTests
             string.Join(", ", assignment.TopicPartitions.Select(topic => $"{topic.TopicId:N} {string.Join(" ", topic.Partitions)}"));
     }
 
-    private sealed class Process(string? instance)
+    private sealed class Process(string? instance, bool isLikeJava)
     {
         private bool _mustSayAll;
 
@@ -382,12 +382,12 @@ public class ConsumerSimulationTests
 
         public ConsumerGroupHeartbeatRequest Next() => Client.Epoch == 0 ? Client.Joining() : Client.Beating(_mustSayAll);
 
-        /// <summary>After a lost answer, a client sends everything again.</summary>
+        /// <summary>Java sends everything again after a lost answer. After a timeout, librdkafka repeats only its last request.</summary>
         public void GiveUp()
         {
             Classic?.GiveUp();
             Token = null;
-            _mustSayAll = true;
+            _mustSayAll |= isLikeJava;
         }
 
         public void Hear(ConsumerGroupHeartbeatResponse answer)

@@ -131,6 +131,37 @@ public class ConsumerTests
         Assert.Equal((2, 2), (one.Epoch, one.Owned.Count));
     }
 
+    /// <summary>librdkafka drops a response that takes longer than the heartbeat interval, and then sends only what has changed.</summary>
+    [Theory]
+    [InlineData("one", 0)] // Tells the member to give partitions back.
+    [InlineData("one", 1)] // Has the member's new epoch.
+    [InlineData("two", 1)] // Has new partitions in the same epoch.
+    [InlineData("one", 4)] // Has a new epoch for a member that said nothing.
+    public void A_lost_response_is_repeated_although_the_client_does_not_ask_for_it(string loser, int lostRound)
+    {
+        ConsumerClient one = Client("one");
+        ConsumerClient two = Client("two");
+        one.Beat();
+        one.Beat();
+        _rig.Pass(1_000);
+        two.Beat();
+        for (int round = 0; round < 8; round++)
+        {
+            if (round == 4) _rig.ChangeTopics(new Catalogue(("orders", 6)));
+            _rig.Pass(1_000);
+            foreach (ConsumerClient client in (ConsumerClient[])[one, two])
+            {
+                ConsumerGroupHeartbeatResponse response = _rig.Get<ConsumerGroupHeartbeatResponse>(client.Beating(), 1);
+                if (client.Id != loser || round != lostRound) Assert.Equal(KafkaError.None, client.Hear(response));
+            }
+
+            if (round == 3) Assert.Equal((2, 2), (one.Owned.Count, two.Owned.Count));
+        }
+
+        Assert.Equal((3, 3), (one.Owned.Count, two.Owned.Count));
+        Assert.Null(one.Last!.Assignment ?? two.Last!.Assignment);
+    }
+
     [Fact]
     public void Other_epochs_are_fenced()
     {
