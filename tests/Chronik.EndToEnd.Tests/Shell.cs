@@ -29,18 +29,24 @@ internal static class Shell
         };
         using Process process = Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
         using CancellationTokenSource patience = new(limit ?? Patience);
-        Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
-        Task<string> error = process.StandardError.ReadToEndAsync(patience.Token);
+        Task<string> output = process.StandardOutput.ReadToEndAsync(CancellationToken.None);
+        Task<string> error = process.StandardError.ReadToEndAsync(CancellationToken.None);
+        Task both = Task.WhenAll(output, error);
         try
         {
             await process.StandardInput.WriteAsync((input ?? string.Empty).AsMemory(), patience.Token);
             process.StandardInput.Close();
             await process.WaitForExitAsync(patience.Token);
+            await both.WaitAsync(patience.Token);
         }
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{file} {string.Join(' ', arguments)} did not end within {limit ?? Patience}");
+            await both.WaitAsync(TimeSpan.FromSeconds(5)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            string said = both.IsCompletedSuccessfully ? $"{await output}{await error}" : "unknown";
+            throw new TimeoutException(
+                $"No end within {limit ?? Patience}. Last output: {said[^Math.Min(said.Length, 400)..]}\n"
+                + $"{file} {string.Join(' ', arguments)}");
         }
 
         return process.ExitCode == 0

@@ -7,7 +7,8 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 /// </summary>
 public sealed class InstallTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10); // It compiles the whole broker.
+    // The script compiles the whole broker. That takes two minutes of CPU time, while clusters of other tests use the same cores.
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
     private const string AppHost = """
         using Aspire.Hosting;
