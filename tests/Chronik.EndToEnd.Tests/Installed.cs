@@ -8,12 +8,16 @@ internal static class Installed
     public static string? KafkaHome { get; } = Environment.GetEnvironmentVariable("CHRONIK_KAFKA_HOME");
 
     /// <summary>Arguments of java for one of Kafka's tools. The tools run for a second or two, and mostly load classes.</summary>
+    /// <remarks>The first tool leaves an archive of its classes, which halves the time of the others.</remarks>
     public static string[] JavaOptions =>
     [
         "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-cp", Path.Combine(KafkaHome!, "libs", "*"),
+        "-Xlog:disable", File.Exists(JavaClasses) ? $"-XX:SharedArchiveFile={JavaClasses}" : $"-XX:ArchiveClassesAtExit={JavaClasses}",
     ];
 
     public const string Python = "/usr/bin/python3";
+
+    private static readonly string JavaClasses = Path.Combine(AppContext.BaseDirectory, "kafka-tools.jsa");
 
     private static readonly Lazy<string?> NoKcat = new(() => Missing("kcat", "kcat", "-V"));
 

@@ -294,9 +294,16 @@ public sealed class ReplicationTests
     [Fact]
     public async Task Unsynced_records_that_a_majority_has_lost_disappear_everywhere()
     {
+        // On a busy machine, an election may sync the record before the power fails.
+        for (int attempt = 1; !await LoseUnsyncedRecordAsync(); attempt++) Assert.True(attempt < 3, "the record was synced each time");
+    }
+
+    private static async Task<bool> LoseUnsyncedRecordAsync()
+    {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions { FillsAhead = false });
         TopicConfig relaxed = ReplicaCluster.Config(1) with { Durability = Durability.Relaxed };
         await cluster.ProduceAsync("a");
+        await cluster.AllShowAsync(["a"]); // A slow follower would sync the next record together with this one.
         foreach (NodeId id in cluster.Ids) cluster.At(id).Replica.Tell(new Configure(relaxed), ActorRefs.NoSender);
         Assert.Equal(new KafkaOffset(1), (await cluster.ProduceAsync("b")).BaseOffset);
         await NodeFixture.UntilAsync(() => cluster.Ids.All(id => cluster.At(id).View.HighWatermark.Value == 2));
@@ -307,11 +314,14 @@ public sealed class ReplicationTests
         foreach (NodeId other in others) await cluster.RestartAsync(other);
         Partition? next = null;
         await NodeFixture.UntilAsync(() => (next = others.Select(cluster.At).FirstOrDefault(at => at.View.IsLeader)) is not null);
-        Assert.Equal(new KafkaOffset(1), (await cluster.AppendAsync(next!, ReplicaCluster.Batch("c").Build())).BaseOffset);
+        KafkaOffset offset = (await cluster.AppendAsync(next!, ReplicaCluster.Batch("c").Build())).BaseOffset;
+        if (offset == new KafkaOffset(2)) return false;
+        Assert.Equal(new KafkaOffset(1), offset);
         cluster.Inform(leads);
         cluster.Isolate(leads, isCut: false);
         await NodeFixture.UntilAsync(() => cluster.TryAt(leads) is { View.Failure: null } at && NodeFixture.Shows(at, "a", "c"));
         await cluster.AllShowAsync(["a", "c"]);
+        return true;
     }
 
     private static RecordBatchBuilder Idempotent(int sequence, string value) => ReplicaCluster.Idempotent(sequence, value);

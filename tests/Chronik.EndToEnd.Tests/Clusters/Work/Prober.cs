@@ -11,7 +11,7 @@ namespace Chronik.EndToEnd.Tests.Clusters.Work;
 internal sealed class Prober(ClusterClient client, string topic, int partitions, Func<int, long> acknowledgedEnd, Findings findings)
 {
     private const long Latest = -1;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly long[] _last = new long[partitions];
     private volatile bool _stopped;

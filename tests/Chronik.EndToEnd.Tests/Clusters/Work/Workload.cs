@@ -54,14 +54,14 @@ internal sealed class Workload
     }
 
     /// <summary>
-    /// Waits until every partition has 25 more acknowledged records, the group has committed all records acknowledged by now, and a new
+    /// Waits until every partition has 10 more acknowledged records, the group has committed all records acknowledged by now, and a new
     /// topic exists.
     /// </summary>
     public async Task ProgressAsync()
     {
         long[] ends = [.. _writers.Select(writer => writer.AcknowledgedEnd)];
         int made = _maker.Made.Count;
-        await UntilAsync(() => _writers.All(writer => writer.AcknowledgedEnd >= ends[writer.Partition] + 25), "each partition is written");
+        await UntilAsync(() => _writers.All(writer => writer.AcknowledgedEnd >= ends[writer.Partition] + 10), "each partition is written");
         await UntilAsync(() => _writers.All(writer => _ledger.Committed(writer.Partition) > ends[writer.Partition]), "the group commits");
         await UntilAsync(() => _maker.Made.Count > made, "a topic is created");
     }

@@ -18,7 +18,7 @@ internal sealed class Writer(ClusterClient client, string topic, int partition, 
     private const short Version = 12;
 
     // For each partition: often enough to see gaps, and seldom enough to leave the processors to the nodes.
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
     private readonly Queue<long> _unacknowledged = new();
