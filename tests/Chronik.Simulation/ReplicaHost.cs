@@ -125,7 +125,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     public void Tick()
     {
         if (!_needsTicks || _hasTick) return;
-        if (Sim.Parameters.IsCrowded && ++_ticks % Replica.CalmTicks != 0 && _replica is { Core.IsCalm: true }) return;
+        if (Sim.Parameters.IsCrowded && Replica.SkipsCalm(++_ticks) && _replica is { Core.IsCalm: true }) return;
         _hasTick = true;
         Take(_tick);
     }

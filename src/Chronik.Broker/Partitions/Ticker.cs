@@ -79,7 +79,7 @@ internal sealed class Ticker : IDisposable
             if (now < _notBefore) return;
             _notBefore = Math.Max(_notBefore + interval, now + (interval / 2));
             awake = _told ??= [.. _awake];
-            skipsCalm = IsCrowded && ++_rounds % Replica.CalmTicks != 0;
+            skipsCalm = IsCrowded && Replica.SkipsCalm(++_rounds);
         }
 
         foreach ((IActorRef group, Tick tick) in awake)
