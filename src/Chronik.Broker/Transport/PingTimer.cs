@@ -23,7 +23,7 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     {
     }
 
-    /// <param name="dueTime">Ignored: the first round comes after one period.</param>
+    /// <param name="dueTime">Ignored: the first round comes after about one period.</param>
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
         lock (_gate)
@@ -50,6 +50,17 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
         return default;
     }
 
+    /// <summary>
+    /// Rounds begin at multiples of the period on the wall clock. So the pings of all peers arrive together, and wake a node only once or
+    /// twice. A round up to a tenth of a period early counts as on time. Whatever the clock does, no wait is longer than 1.1 periods.
+    /// </summary>
+    internal static TimeSpan UntilNextRound(TimeSpan period, DateTime now)
+    {
+        if (period == Timeout.InfiniteTimeSpan) return period;
+        TimeSpan early = period / 10;
+        return period + early - TimeSpan.FromTicks((now + early).Ticks % period.Ticks);
+    }
+
     private void Run()
     {
         for ((long doneBefore, int stuck) = (-1, 0); Wait();)
@@ -65,7 +76,7 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     {
         lock (_gate)
         {
-            while (!_isDisposed && Monitor.Wait(_gate, _period))
+            while (!_isDisposed && Monitor.Wait(_gate, UntilNextRound(_period, DateTime.UtcNow)))
             {
                 // The period has changed, and begins again.
             }

@@ -5,6 +5,18 @@ namespace Chronik.Broker.Tests.Transport;
 
 public sealed class PingTimerTests
 {
+    [Theory]
+    [InlineData(0, 100)]
+    [InlineData(3, 97)] // The round was late.
+    [InlineData(89, 11)]
+    [InlineData(90, 110)]
+    [InlineData(99, 101)] // The round was early.
+    public void Rounds_begin_at_multiples_of_the_period(int nowMs, int waitMs)
+    {
+        TimeSpan wait = PingTimer.UntilNextRound(TimeSpan.FromMilliseconds(100), DateTime.UnixEpoch.AddMilliseconds(nowMs));
+        Assert.Equal(TimeSpan.FromMilliseconds(waitMs), wait);
+    }
+
     [Fact]
     public async Task Rounds_are_left_out_while_the_thread_pool_is_stuck()
     {
