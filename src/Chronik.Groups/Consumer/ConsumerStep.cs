@@ -72,11 +72,12 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
     /// <summary>
     /// A client that missed a response still uses the epoch before. Its partitions are unchanged if it names none, and the epoch rose only
-    /// after the client had given back what it had to.
+    /// after the client had given back what it had to. A heartbeat of an away member is a late one, and would block the member's successor.
     /// </summary>
     private static bool IsCurrent(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat) =>
         heartbeat.MemberEpoch == member.Epoch
-        || (heartbeat.MemberEpoch == member.PreviousEpoch && ConsumerMessages.OwnedBy(heartbeat)?.IsSubsetOf(member.Assigned) != false);
+        || (heartbeat.MemberEpoch == member.PreviousEpoch && !member.IsAway
+            && ConsumerMessages.OwnedBy(heartbeat)?.IsSubsetOf(member.Assigned) != false);
 
     private static ConsumerMember Update(
         ConsumerMember member, GroupInput input, ConsumerGroupHeartbeatRequest heartbeat) => member with

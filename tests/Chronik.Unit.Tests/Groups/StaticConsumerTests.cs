@@ -45,6 +45,19 @@ public class StaticConsumerTests
     }
 
     [Fact]
+    public void A_late_heartbeat_does_not_bring_an_away_member_back()
+    {
+        ConsumerClient one = new(_rig, "one", "i");
+        one.Beat();
+        one.Beat();
+        ConsumerGroupHeartbeatRequest late = one.Beating();
+        Share(one, new ConsumerClient(_rig, "other"));
+        one.Leave(-2);
+        Assert.Equal(KafkaError.FencedMemberEpoch, (KafkaError)_rig.Get<ConsumerGroupHeartbeatResponse>(late, 1).ErrorCode);
+        Assert.Equal(KafkaError.None, new ConsumerClient(_rig, "next", "i").Beat());
+    }
+
+    [Fact]
     public void An_instance_belongs_to_one_member_at_a_time()
     {
         ConsumerClient one = new(_rig, "one", "i");
