@@ -23,7 +23,7 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     {
     }
 
-    /// <param name="dueTime">Ignored: the first round comes after about one period.</param>
+    /// <param name="dueTime">Ignored: the first round comes at the next multiple of the period.</param>
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
         lock (_gate)
@@ -51,8 +51,8 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     }
 
     /// <summary>
-    /// Rounds begin at multiples of the period on the wall clock. So the pings of all peers arrive together, and wake a node only once or
-    /// twice. A round up to a tenth of a period early counts as on time. Whatever the clock does, no wait is longer than 1.1 periods.
+    /// Rounds begin at multiples of the period on the wall clock. So the pings of all peers arrive together, and wake a node less often.
+    /// A round up to a tenth of a period early counts as on time. Whatever the clock does, no wait is longer than 1.1 periods.
     /// </summary>
     internal static TimeSpan UntilNextRound(TimeSpan period, DateTime now)
     {
