@@ -52,7 +52,7 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
 
     /// <summary>
     /// Rounds begin at multiples of the period on the wall clock. So the pings of all peers arrive together, and wake a node less often.
-    /// A round up to a tenth of a period early counts as on time. Whatever the clock does, no wait is longer than 1.1 periods.
+    /// A round that is at most a tenth of a period early counts as on time. The wait is at most 1.1 periods, even if the clock jumps.
     /// </summary>
     internal static TimeSpan UntilNextRound(TimeSpan period, DateTime now)
     {

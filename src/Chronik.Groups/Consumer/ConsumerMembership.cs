@@ -65,7 +65,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     protected override ConsumerStep NewStep() => new(Image, Table, Config.Consumer);
 
-    /// <summary>A client acknowledges an assignment only once.</summary>
+    /// <summary>The group must keep <see cref="ConsumerMember.IsAcknowledged"/>, because a client acknowledges only once.</summary>
     protected override bool HasUnwrittenNews(ConsumerGroup before, ConsumerGroup after) => !ReferenceEquals(before.Members, after.Members);
 
     protected override void Follow(ConsumerGroup before)

@@ -71,8 +71,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     }
 
     /// <summary>
-    /// A client that missed a response still uses the epoch before. Its partitions are unchanged if it names none, and the epoch rose only
-    /// after the client had given back what it had to. A heartbeat of an away member is a late one, and would block the member's successor.
+    /// A client that missed a response still uses the previous epoch. It need not name its partitions: the epoch rose only after it had
+    /// given back the revoked ones. A late heartbeat of an away member is refused, because it would block the member's successor.
     /// </summary>
     private static bool IsCurrent(ConsumerMember member, ConsumerGroupHeartbeatRequest heartbeat) =>
         heartbeat.MemberEpoch == member.Epoch
