@@ -28,7 +28,7 @@ public class GroupCoordinatorActorTests
         while (!first.IsCompleted)
         {
             others.Add(node.Node.FindGroupCoordinatorAsync($"other-{others.Count}"));
-            await Task.Yield();
+            await NodeFixture.PauseAsync();
         }
 
         Assert.All(await Task.WhenAll([first, .. others]), found => Assert.Equal((KafkaError.None, node.Node.Id), found));

@@ -61,7 +61,7 @@ public sealed class MembersTests
         Assert.Equal(KafkaError.None, (await cluster.DoAsync(new AlterReassignments([new("t", 2, NodeCluster.Ids(2))]))).Error);
         await cluster.MoveAsync(2);
         BalancerStatus? status = null;
-        for (long started = TimeProvider.System.GetTimestamp(); status?.State != "waiting"; await Task.Yield())
+        for (long started = TimeProvider.System.GetTimestamp(); status?.State != "waiting"; await NodeFixture.PauseAsync())
         {
             Assert.True(TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience, $"{status}");
             status = (await cluster[1].Operator.DescribeAsync()).Balancer;

@@ -109,10 +109,13 @@ internal sealed class NodeFixture : IAsyncDisposable
         Partition partition, RecordBatchBuilder builder, RequiredAcks acks = RequiredAcks.All, bool isForwarded = false) =>
         await partition.AppendAsync(Buffers, builder.Build(), acks, isForwarded).WaitAsync(Patience);
 
+    /// <summary>The pause between two attempts. A loop without one would take a core from the nodes that it waits for.</summary>
+    public static Task PauseAsync() => Task.Delay(1);
+
     /// <summary>Waits for a condition that has no event.</summary>
     public static async Task UntilAsync(Func<bool> condition)
     {
-        for (long started = TimeProvider.System.GetTimestamp(); !condition(); await Task.Yield())
+        for (long started = TimeProvider.System.GetTimestamp(); !condition(); await PauseAsync())
             if (TimeProvider.System.GetElapsedTime(started) > Patience) throw new TimeoutException("what was waited for did not come");
     }
 

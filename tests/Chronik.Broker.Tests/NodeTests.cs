@@ -114,7 +114,7 @@ public sealed class NodeTests
         await using NodeFixture fixture = await NodeFixture.StartAsync();
         Partition partition = await fixture.CreateAsync("t");
         await fixture.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), NodeFixture.Patience);
-        while (await ConfirmAsync()) await Task.Yield(); // The replica stops a moment later.
+        while (await ConfirmAsync()) await NodeFixture.PauseAsync(); // The replica stops a moment later.
         Assert.False(await ConfirmAsync());
 
         Task<bool> ConfirmAsync() => partition.ConfirmReadAsync().WaitAsync(NodeFixture.Patience);

@@ -137,7 +137,7 @@ public sealed class ForwardingTests
                 refused++;
             }
 
-            await Task.Yield();
+            await Task.Delay(1);
         }
 
         Assert.InRange(refused, 1, clients.Count - 1);

@@ -172,7 +172,7 @@ internal sealed class NodeCluster : IAsyncDisposable
 
             if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience)
                 Assert.Equal(expected, state.Voters.Select(voter => voter.Node.Value).Order());
-            await Task.Yield();
+            await NodeFixture.PauseAsync();
         }
     }
 
@@ -181,7 +181,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         string value = $"value-{_sequence}";
         byte[] bytes = ReplicaCluster.Idempotent(_sequence, value).Build();
-        for (long started = TimeProvider.System.GetTimestamp(); ; await Task.Yield())
+        for (long started = TimeProvider.System.GetTimestamp(); ; await NodeFixture.PauseAsync())
         {
             AppendResult? result = await TryAppendAsync(bytes);
             if (result is { Error: KafkaError.None })

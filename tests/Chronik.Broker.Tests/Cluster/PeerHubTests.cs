@@ -19,11 +19,14 @@ public sealed class PeerHubTests : TestKit
     private static readonly NodeId Two = new(2);
     private static readonly PartitionId Group = new(new TopicId(Guid.NewGuid()), 3);
 
+    // With this silence limit, a slow machine neither ends a contact nor opens a send window.
+    private static readonly PeerOptions Patient = new() { Silence = TimeSpan.FromHours(1) };
+
     private readonly BufferPool _buffers = new();
     private readonly PeerHub _one;
-    private readonly PeerHub _two;
     private readonly TestLink _toTwo;
     private readonly TestLink _toOne;
+    private PeerHub _two;
     private bool _isCrowded;
 
     public PeerHubTests()
@@ -46,7 +49,7 @@ public sealed class PeerHubTests : TestKit
     public async Task A_message_arrives_unchanged_and_without_a_copy_of_its_payload()
     {
         await ConnectAsync();
-        IgnoreMessages<PeerStatus>(); // They come when the machine was busy for a while.
+        IgnoreMessages<PeerStatus>();
         _two.Register(Group, TestActor, [One]);
         BufferSlice payload = _buffers.Copy([7, 8, 9]);
         RaftMessage sent = new()
@@ -246,6 +249,7 @@ public sealed class PeerHubTests : TestKit
     [Fact]
     public async Task A_lost_peer_and_its_return_are_reported()
     {
+        LetTwoNoticeSilence();
         await ConnectAsync();
         _two.Register(Group, TestActor, [One]);
         _toTwo.IsCut = true;
@@ -260,6 +264,7 @@ public sealed class PeerHubTests : TestKit
     [Fact]
     public async Task Peers_learn_the_leaders_and_forget_those_of_lost_nodes()
     {
+        LetTwoNoticeSilence();
         _one.Announce(Group, new LeaderEpoch(3), [One, Two]);
         for (int i = 0; i < 3_000; i++) _one.Announce(new PartitionId(Group.Topic, 1_000 + i), new LeaderEpoch(1), [One]);
         await ConnectAsync();
@@ -295,28 +300,24 @@ public sealed class PeerHubTests : TestKit
     [Fact]
     public async Task A_full_send_window_drops_data_but_not_control_messages()
     {
-        // With this silence time, missing confirmations never count as lost.
-        using PeerHub one = Hub(One, new PeerOptions { Silence = TimeSpan.FromHours(1) });
+        await ConnectAsync();
         TestLink bulk = new(() => _two);
         bulk.Hold();
-        one.Connect(Two, _two.Directory, _toTwo, bulk);
-        TestLink toOne = new(() => one);
-        _two.Connect(One, one.Directory, toOne, toOne);
-        await NodeFixture.UntilAsync(() => one.IsAlive(Two) && _two.IsAlive(One));
+        _one.Connect(Two, _two.Directory, _toTwo, bulk);
         IgnoreMessages<PeerStatus>();
         _two.Register(Group, TestActor, [One]);
         PooledBuffer payload = _buffers.Rent(1 << 20);
         int sent = 0;
-        while (one.Send(Two, Group, Append(payload.Slice(0, 1 << 20)))) sent++;
+        while (_one.Send(Two, Group, Append(payload.Slice(0, 1 << 20)))) sent++;
         payload.Release();
         Assert.Equal(16, sent);
-        Assert.True(one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(1) }));
+        Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(1) }));
         PeerMessage vote = await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience);
         Assert.Equal(MessageKind.Vote, vote.Message.Kind);
 
         bulk.LetGo();
         for (int i = 0; i < sent; i++) (await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience)).Release();
-        await NodeFixture.UntilAsync(() => one.Send(Two, Group, Append(BufferSlice.Empty)));
+        await NodeFixture.UntilAsync(() => _one.Send(Two, Group, Append(BufferSlice.Empty)));
     }
 
     /// <summary>Otherwise, such a message would never leave while other messages are on their way.</summary>
@@ -357,6 +358,7 @@ public sealed class PeerHubTests : TestKit
     [Fact]
     public async Task Bare_pings_keep_a_contact_but_do_not_make_one()
     {
+        LetTwoNoticeSilence();
         int bare = 0;
         int lost = 0;
         TestLink broken = new(() => _two) { Damage = _ => throw new IOException($"injected loss {Interlocked.Increment(ref lost)}") };
@@ -402,10 +404,16 @@ public sealed class PeerHubTests : TestKit
 
     private PeerHub Hub(NodeId id, PeerOptions? options = null)
     {
-        options = (options ?? new PeerOptions()) with { HasPingThread = true, IsCrowded = () => _isCrowded };
+        options = (options ?? Patient) with { HasPingThread = true, IsCrowded = () => _isCrowded };
         PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options);
         hub.Form("test");
         return hub;
+    }
+
+    private void LetTwoNoticeSilence()
+    {
+        _two.Dispose();
+        _two = Hub(Two, new PeerOptions());
     }
 
     private async Task ConnectAsync()

@@ -132,7 +132,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     /// <summary>Transfers the leadership, and retries until that succeeds.</summary>
     public async Task LeadAsync(NodeId next)
     {
-        for (long started = TimeProvider.System.GetTimestamp(); !At(next).View.IsLeader; await Task.Yield())
+        for (long started = TimeProvider.System.GetTimestamp(); !At(next).View.IsLeader; await NodeFixture.PauseAsync())
         {
             IActorRef leader = (await LeaderAsync()).Replica;
             await leader.Ask<TransferAnswer>(new TransferLeadership(next), NodeFixture.Patience);
@@ -152,7 +152,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
             AppendResult result = await AppendAsync(leader, [.. bytes], acks);
             if (result.Error is not (KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas)) return result;
             if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience) return result;
-            await Task.Yield();
+            await NodeFixture.PauseAsync();
         }
     }
 

@@ -31,7 +31,7 @@ public sealed class SecurityTests(ITestOutputHelper output)
         };
         Assert.Null(await RefusalAsync(config));
         config.SaslPassword = "guess";
-        Assert.Equal(ErrorCode.Local_Authentication, await RefusalAsync(config));
+        Assert.Equal(ErrorCode.Local_Authentication, (await RefusalAsync(config))?.Code);
 
         // The test itself needs no login.
         await broker.CreateTopicAsync("orders");
@@ -69,7 +69,8 @@ public sealed class SecurityTests(ITestOutputHelper output)
 
         await using ChronikBroker other = await StartAsync(o => o.Tls = true);
         config.SslCaPem = other.CaPem;
-        Assert.Equal(ErrorCode.Local_Ssl, await RefusalAsync(config));
+        // librdkafka gives this failure one of two codes, depending on how soon the broker answers.
+        Assert.Contains("certificate verify failed", (await RefusalAsync(config))?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -154,10 +155,10 @@ public sealed class SecurityTests(ITestOutputHelper output)
     };
 
     /// <summary>Why a client cannot connect; null when it can.</summary>
-    private static async Task<ErrorCode?> RefusalAsync(ClientConfig config)
+    private static async Task<Error?> RefusalAsync(ClientConfig config)
     {
-        TaskCompletionSource<ErrorCode?> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        using IAdminClient client = new AdminClientBuilder(config).SetErrorHandler((_, error) => result.TrySetResult(error.Code)).Build();
+        TaskCompletionSource<Error?> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        using IAdminClient client = new AdminClientBuilder(config).SetErrorHandler((_, error) => result.TrySetResult(error)).Build();
         Task asked = Task.Run(async () =>
         {
             DescribeClusterResult cluster = await client.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = Patience });
