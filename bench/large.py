@@ -142,8 +142,7 @@ def measure_one(options, cluster, count, table):
     first, victim, other = cluster.nodes
     time.sleep(2)
     began = time.monotonic()
-    for part in range(0, count, 1000):
-        cluster.load("create", "--topic", f"large{part}", "--topics", min(1000, count - part) // TOPIC, "--partitions", TOPIC, "--replicas", NODES)
+    cluster.load("create", "--topic", "large", "--topics", count // TOPIC, "--partitions", TOPIC, "--replicas", NODES)
     add("created and led", "s", until_led(first, count, began=began), count / 1000)
     time.sleep(options.large_pause)
     add("idle CPU of a node", "% of a core", sum(busy(cluster.nodes, 10)) / NODES, 2)
@@ -172,7 +171,7 @@ def measure_one(options, cluster, count, table):
         return f"{at}) kill -STOP {node.process.pid}; sleep 3; kill -CONT {node.process.pid};;"
 
     cases = " ".join(still(at, node) for at, node in enumerate(cluster.nodes, 1))
-    r = cluster.load("gap", "--topic", "large0-0", "--seconds", 15, "--exec", f"case {{leader}} in {cases} esac")
+    r = cluster.load("gap", "--topic", "large-0", "--seconds", 15, "--exec", f"case {{leader}} in {cases} esac")
     add("a leader stands still for 3 s: longest time without an append", "ms", r.get("victim_ms"))
     add("a leader stands still for 3 s: partitions of others", "ms", r.get("other_ms"))
     if cluster.name == OURS:
