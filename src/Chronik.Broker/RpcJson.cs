@@ -83,27 +83,13 @@ internal sealed partial class RpcJson : JsonSerializerContext
         IgnoreReadOnlyProperties = true,
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         TypeInfoResolver = new RpcJson().WithAddedModifier(NameSubtypes),
-        Converters = { new ConfigKeyConverter(), new PairConverter() },
+        Converters = { new CommandConverter(), new ConfigKeyConverter(), new PairConverter() },
     };
 
     private static void NameSubtypes(JsonTypeInfo info)
     {
-        if (info.Type == typeof(MetadataCommand))
-        {
-            info.PolymorphismOptions = Subtypes(
-                (typeof(FormCluster), "form-cluster"), (typeof(CreateTopics), "create-topics"),
-                (typeof(RestoreTopics), "restore-topics"), (typeof(DeleteTopics), "delete-topics"),
-                (typeof(CreatePartitions), "create-partitions"), (typeof(AlterConfigs), "alter-configs"),
-                (typeof(IncrementalAlterConfigs), "incremental-alter-configs"), (typeof(AllocateProducerIds), "allocate-producer-ids"),
-                (typeof(RegisterBroker), "register-broker"), (typeof(ChangeLiveness), "change-liveness"),
-                (typeof(ChangeLevel), "change-level"), (typeof(DrainBroker), "drain-broker"), (typeof(ChangeIsr), "change-isr"),
-                (typeof(AlterReassignments), "alter-reassignments"), (typeof(CompleteReassignment), "complete-reassignment"),
-                (typeof(UnregisterBroker), "unregister-broker"), (typeof(CreateAcls), "create-acls"), (typeof(DeleteAcls), "delete-acls"),
-                (typeof(AlterCredentials), "alter-credentials"), (typeof(AlterQuotas), "alter-quotas"),
-                (typeof(CreateToken), "create-token"), (typeof(ExtendToken), "extend-token"),
-                (typeof(RemoveExpiredTokens), "remove-expired-tokens"));
-        }
-        else if (info.Type == typeof(ItemResult))
+        CommandConverter.AddName(info);
+        if (info.Type == typeof(ItemResult))
         {
             info.PolymorphismOptions = Subtypes(
                 (typeof(ItemResult), "item"), (typeof(TopicResult), "topic"), (typeof(ConfigResult), "config"),

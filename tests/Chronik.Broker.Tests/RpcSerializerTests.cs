@@ -107,6 +107,18 @@ public sealed class RpcSerializerTests : IAsyncDisposable
     }
 
     [Fact]
+    public void A_command_begins_with_its_name_as_in_released_versions()
+    {
+        RpcSerializer serializer = new((ExtendedActorSystem)_system);
+        Submit submit = new(new FormCluster("c"), TimeSpan.FromSeconds(3));
+        const string Released = """{"Command":{"$type":"form-cluster","ClusterId":"c"},"Timeout":"00:00:03"}""";
+        Assert.Equal(Released, Encoding.UTF8.GetString(serializer.ToBinary(submit)));
+        Assert.Equal(submit, serializer.FromBinary(Encoding.UTF8.GetBytes(Released), "submit-1"));
+        byte[] newer = Encoding.UTF8.GetBytes(Released.Replace("form-cluster", "form-galaxy", StringComparison.Ordinal));
+        Assert.Contains("form-galaxy", Assert.ThrowsAny<Exception>(() => serializer.FromBinary(newer, "submit-1")).Message);
+    }
+
+    [Fact]
     public void A_command_keeps_all_fields()
     {
         RpcSerializer serializer = new((ExtendedActorSystem)_system);
