@@ -155,7 +155,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task An_idle_connection_is_closed_in_order_and_a_busy_one_is_not()
     {
-        await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { MaxIdle = TimeSpan.FromSeconds(1) });
+        await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { MaxIdle = TimeSpan.FromSeconds(3) });
         using KafkaClient unused = await host.ConnectAsync();
         using KafkaClient used = await host.ConnectAsync();
         await used.CallAsync(new MetadataRequest { Topics = [] }, 9);

@@ -59,15 +59,15 @@ public sealed class QuotaTests
     [Fact]
     public async Task The_answer_leaves_at_once_and_the_next_request_waits_for_the_end_of_the_pause()
     {
-        GatewayLimits limits = new() { MaxIdle = TimeSpan.FromMilliseconds(500) }; // A pause is longer, and does not count as idle.
+        GatewayLimits limits = new() { MaxIdle = TimeSpan.FromSeconds(3) }; // A pause is longer, and does not count as idle.
         await using GatewayHost host = await GatewayHost.StartAsync(limits);
         host.Node.CreateTopic("t");
         Set(host, Anonymous, QuotaKeys.ProducerByteRate, 10_000);
+        byte[] batch = KafkaClient.Batch(new string('x', 150_000));
         using KafkaClient client = await host.ConnectAsync();
-        byte[] batch = KafkaClient.Batch(new string('x', 120_000));
         Stopwatch watch = Stopwatch.StartNew();
         int pause = (await client.CallAsync(KafkaClient.Produce("t", batch), 9)).ThrottleTimeMs;
-        Assert.InRange(pause, 1_500, 2_500); // 20,000 bytes more than 10 s allow.
+        Assert.InRange(pause, 4_500, 5_500); // 50,000 bytes more than 10 s allow.
         await client.CallAsync(new MetadataRequest { Topics = [] }, 9);
         Assert.True(watch.ElapsedMilliseconds >= pause, $"answered after {watch.ElapsedMilliseconds} of {pause} ms");
     }

@@ -98,10 +98,12 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
         client.Subscribe("orders");
         while (client.Assignment.Count == 0) client.Consume(TimeSpan.FromMilliseconds(100));
         for (int n = 0; n < 20; n++) await shop.OrderAsync($"customer {n}", new Order("tea", n));
+        TimeSpan patience = TimeSpan.FromSeconds(30);
+        long own = client.Assignment.Sum(partition => client.QueryWatermarkOffsets(partition, patience).High.Value);
+        Assert.InRange(own, 1, 19);
         List<int> got = [];
-        while (client.Consume(TimeSpan.FromSeconds(2)) is { } order)
-            got.Add(JsonDocument.Parse(order.Message.Value).RootElement.GetProperty("count").GetInt32());
-        Assert.InRange(got.Count, 1, 19);
+        while (got.Count < own)
+            got.Add(JsonDocument.Parse(client.Consume(patience).Message.Value).RootElement.GetProperty("count").GetInt32());
         while (got.Count < 20) got.Add(Assert.IsType<Received<Order>>(await shop.NextAsync()).Value!.Count);
         Assert.Equal(Enumerable.Range(0, 20), got.Order());
         client.Close();

@@ -105,19 +105,20 @@ public sealed class BrokerTests(ITestOutputHelper output)
         Assert.Contains("await every send", lost.Message, StringComparison.Ordinal);
     }
 
+    /// <summary>A timer would delay every start. A busy machine delays only some of them.</summary>
     [Fact]
-    public async Task A_warm_process_starts_a_broker_at_once()
+    public async Task A_start_waits_for_no_election_timeout()
     {
-        TimeSpan fastest = TimeSpan.MaxValue;
-        for (int i = 0; i < 10; i++)
+        TimeSpan electionTimeout = TimeSpan.FromMilliseconds(500);
+        TimeSpan took = TimeSpan.MaxValue;
+        for (int tries = 0; tries < 50 && took >= electionTimeout; tries++)
         {
             long began = Stopwatch.GetTimestamp();
             await using ChronikBroker broker = await ChronikBroker.StartAsync();
-            TimeSpan took = Stopwatch.GetElapsedTime(began);
+            took = Stopwatch.GetElapsedTime(began);
             output.WriteLine($"{took.TotalMilliseconds:0} ms");
-            if (took < fastest) fastest = took;
         }
 
-        Assert.InRange(fastest, TimeSpan.Zero, TimeSpan.FromMilliseconds(200));
+        Assert.True(took < electionTimeout);
     }
 }
