@@ -19,6 +19,7 @@ internal sealed class PeerSocket : IDisposable
     private const int GatheredBytes = 64 << 10;
 
     private readonly Socket _socket;
+    private readonly GatheredSend _send = new(); // Holds no resource between sends.
     private SslStream? _tls;
     private byte[]? _gathered; // TLS only: small parts, copied together.
 
@@ -77,10 +78,10 @@ internal sealed class PeerSocket : IDisposable
     public static async Task<PeerSocket> AcceptAsync(Socket listener, Config tcp, CancellationToken cancellation) =>
         new(await listener.AcceptAsync(cancellation).ConfigureAwait(false), tcp);
 
-    /// <summary>Writes everything, in one system call if possible.</summary>
+    /// <summary>Writes everything, in one system call if possible. One call at a time.</summary>
     public async Task SendAsync(IList<ArraySegment<byte>> parts)
     {
-        if (_tls is null) await _socket.SendAsync(parts, SocketFlags.None).ConfigureAwait(false);
+        if (_tls is null) await _send.SendAsync(_socket, parts).ConfigureAwait(false);
         else await SendAsync(_tls, parts).ConfigureAwait(false);
     }
 

@@ -29,7 +29,7 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
             case InitializeLogger:
                 Sender.Tell(new LoggerInitialized());
                 return true;
-            case LogEvent logged when !_filter.ShouldTryKeepMessage(logged, out _):
+            case LogEvent logged when IsAboutLostConnection(logged) || !_filter.ShouldTryKeepMessage(logged, out _):
                 return true;
             case LogEvent { Message: LogMessage template } logged
                 when PartitionOf(logged) is not null && !LogOf(logged).IsEnabled(LogLevel.Debug):
@@ -50,6 +50,11 @@ internal sealed class ActorLogger : ActorBase, IRequiresMessageQueue<ILoggerMess
     {
         foreach (List<LogEvent> events in _waiting.Values) Write(events);
     }
+
+    /// <summary>The filter drops these events, too. But it formats their stack traces first, which delays elections by 40 ms.</summary>
+    private static bool IsAboutLostConnection(LogEvent logged) =>
+        logged.Cause?.Message.Contains("Disassociated", StringComparison.Ordinal) == true
+        || (logged.Message is LogMessage template && template.Format.Contains("gated for", StringComparison.Ordinal));
 
     /// <summary>The partition that the text of an event begins with; null if there is none.</summary>
     private static string? PartitionOf(LogEvent logged) =>
