@@ -17,6 +17,9 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
     /// <summary>True if even a busy leader has been silent for too long: an election would add to its node's work.</summary>
     public bool IsExcuseOver => Waited >= RaftState.TimesExcused * _wait;
 
+    /// <summary>True if the leader is gone, and no other voter is preferred to this member.</summary>
+    public bool IsFirstInTurn => _hurries && _failedRounds == 0 && Rank() == 0;
+
     /// <summary>True if the leader is gone, and this member waits for only one other voter to try first.</summary>
     public bool IsSecondInTurn => _hurries && _failedRounds == 0 && Rank() == 1;
 

@@ -7,6 +7,9 @@ internal sealed class Elections(
     RaftState state, Members members, ElectionTimer timer, LeaderStickiness stickiness, Replies replies, ForwardedReads reads,
     Quiescence quiescence, LeaderRole leader)
 {
+    private RefusedPreVote? _refused; // The latest pre-vote that arrived while this member was loyal.
+    private bool _askedFirst; // True for a pre-vote right after the leader's end: other voters may not know of the end yet.
+
     /// <summary>
     /// True if this member may start an election. That includes a member that an entry removes, until it knows that the entry is committed
     /// (thesis, 4.2.2). The other members may lack the entry, and then get no vote from those that have it. Without the removed member, the
@@ -64,6 +67,7 @@ internal sealed class Elections(
     {
         bool granted = MayVote && request.Term > state.Term && !stickiness.IsLoyal && IsUpToDate(request);
         replies.SendVote(request, MessageKind.PreVoteReply, granted, granted ? request.Term : state.Term);
+        if (stickiness.IsLoyal) _refused = new RefusedPreVote(request, state.Now);
 
         // After a leader's end, the preferred voter often lacks its last entry. Then the next in turn need not wait.
         if (!IsUpToDate(request) && state.Role == RaftRole.Follower && timer.IsSecondInTurn && CanStand && !stickiness.IsLoyal)
@@ -93,7 +97,7 @@ internal sealed class Elections(
         peer.Vote = granted;
         NoteTime(peer, reply);
         if (members.Quorum.IsElected) Campaign(isTransfer: false);
-        else if (members.Quorum.CannotBeElected) GiveUp();
+        else if (members.Quorum.CannotBeElected && !_askedFirst) GiveUp();
     }
 
     public void CountVote(in RaftMessage reply)
@@ -137,11 +141,28 @@ internal sealed class Elections(
     }
 
     /// <summary>Called when the process of a node has ended, and with it every leader there.</summary>
+    /// <remarks>
+    /// The preferred voter asks for votes at once. A voter that learns of the end later has refused by then, so it answers again. That is
+    /// safe, because the request could also have arrived late.
+    /// </remarks>
     public void PeerEnded(NodeId node)
     {
         if (state.IsLeader || !stickiness.HeardLastFrom(node)) return;
+        bool wasLoyal = stickiness.IsLoyal;
         stickiness.Forget();
         LeaderLost();
+        if (!wasLoyal || state.Role != RaftRole.Follower) return;
+        if (CanStand && timer.IsFirstInTurn)
+        {
+            AskForVotes();
+            _askedFirst = true;
+        }
+        else if (_refused is { } refused && state.Now - refused.At <= state.Options.ElectionTimeoutTicks)
+        {
+            AnswerPreVote(refused.Request with { Round = 0 }); // Without a round, the wait does not count as a round trip.
+        }
+
+        _refused = null;
     }
 
     /// <summary>The node may live on without its replica, which a sleeping group cannot notice.</summary>
@@ -194,6 +215,7 @@ internal sealed class Elections(
 
     private void Stand(RaftRole role)
     {
+        _askedFirst = false;
         state.Role = role;
         state.Leader = NodeId.None;
         foreach (Progress peer in members.Peers) peer.Vote = null;
@@ -237,4 +259,7 @@ internal sealed class Elections(
     private bool IsUpToDate(in RaftMessage request) =>
         request.LogTerm > state.Log.LastTerm || (request.LogTerm == state.Log.LastTerm && request.Index >= state.Log.Last)
         || state.Has(PlantedFault.VoteForAnyLog);
+
+    /// <param name="At">In ticks.</param>
+    private sealed record RefusedPreVote(RaftMessage Request, long At);
 }

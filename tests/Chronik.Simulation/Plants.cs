@@ -61,7 +61,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
     public StorageFault Storage { get; init; }
 
     /// <summary>The kind of run that shows the fault.</summary>
-    public RunKind Kind => Replica == ReplicaFault.CompactUncopied ? RunKind.Store
+    public RunKind Kind => Replica == ReplicaFault.CompactUncopied ? RunKind.Compacted
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby

@@ -18,6 +18,10 @@ internal sealed record RunKind(string Option, string Help, Func<ulong, Plant?, T
         "--store", "records are copied to an object store, and restored when all disks are lost",
         (seed, plant, trace) => Runner.Run(Parameters.Draw(seed).WithStore(), plant, trace));
 
+    public static readonly RunKind Compacted = new(
+        "--compacted", "as --store, and logs are compacted often",
+        (seed, plant, trace) => Runner.Run(Parameters.Draw(seed).WithStore() with { CompactEvery = 200_000 }, plant, trace));
+
     public static readonly RunKind Founding = new("--founding", "nodes that look for each other, and found a cluster", FoundingRun.Run);
 
     public static readonly RunKind Standby = new(
@@ -40,5 +44,5 @@ internal sealed record RunKind(string Option, string Help, Func<ulong, Plant?, T
         "--direct", "batches are written only to their segments",
         (seed, plant, trace) => Runner.Run(Parameters.Draw(seed).WithDirectWrites(), plant, trace));
 
-    public static readonly IReadOnlyList<RunKind> All = [Usual, Both, Store, Founding, Standby, Share, Groups, Rights, Direct];
+    public static readonly IReadOnlyList<RunKind> All = [Usual, Both, Store, Compacted, Founding, Standby, Share, Groups, Rights, Direct];
 }

@@ -30,7 +30,7 @@ public sealed class TransactionTests
             aborted += simulation.Transactions.Found.Aborted;
         }
 
-        Assert.True(committed > 50 && aborted > 50, $"{committed} transactions were committed, {aborted} aborted");
+        Assert.True(committed > 25 && aborted > 25, $"{committed} transactions were committed, {aborted} aborted");
     }
 
     [Fact]

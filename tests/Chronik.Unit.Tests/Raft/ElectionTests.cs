@@ -299,8 +299,37 @@ public sealed class ElectionTests
         network.Tick(5);
         Assert.All(network.Members.Values, member => Assert.Equal(new Term(1), member.Core.Term));
         foreach (int id in new[] { 2, 3 }) network[id].Step(RaftInput.PeerEnded(leader.Id));
-        network.Tick(3);
+        network.Settle();
         Assert.Equal(Two, network.Leader!.Id);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voter_that_learns_later_of_the_leaders_end_answers_again(bool hasMore)
+    {
+        Network network = new(3);
+        Member leader = network.Elect();
+        if (hasMore)
+        {
+            network.Cut(leader.Id.Value, 2);
+            leader.Propose(1);
+            network.Settle();
+        }
+
+        network.Isolate(leader.Id.Value);
+        Notice(2);
+        network.Tick();
+        Assert.All(network.Members.Values, member => Assert.Equal(new Term(1), member.Core.Term));
+        Notice(3);
+        Assert.Equal((hasMore ? Three : Two, new Term(2)), (network.Leader!.Id, network.Leader.Core.Term));
+
+        void Notice(int id)
+        {
+            network[id].Step(RaftInput.PeerLost(leader.Id));
+            network[id].Step(RaftInput.PeerEnded(leader.Id));
+            network.Settle();
+        }
     }
 
     [Fact]
