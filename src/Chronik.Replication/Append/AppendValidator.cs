@@ -6,7 +6,8 @@ namespace Chronik.Replication;
 
 /// <summary>Decides whether the leader takes an append. Accepted batches get their offset; refused ones get the reason.</summary>
 internal sealed class AppendValidator(
-    GroupContext group, Leadership leadership, FollowerWatch followers, StateMachine machine, HeldPayloads held, Purgatory purgatory)
+    GroupContext group, Leadership leadership, LeaderLease lease, FollowerWatch followers, StateMachine machine, HeldPayloads held,
+    Purgatory purgatory)
 {
     private readonly RaftCore _core = group.Core;
     private readonly PutOffProducers _putOff = new();
@@ -66,6 +67,13 @@ internal sealed class AppendValidator(
     private bool IsUnknown(in ProducerBatch batch) =>
         batch is { IsIdempotent: true, FirstSequence: >= 0 } && !machine.Producers.Knows(batch.ProducerId);
 
+    /// <summary>
+    /// Clients give up a transaction after INVALID_TXN_STATE, so that error needs certainty. The gateway asks the coordinator only while
+    /// this leader has its lease. Without the lease, another leader may have written a marker.
+    /// </summary>
+    private bool IsTransactionKnown(BatchAppend request, in ProducerBatch batch) =>
+        lease.IsValid && (request.ConfirmedAt is not null || batch.Kind == ProducerBatchKind.Records);
+
     private void AssignOffset(BatchAppend request, Proposal proposal, int records, ProducerBatch producer)
     {
         long appendTime = AppendResult.NoAppendTime;
@@ -124,6 +132,10 @@ internal sealed class AppendValidator(
                 Refuse(
                     request, KafkaError.OutOfOrderSequenceNumber,
                     $"producer {producer.ProducerId}: sequence {producer.FirstSequence} is not the next one");
+                break;
+            case SequenceVerdict.WrongTransaction when !IsTransactionKnown(request, producer):
+                if (IsUnknown(producer)) _putOff.Add(producer, group.Node.NowMs);
+                Refuse(request, KafkaError.NotEnoughReplicas, $"producer {producer.ProducerId}: its transaction is not confirmed yet");
                 break;
             case SequenceVerdict.WrongTransaction:
                 Refuse(request, KafkaError.InvalidTxnState, $"producer {producer.ProducerId}: no such transaction is open here");

@@ -101,10 +101,17 @@ public sealed class ReplicaTests : ReplicaRig
         Commit(3, term: 2);
         Elect(term: 3);
         errors.Seen.Clear();
-        BufferSlice late = _buffers.Copy(ProducerBatch(Producer, sequence: 1, offset: 0, isTransactional: true));
-        _replica.Append(new BatchAppend(late, RequiredAcks.All, errors, 0) { ConfirmedAt = confirmedAt });
-        RunTasks();
-        Assert.Equal([KafkaError.InvalidTxnState], errors.Seen);
+        SendLate(); // Without a lease, the leader cannot be sure.
+        _replica.Lease.Extend(long.MaxValue);
+        SendLate();
+        Assert.Equal([KafkaError.NotEnoughReplicas, KafkaError.InvalidTxnState], errors.Seen);
+
+        void SendLate()
+        {
+            BufferSlice late = _buffers.Copy(ProducerBatch(Producer, sequence: 1, offset: 0, isTransactional: true));
+            _replica.Append(new BatchAppend(late, RequiredAcks.All, errors, 0) { ConfirmedAt = confirmedAt });
+            RunTasks();
+        }
     }
 
     [Fact]
@@ -129,6 +136,30 @@ public sealed class ReplicaTests : ReplicaRig
                 ConfirmedAt = _replica.View.ConfirmedNow(isRaised: false),
                 Unconfirmed = unconfirmed,
             });
+            RunTasks();
+            CompleteWrites();
+        }
+    }
+
+    /// <summary>The gateway does not ask the coordinator while the leader has no lease, for example after a pause of its process.</summary>
+    [Fact]
+    public void A_transactions_first_batch_can_be_sent_again_if_the_coordinator_was_not_asked()
+    {
+        Start(Self);
+        _replica.Tick();
+        CompleteWrites();
+        Errors errors = new();
+        KafkaOffset now = _replica.View.ConfirmedNow(isRaised: false);
+        Send(0, confirmedAt: null);
+        Send(1, now);
+        Send(0, now);
+        Send(1, confirmedAt: null);
+        Assert.Equal([KafkaError.NotEnoughReplicas, KafkaError.NotEnoughReplicas, KafkaError.None, KafkaError.None], errors.Seen);
+
+        void Send(int sequence, KafkaOffset? confirmedAt)
+        {
+            BufferSlice batch = _buffers.Copy(ProducerBatch(producer: 7, sequence, offset: 0, isTransactional: true));
+            _replica.Append(new BatchAppend(batch, RequiredAcks.All, errors, 0) { ConfirmedAt = confirmedAt });
             RunTasks();
             CompleteWrites();
         }
