@@ -26,7 +26,7 @@ class Cluster:
             if node.process is None:
                 node.launch()
         for node in self.nodes:
-            node.ready(brokers=NODES)
+            node.ready(brokers=len(self.nodes))
         return time.monotonic() - began
 
     def load(self, *arguments):
