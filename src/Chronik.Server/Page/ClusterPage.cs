@@ -76,7 +76,8 @@ internal sealed class ClusterPage : IDisposable
         {
             try
             {
-                await AskNodesAsync().ConfigureAwait(false);
+                List<int> due = _heard.Due(_node.Metadata.Brokers.Keys.Where(IsOtherAndThere).Select(id => id.Value));
+                await AskNodesAsync([_node.Id, .. due.Select(id => new NodeId(id))]).ConfigureAwait(false);
             }
             catch (Exception)
             {
@@ -85,13 +86,15 @@ internal sealed class ClusterPage : IDisposable
         }
     }
 
+    private bool IsOtherAndThere(NodeId id) => id != _node.Id && _node.IsThere(id);
+
     /// <summary>
-    /// Asks all nodes about themselves. Once, also asks the first other node that answers for the samples from before this node started.
+    /// Asks nodes about themselves. Once, also asks the first other node that answers for the samples from before this node started.
     /// </summary>
-    private async Task<NodeReply[]> AskNodesAsync()
+    private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
     {
-        NodeReply[] answers = await _node.QuestionAllAsync(
-            id => new NodeQuestion { About = NodeQuestion.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
+        NodeReply[] answers = await Task.WhenAll(nodes.Select(id => _node.QuestionAsync(
+            id, new NodeQuestion { About = NodeQuestion.Self, Newest = _heard.Missing(id.Value) }))).ConfigureAwait(false);
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
             if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
         if (!_isTold && answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null) is { Answer: not null } other)
@@ -108,7 +111,7 @@ internal sealed class ClusterPage : IDisposable
     private async Task<ClusterReport> LookAsync()
     {
         MetadataImage image = _node.Metadata;
-        NodeReply[] answers = await AskNodesAsync().ConfigureAwait(false);
+        NodeReply[] answers = await AskNodesAsync(image.Brokers.Keys).ConfigureAwait(false);
         Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
         return new ClusterReport
         {

@@ -6,12 +6,32 @@ internal sealed class ClusterSamples(TimeProvider time)
 {
     private const int Step = Samples.StepSeconds;
     private const int FreshSteps = 3; // Nodes take samples at different moments, and this node asks once per step.
+    private const int IdleAtOnce = 2;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<int, NodePast> _nodes = [];
     private readonly Dictionary<int, long> _clocks = []; // How many steps each node's clock is behind.
+    private int _turn;
 
     private long Now => time.GetUtcNow().ToUnixTimeSeconds() / Step;
+
+    /// <summary>
+    /// Chooses the other nodes to ask in this step: all that were busy when last heard, and two idle ones in turn. So the work of an idle
+    /// node does not grow with the cluster.
+    /// </summary>
+    public List<int> Due(IEnumerable<int> others)
+    {
+        List<int> due = [];
+        List<int> idle = [];
+        lock (_lock)
+        {
+            foreach (int node in others) (_nodes.TryGetValue(node, out NodePast? past) && past.IsIdle ? idle : due).Add(node);
+            idle.Sort();
+            for (int i = 0; i < Math.Min(IdleAtOnce, idle.Count); i++) due.Add(idle[_turn = (_turn + 1) % idle.Count]);
+        }
+
+        return due;
+    }
 
     /// <summary>How many of its newest samples to ask a node for.</summary>
     public int Missing(int node)
@@ -134,6 +154,9 @@ internal sealed class ClusterSamples(TimeProvider time)
         public long Heard { get; set; }
 
         public long Newest { get; private set; }
+
+        /// <summary>True if the newest sample counts no request, no record and no election.</summary>
+        public bool IsIdle => At(Newest) is { } values && Array.TrueForAll(values[..SampleSeries.FirstTime], value => value is not > 0);
 
         public double?[]? At(long slot) => _ring[slot % _ring.Length] is var (held, values) && held == slot ? values : null;
 

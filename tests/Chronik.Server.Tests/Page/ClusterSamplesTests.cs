@@ -71,6 +71,17 @@ public sealed class ClusterSamplesTests
         Assert.Equal(Enumerable.Repeat(1.0, Samples.Count), Requests(Samples.Count));
     }
 
+    [Fact]
+    public void Busy_and_unknown_nodes_are_always_asked_and_idle_ones_in_turn()
+    {
+        Run(steps: 1, (1, 0), (2, 7), (3, 0), (4, 0), (5, 0), (6, 0));
+        List<int>[] steps = [.. Enumerable.Range(0, 5).Select(_ => _heard.Due(Enumerable.Range(1, 7)))];
+        Assert.All(steps, due => Assert.Equal(4, due.Distinct().Count()));
+        Assert.Equal([2, 5, 2, 2, 2, 2, 5], steps.SelectMany(due => due).Order().CountBy(node => node).Select(count => count.Value));
+        Assert.Equal([1, 3], _heard.Due([1, 3]).Order());
+        Assert.Empty(_heard.Due([]));
+    }
+
     private void Run(int steps, params (int Node, double Value)[] nodes)
     {
         for (int i = 0; i < steps; i++)
