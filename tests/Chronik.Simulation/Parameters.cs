@@ -73,6 +73,9 @@ internal sealed record Parameters
     /// <summary>How far a peer's pauses may raise the limit for its silence; 1 for a fixed limit.</summary>
     public int SilenceTimes { get; init; } = SilenceLimit.Times;
 
+    /// <summary>False if idle nodes ping each other directly, like those of older releases.</summary>
+    public bool RelaysPings { get; init; } = true;
+
     /// <summary>The time for work on a node; null when only disks and the network take time.</summary>
     public Speed? Speed { get; init; }
 
@@ -352,7 +355,7 @@ internal sealed record Parameters
         bool isFree = seed >= FirstFreeSeed;
         if (isFree && random.Chance(0.5)) drawn = drawn.WithDirectWrites();
         drawn = drawn with { SilenceTimes = isFree && random.Chance(0.7) ? SilenceLimit.Times : 1 };
-        return drawn with { IsCrowded = isFree && random.Chance(0.4) };
+        return drawn with { IsCrowded = isFree && random.Chance(0.4), RelaysPings = isFree };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;
     }

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Chronik.Metadata;
+using Chronik.Model;
 
 namespace Chronik.Broker.Bootstrap;
 
@@ -6,6 +8,8 @@ namespace Chronik.Broker.Bootstrap;
 internal sealed class MetNodes(ClusterBootstrapSetup setup)
 {
     private readonly Dictionary<Address, MetNode> _nodes = [];
+    private MetadataImage? _ownImage;
+    private ClusterMembers _own = ClusterMembers.None;
     private ClusterMembers? _told; // From another node.
 
     public IReadOnlyDictionary<Address, MetNode> All => _nodes;
@@ -19,8 +23,17 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
     /// <summary>The introductions of the nodes that can share a cluster with this one.</summary>
     public IEnumerable<NodeFacts> Facts => _nodes.Values.Select(node => node.Facts).OfType<NodeFacts>();
 
-    /// <summary>The brokers in this node's own metadata.</summary>
-    public ClusterMembers OwnMembers => ClusterMembers.Of(setup.Node.Metadata.Read, setup.Self);
+    /// <summary>The brokers in this node's own metadata. The list is kept, because an idle node looks at it every second.</summary>
+    public ClusterMembers OwnMembers
+    {
+        get
+        {
+            (MetadataImage Image, KafkaOffset End) read = setup.Node.Metadata.Read;
+            if (!ReferenceEquals(read.Image, _ownImage) || read.End != _own.End)
+                (_ownImage, _own) = (read.Image, ClusterMembers.Of(read, setup.Self));
+            return _own;
+        }
+    }
 
     /// <summary>The newer one of <see cref="OwnMembers"/> and the latest list from another node.</summary>
     public ClusterMembers Members

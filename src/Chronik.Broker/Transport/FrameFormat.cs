@@ -19,6 +19,9 @@ internal enum FrameRecord : byte
 
     /// <summary>A step of a snapshot transfer, in the format of level 2.</summary>
     SnapshotStep = 7,
+
+    /// <summary>Sent only to nodes whose pings name their neighbours.</summary>
+    RelayedPings = 8,
 }
 
 /// <summary>The start of every frame. Little endian.</summary>

@@ -10,15 +10,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
     /// <summary>Takes a frame from any sender. Never throws because of its content.</summary>
     public void Receive(PeerFrame frame)
     {
-        if (!FrameFormat.TryOpen(frame.Bytes, out FrameHeader header)
-            || header.Cluster != hub.Cluster || header.ReceiverDirectory != hub.Directory
-            || hub.LinkTo(new NodeId(header.Sender)) is not { } link || link.Directory != header.SenderDirectory)
-        {
-            hub.Meters.Refused();
-            return;
-        }
-
-        link.Heard(header, frame.Bytes.Length);
+        if (Open(frame.Bytes) is not { } link) return;
         using ReceivedFrame received = new(frame.Bytes, buffers);
         FrameReader reader = new(frame.Bytes.AsSpan(FrameFormat.HeaderBytes));
         while (reader.Left > 0)
@@ -31,6 +23,21 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
             hub.Meters.Refused();
             return;
         }
+    }
+
+    /// <summary>Checks a frame's header, and returns the link to its sender; null if the frame is refused.</summary>
+    private PeerLink? Open(ReadOnlySpan<byte> frame)
+    {
+        if (!FrameFormat.TryOpen(frame, out FrameHeader header)
+            || header.Cluster != hub.Cluster || header.ReceiverDirectory != hub.Directory
+            || hub.LinkTo(new NodeId(header.Sender)) is not { } link || link.Directory != header.SenderDirectory)
+        {
+            hub.Meters.Refused();
+            return null;
+        }
+
+        link.Heard(header, frame.Length);
+        return link;
     }
 
     private bool Take(FrameRecord kind, ref FrameReader record, PeerLink link, ReceivedFrame frame, int position)
@@ -53,8 +60,18 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
                 return true;
             case FrameRecord.Ping:
                 if (Ping.Read(ref record) is not { } ping) return false;
-                hub.Notice(link, link.Contact.Take(ping.SentAt, ping.Echo, ping.Contact, hub.Now));
                 link.Pinged(ping);
+                return true;
+            case FrameRecord.RelayedPings:
+                while (record.Left > 0)
+                {
+                    NodeId receiver = new(record.Int());
+                    ReadOnlySpan<byte> relayed = record.Take(record.Int());
+                    if (record.Failed) return false;
+                    if (receiver == hub.Self) TakeRelayed(relayed);
+                    else hub.Relay.PassOn(receiver, relayed);
+                }
+
                 return true;
             case FrameRecord.Leaders:
                 if (LeaderChanges.Read(ref record, link.Node) is not { } changes) return false;
@@ -63,6 +80,17 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
             default:
                 return false;
         }
+    }
+
+    /// <summary>A refused ping does not affect the pings of other nodes that came with it.</summary>
+    private void TakeRelayed(ReadOnlySpan<byte> frame)
+    {
+        if (Open(frame) is not { } link) return;
+        FrameReader reader = new(frame[FrameFormat.HeaderBytes..]);
+        bool isPing = (FrameRecord)reader.Byte() == FrameRecord.Ping;
+        FrameReader record = new(reader.Take(reader.Int()));
+        if (isPing && Ping.Read(ref record) is { } ping) link.Pinged(ping);
+        else hub.Meters.Refused();
     }
 
     private void Apply(LeaderChanges changes, PeerLink link)

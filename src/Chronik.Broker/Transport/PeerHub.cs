@@ -45,6 +45,8 @@ internal sealed class PeerHub : INodes, IDisposable
         Options = options;
         _time = time;
         _receiver = new FrameReceiver(this, _hosted, buffers);
+        Router = new PingRouter(self, options.PingInterval, time.TimestampFrequency);
+        Relay = new PingRelay(this);
         Meters = new PeerMeters(options.Meters, () => _links.Values.Count(link => link.IsAlive));
         _timer = options.HasPingThread
             ? new PingTimer(OnTimer)
@@ -75,6 +77,10 @@ internal sealed class PeerHub : INodes, IDisposable
     public PeerOptions Options { get; }
 
     public PeerMeters Meters { get; }
+
+    public PingRouter Router { get; }
+
+    public PingRelay Relay { get; }
 
     /// <summary>A timestamp of this node's clock; it means nothing to other nodes.</summary>
     public long Now => _time.GetTimestamp();
@@ -119,6 +125,7 @@ internal sealed class PeerHub : INodes, IDisposable
     public void Disconnect(NodeId node)
     {
         if (!_links.TryRemove(node, out PeerLink? link)) return;
+        Router.Remove(link.Route);
         RunTimer();
         Notice(link, link.Contact.End());
     }
@@ -194,6 +201,7 @@ internal sealed class PeerHub : INodes, IDisposable
     {
         Invariant.Require(message.LoadCount == 0);
         if (!_links.TryGetValue(to, out PeerLink? link)) return false;
+        Router.NoteWork();
         bool isBulk = message.Entries is { Count: > 0 };
         Urgency urgency = UrgencyOf(message, Options.IsCrowded() && group != PartitionId.Metadata);
         return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), urgency);
@@ -234,6 +242,7 @@ internal sealed class PeerHub : INodes, IDisposable
     public void Dispose()
     {
         _timer.Dispose();
+        Relay.Dispose();
         Meters.Dispose();
     }
 
@@ -266,17 +275,21 @@ internal sealed class PeerHub : INodes, IDisposable
     private void LookAtPeers()
     {
         // After a suspension of this process, messages of the peers may still wait in mailboxes. So do not count the silence.
-        bool stoodStill = Since(Volatile.Read(ref _timerRanAt)) > Options.Silence / 2;
-        Volatile.Write(ref _timerRanAt, Now);
+        long now = Now;
+        bool stoodStill = _time.GetElapsedTime(Interlocked.Exchange(ref _timerRanAt, now), now) > Options.Silence / 2;
+        NodeId relay = Router.Plan(now, _time.GetUtcNow());
         long heardByAll = long.MaxValue;
-        foreach (PeerLink link in _links.Values)
+        foreach ((_, PeerLink link) in _links)
         {
             if (stoodStill) link.Contact.Excuse(Now);
-            else Notice(link, link.Contact.EndIfSilent(Now));
-            link.Ping();
+            else Notice(link, link.Contact.EndIfSilent(now));
+            if (!link.Route.IsRelayed) link.Ping();
+            else if (relay == Self) Relay.PassOn(link.Node, link.PingForRelay());
+            else Relay.Add(relay, link.Node, link.PingForRelay());
             heardByAll = Math.Min(heardByAll, link.HeardByPeer);
         }
 
+        if (relay.IsSome && relay != Self) Relay.Send();
         Announcements.Heard(heardByAll);
     }
 

@@ -33,6 +33,7 @@ internal sealed class PeerLink
         Directory = directory;
         SilenceLimit limit = new((long)(hub.Options.Silence.TotalSeconds * hub.TimestampsPerSecond));
         Contact = new PeerContact(Random.Shared.NextInt64(1, long.MaxValue / 2), limit);
+        Route = hub.Router.Add(node);
         _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes, hub.Time) { Peer = control };
         _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes, hub.Time) { Peer = bulk };
     }
@@ -53,6 +54,8 @@ internal sealed class PeerLink
     public PeerMeters Meters => _hub.Meters;
 
     public PeerContact Contact { get; }
+
+    public PingRoute Route { get; }
 
     public bool IsAlive => Contact.IsAlive;
 
@@ -110,14 +113,17 @@ internal sealed class PeerLink
         Announce();
     }
 
+    public void Ping() => SendPings(NextPing());
+
+    public byte[] PingForRelay() => _control.FrameOf(new Outgoing(default, default, NextPing()));
+
     /// <summary>
     /// The pings that make the contact go through Akka.Remote, and so show that Raft messages can arrive. Later ones are bare.
     /// </summary>
-    public void Ping()
+    public void SendPings(IPeerRecord pings)
     {
-        (long echo, long number) = Contact.Say();
-        Outgoing ping = new(default, default, new Ping(_hub.Now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number));
-        if (!IsAlive || SendBare is not { } sendBare || !_control.TrySendBeside(ping, sendBare)) _control.Add(ping, Urgency.Now);
+        Outgoing message = new(default, default, pings);
+        if (!IsAlive || SendBare is not { } sendBare || !_control.TrySendBeside(message, sendBare)) _control.Add(message, Urgency.Now);
     }
 
     public FrameHeader Header(PeerLane lane, long sentBefore) => new()
@@ -148,6 +154,9 @@ internal sealed class PeerLink
 
     public void Pinged(Ping ping)
     {
+        long now = _hub.Now;
+        _hub.Notice(this, Contact.Take(ping.SentAt, ping.Echo, ping.Contact, now));
+        if (Route.Take(ping, now)) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
         lock (_announcing)
         {
@@ -170,6 +179,17 @@ internal sealed class PeerLink
     public void HeardThrough(long change)
     {
         if (change > Volatile.Read(ref _heardFromPeer)) Volatile.Write(ref _heardFromPeer, change);
+    }
+
+    private Ping NextPing()
+    {
+        (long echo, long arrivedAt, long number) = Contact.Say();
+        long now = _hub.Now;
+        return new Ping(now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number)
+        {
+            Held = _hub.Time.GetElapsedTime(arrivedAt, now),
+            Neighbours = _hub.Router.Neighbours,
+        };
     }
 
     /// <summary>

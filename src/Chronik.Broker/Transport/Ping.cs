@@ -34,9 +34,17 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
     /// <see cref="Contact"/> of old nodes, whose pings do not say it.
     private const long Unnumbered = -1;
 
+    /// <summary>
+    /// How long the echoed ping has waited at the sender. The rest of its age is the round trip. Null from old nodes, which cannot relay.
+    /// </summary>
+    public TimeSpan? Held { get; init; }
+
+    /// <summary>The sender's <see cref="PingRouter.Neighbours"/>.</summary>
+    public long Neighbours { get; init; }
+
     public FrameRecord Kind => FrameRecord.Ping;
 
-    public int Bytes => 5 * sizeof(long);
+    public int Bytes => 7 * sizeof(long);
 
     public void Write(ref FrameWriter writer)
     {
@@ -45,13 +53,19 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
         writer.Long(Heard);
         writer.Long(Followed.Value);
         writer.Long(Contact);
+        writer.Long(Held.GetValueOrDefault().Ticks);
+        writer.Long(Neighbours);
     }
 
     public static Ping? Read(ref FrameReader reader)
     {
-        Ping ping = new(reader.Long(), reader.Long(), reader.Long(), Unsaid, Unnumbered);
-        if (reader.Left > 0) ping = ping with { Followed = new KafkaOffset(reader.Long()) };
-        if (reader.Left > 0) ping = ping with { Contact = reader.Long() };
+        Ping ping = new(
+            reader.Long(), reader.Long(), reader.Long(), reader.Left > 0 ? new KafkaOffset(reader.Long()) : Unsaid,
+            reader.Left > 0 ? reader.Long() : Unnumbered)
+        {
+            Held = reader.Left > 0 ? new TimeSpan(reader.Long()) : null,
+            Neighbours = reader.Left > 0 ? reader.Long() : 0,
+        };
         return reader.Failed ? null : ping;
     }
 }
