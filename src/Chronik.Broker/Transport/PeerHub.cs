@@ -279,7 +279,7 @@ internal sealed class PeerHub : INodes, IDisposable
         bool stoodStill = _time.GetElapsedTime(Interlocked.Exchange(ref _timerRanAt, now), now) > Options.Silence / 2;
         NodeId relay = Router.Plan(now, _time.GetUtcNow());
         long heardByAll = long.MaxValue;
-        foreach ((_, PeerLink link) in _links)
+        foreach (PeerLink link in _links.Values)
         {
             if (stoodStill) link.Contact.Excuse(Now);
             else Notice(link, link.Contact.EndIfSilent(now));
