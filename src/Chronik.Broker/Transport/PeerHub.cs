@@ -239,10 +239,16 @@ internal sealed class PeerHub : INodes, IDisposable
 
     public PeerLink? LinkTo(NodeId node) => _links.GetValueOrDefault(node);
 
+    /// <summary>Runs a step later, on the thread of the pings if there is one. Only one step may wait at a time.</summary>
+    public void RunAfter(TimeSpan delay, Action step)
+    {
+        if (_timer is PingTimer own) own.RunAfter(delay, () => SameThreadExecutor.Run(step, static due => due()));
+        else _ = Task.Delay(delay, _time).ContinueWith(_ => step(), TaskContinuationOptions.ExecuteSynchronously);
+    }
+
     public void Dispose()
     {
         _timer.Dispose();
-        Relay.Dispose();
         Meters.Dispose();
     }
 

@@ -23,22 +23,13 @@ internal sealed record RelayedPings(byte[] Pings) : IPeerRecord
 ///   node 3 -- [for 1, for 2, for 4] -->|        |-- [from 1, from 2, from 4] --> node 3
 /// </code>
 /// </remarks>
-internal sealed class PingRelay : IDisposable
+internal sealed class PingRelay(PeerHub hub)
 {
     private const int WaitsPerRound = 10; // All nodes ping at the same time, so their frames arrive within a tenth of a round.
 
-    private readonly PeerHub _hub;
-    private readonly ITimer _timer;
     private readonly Lock _lock = new();
     private readonly Dictionary<int, ArrayBufferWriter<byte>> _waiting = []; // By the id of the next node.
     private bool _isTimed;
-
-    public PingRelay(PeerHub hub)
-    {
-        _hub = hub;
-        _timer = hub.Time.CreateTimer(
-            _ => SameThreadExecutor.Run(this, static relay => relay.Send()), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
 
     /// <summary>Adds a ping for the next frame to a node. Call <see cref="Send"/> after the last ping of the round.</summary>
     public void Add(NodeId next, NodeId receiver, ReadOnlySpan<byte> frame)
@@ -58,9 +49,9 @@ internal sealed class PingRelay : IDisposable
     /// <summary>This node is the relay: sends a ping to its receiver, once the pings of the other nodes have had time to arrive.</summary>
     public void PassOn(NodeId receiver, ReadOnlySpan<byte> frame)
     {
-        if (_hub.LinkTo(receiver) is null) return;
+        if (hub.LinkTo(receiver) is null) return;
         Add(receiver, receiver, frame);
-        if (!Interlocked.Exchange(ref _isTimed, true)) _timer.Change(_hub.Options.PingInterval / WaitsPerRound, Timeout.InfiniteTimeSpan);
+        if (!Interlocked.Exchange(ref _isTimed, true)) hub.RunAfter(hub.Options.PingInterval / WaitsPerRound, Send);
     }
 
     public void Send()
@@ -77,8 +68,6 @@ internal sealed class PingRelay : IDisposable
             }
         }
 
-        foreach ((int next, RelayedPings pings) in frames) _hub.LinkTo(new NodeId(next))?.SendPings(pings);
+        foreach ((int next, RelayedPings pings) in frames) hub.LinkTo(new NodeId(next))?.SendPings(pings);
     }
-
-    public void Dispose() => _timer.Dispose();
 }

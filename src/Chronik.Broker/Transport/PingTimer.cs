@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Chronik.Broker.Transport;
 
 /// <summary>
@@ -15,6 +17,9 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
 
     private readonly object _gate = new();
     private TimeSpan _period = Timeout.InfiniteTimeSpan;
+    private TimeSpan _roundAt = TimeSpan.MaxValue;
+    private TimeSpan _stepAt = TimeSpan.MaxValue;
+    private Action? _step;
     private Thread? _thread;
     private bool _isDisposed;
 
@@ -23,15 +28,28 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     {
     }
 
+    private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
+
     /// <param name="dueTime">Ignored: the first round comes at the next multiple of the period.</param>
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
         lock (_gate)
         {
             _period = period;
+            PlanRound();
             Monitor.Pulse(_gate);
             if (_thread is null && !_isDisposed) (_thread = new Thread(Run) { Name = "chronik-pings", IsBackground = true }).Start();
             return !_isDisposed;
+        }
+    }
+
+    /// <summary>Runs a step between two rounds, on the timer's thread. Replaces a step that still waits.</summary>
+    public void RunAfter(TimeSpan delay, Action step)
+    {
+        lock (_gate)
+        {
+            (_stepAt, _step) = (Now + delay, step);
+            Monitor.Pulse(_gate);
         }
     }
 
@@ -56,31 +74,39 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     /// </summary>
     internal static TimeSpan UntilNextRound(TimeSpan period, DateTime now)
     {
-        if (period == Timeout.InfiniteTimeSpan) return period;
         TimeSpan early = period / 10;
         return period + early - TimeSpan.FromTicks((now + early).Ticks % period.Ticks);
     }
 
+    private void PlanRound() =>
+        _roundAt = _period == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : Now + UntilNextRound(_period, DateTime.UtcNow);
+
     private void Run()
     {
-        for ((long doneBefore, int stuck) = (-1, 0); Wait();)
+        for ((long doneBefore, int stuck) = (-1, 0); Wait(out Action? step);)
         {
+            if (step is not null)
+            {
+                step();
+                continue;
+            }
+
             (long waiting, long done) = pool();
             (doneBefore, stuck) = (done, waiting > 0 && done == doneBefore ? stuck + 1 : 0);
             if (stuck < RoundsUntilStuck) round();
         }
     }
 
-    /// <summary>Waits for the next round; false when the timer is disposed.</summary>
-    private bool Wait()
+    /// <summary>Waits for a step, or else for the next round. False when the timer is disposed.</summary>
+    private bool Wait(out Action? step)
     {
+        step = null;
         lock (_gate)
         {
-            while (!_isDisposed && Monitor.Wait(_gate, UntilNextRound(_period, DateTime.UtcNow)))
-            {
-                // The period has changed, and begins again.
-            }
-
+            while (!_isDisposed && Math.Min(_stepAt.Ticks, _roundAt.Ticks) - Now.Ticks is > 0 and long ticks)
+                Monitor.Wait(_gate, (int)Math.Min(int.MaxValue, (ticks / TimeSpan.TicksPerMillisecond) + 1));
+            if (_stepAt < _roundAt) (step, _stepAt) = (_step, TimeSpan.MaxValue);
+            else PlanRound();
             return !_isDisposed;
         }
     }
