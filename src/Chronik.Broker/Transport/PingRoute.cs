@@ -39,6 +39,8 @@ internal sealed class PingRoute(NodeId peer, long interval, long timestampsPerSe
         _isNear = ping.Held is { } held && ping.Echo != 0 && ping.Echo <= now
             && (IsNeighbour(now) || now - ping.Echo - (long)(held.TotalSeconds * timestampsPerSecond) <= _quickRoundTrip);
         Volatile.Write(ref _echo, ping.Echo);
-        return Interlocked.Exchange(ref _neighbours, ping.Neighbours) != ping.Neighbours && IsRelayed;
+        if (Interlocked.Exchange(ref _neighbours, ping.Neighbours) == ping.Neighbours || !IsRelayed) return false;
+        IsRelayed = false; // One answer per round: a node that leaves out its rounds must fall silent.
+        return true;
     }
 }

@@ -4,7 +4,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Transport;
 
 /// <summary>
-/// Decides for each round which pings go through a relay. An idle node then sends and receives one frame per round, in a cluster of any
+/// Decides for each round which pings go through a relay. An idle node then sends fewer than two frames per round, in a cluster of any
 /// size. <see cref="Plan"/> belongs to the timer; everything else is thread-safe. Times are timestamps of this node's clock.
 /// </summary>
 /// <remarks>

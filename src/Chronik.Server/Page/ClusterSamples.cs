@@ -16,8 +16,8 @@ internal sealed class ClusterSamples(TimeProvider time)
     private long Now => time.GetUtcNow().ToUnixTimeSeconds() / Step;
 
     /// <summary>
-    /// Chooses the other nodes to ask in this step: all that were busy when last heard, and two idle ones in turn. So the work of an idle
-    /// node does not grow with the cluster.
+    /// Chooses the other nodes to ask in this step: all that were busy when last heard, and two idle ones in turn. So an idle node asks
+    /// no more often in a large cluster than in a small one.
     /// </summary>
     public List<int> Due(IEnumerable<int> others)
     {

@@ -59,6 +59,17 @@ public sealed class PingRelayTests
         cluster.RunWithLeases(2_000, (from, to) => !cluster.IsCut(from, to));
     }
 
+    /// <summary>A node whose thread pool is stuck leaves out its rounds, but its sockets still deliver frames.</summary>
+    [Fact]
+    public void A_node_without_rounds_is_lost_although_it_still_receives_pings()
+    {
+        using HubCluster cluster = new(7);
+        int stuck = (cluster.RunToRelay() + 1) % 7;
+        cluster.Hubs[stuck].Dispose();
+        cluster.Run(1_500);
+        Assert.Equal(cluster.Pairs.Where(pair => pair.To == stuck), cluster.Losses.Where(loss => loss.Peer == stuck).Order());
+    }
+
     [Fact]
     public void A_busy_node_pings_directly_and_is_no_relay()
     {
