@@ -36,7 +36,7 @@ internal sealed class PingRouter(NodeId self, TimeSpan interval, long timestamps
 
     public void Remove(PingRoute route) => ImmutableInterlocked.Update(ref _routes, routes => routes.Remove(route));
 
-    /// <summary>Call for each Raft message that leaves. A busy node pings directly, so it notices a broken link in the usual time.</summary>
+    /// <summary>Call for each Raft message that leaves. A busy node pings directly, so it soon notices a broken link.</summary>
     public void NoteWork()
     {
         if (!_hasWorked) _hasWorked = true; // Many threads call this, and a read keeps the cache line shared.
