@@ -230,19 +230,20 @@ public sealed class PeerHubTests : TestKit
     }
 
     [Fact]
-    public void Frames_of_a_newer_version_are_dropped_and_logged_once()
+    public async Task Frames_of_a_newer_version_are_dropped_and_logged_once()
     {
         byte[] frame = new byte[FrameFormat.HeaderBytes + 1];
         FrameFormat.Seal(frame, new FrameHeader { Sender = One.Value });
         frame[4] = FrameFormat.Version + 1;
         BinaryPrimitives.WriteUInt32LittleEndian(frame, Crc32C.Compute(frame.AsSpan(sizeof(uint))));
         IActorRef peers = Sys.ActorOf(Props.Create(() => new PeersActor(_two)));
+        await peers.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience); // A selection drops messages until the child exists.
         ActorSelection control = Sys.ActorSelection(peers.Path / PeersActor.ControlName);
-        EventFilter.Warning(contains: $"sent a frame of version {FrameFormat.Version + 1}").ExpectOne(() =>
+        await EventFilter.Warning(contains: $"sent a frame of version {FrameFormat.Version + 1}").ExpectOneAsync(NodeFixture.Patience, () =>
         {
             control.Tell(new PeerFrame(frame));
             control.Tell(new PeerFrame(frame));
-            AwaitAssert(() => Assert.True(_two.Meters.RefusedFrames >= 2), NodeFixture.Patience);
+            return NodeFixture.UntilAsync(() => _two.Meters.RefusedFrames >= 2);
         });
     }
 
