@@ -51,6 +51,7 @@ public sealed class NodeStorage : IDisposable
             _groups[group.Id] = new GroupFiles { Stored = group.Stored?.WithoutState(), Referenced = group.ReferencedFiles() };
         }
 
+        foreach (PartitionId group in DataDirectory.Logs(disk, options.DataDirectory)) FilesOf(group).HasFolder = true;
         _latch.Failed += failure => Failed?.Invoke(failure);
         Wal.Writer.ShortageChanged += shortage => ShortageChanged?.Invoke(shortage);
         Wal.Writer.CheckpointWanted += group => CheckpointWanted?.Invoke(group);
@@ -208,9 +209,7 @@ public sealed class NodeStorage : IDisposable
         {
             if (files.Log is not null || files.Deleted)
                 throw new InvalidOperationException($"the log of partition {group} is open or deleted");
-            return files.Log = new PartitionLog(
-                group, DataDirectory.LogOf(_options.DataDirectory, group), options, _disk, _pool, _time, _latch, _writeback, _ballast,
-                _options, files);
+            return files.Log = new PartitionLog(group, options, _disk, _pool, _time, _latch, _writeback, _ballast, _options, files);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Chronik.Model;
 
 namespace Chronik.Storage;
@@ -24,6 +25,19 @@ internal static class DataDirectory
     }
 
     public static string LogOf(string directory, PartitionId group) => Path.Combine(directory, LogsName, group.ToString());
+
+    /// <summary>The partitions whose logs have a folder.</summary>
+    public static IEnumerable<PartitionId> Logs(IDisk disk, string directory)
+    {
+        foreach (DiskEntry entry in disk.List(Path.Combine(directory, LogsName)))
+        {
+            if (entry.Name.Split('-', 2) is [var topic, var number] && Guid.TryParseExact(topic, "N", out Guid id)
+                && int.TryParse(number, CultureInfo.InvariantCulture, out int partition))
+            {
+                yield return new PartitionId(new TopicId(id), partition);
+            }
+        }
+    }
 
     public static void RefuseForeign(IDisk disk, string directory)
     {

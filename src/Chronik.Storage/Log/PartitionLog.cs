@@ -17,11 +17,11 @@ public sealed class PartitionLog
     private readonly TimeProvider _time;
     private readonly FailureLatch _latch;
     private readonly Writeback _writeback;
-    private readonly string _directory;
     private readonly Ballast _ballast;
     private readonly StorageOptions _storage;
     private readonly RemovedSegments _removed;
     private readonly IReadOnlyList<ReferencedFile> _referenced; // At the start. A new segment must not replace these files.
+    private string? _directory;
     private PlacedBatches? _placed;
     private long _durableTo;
     private volatile Segment[] _segments = [];
@@ -35,15 +35,14 @@ public sealed class PartitionLog
     private bool _closed;
 
     internal PartitionLog(
-        PartitionId group, string directory, LogOptions options, IDisk disk, BufferPool pool, TimeProvider time, FailureLatch latch,
-        Writeback writeback, Ballast ballast, StorageOptions storage, GroupFiles found)
+        PartitionId group, LogOptions options, IDisk disk, BufferPool pool, TimeProvider time, FailureLatch latch, Writeback writeback,
+        Ballast ballast, StorageOptions storage, GroupFiles found)
     {
         _ballast = ballast;
         _storage = storage;
         _removed = new RemovedSegments(storage.PlantedFault);
         _referenced = storage.PlantedFault == StorageFault.CutReferenced ? [] : found.Referenced;
         Group = group;
-        _directory = directory;
         _options = options;
         _disk = disk;
         _pool = pool;
@@ -52,12 +51,12 @@ public sealed class PartitionLog
         _writeback = writeback;
         Compaction = new LogCompaction(this, disk, latch);
         _appendedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        Recover(found.Stored);
+        if (!found.IsNew) Recover(found.Stored);
     }
 
     public PartitionId Group { get; }
 
-    internal string Directory => _directory;
+    internal string Directory => _directory ??= DataDirectory.LogOf(_storage.DataDirectory, Group);
 
     /// <summary>The first offset in these segments. The partition may start earlier, in an object store.</summary>
     public KafkaOffset LogStartOffset => new(Volatile.Read(ref _logStart));
@@ -295,7 +294,7 @@ public sealed class PartitionLog
     internal long EndOf(Segment[] segments, int at) => at + 1 < segments.Length ? segments[at + 1].BaseOffset : Volatile.Read(ref _next);
 
     /// <summary>Stops the storage after a failed write.</summary>
-    private StorageException Fail(Exception failure) => new($"cannot append to {_directory}: {failure.Message}", _latch.Fail(failure));
+    private StorageException Fail(Exception failure) => new($"cannot append to {Directory}: {failure.Message}", _latch.Fail(failure));
 
     private Segment SegmentFor(BufferSlice batch)
     {
@@ -315,12 +314,12 @@ public sealed class PartitionLog
     {
         if (!_directoryMade)
         {
-            _disk.CreateDirectory(_directory);
+            _disk.CreateDirectory(Directory);
             _directoryMade = true;
         }
 
         bool isTaken = _referenced.Any(file => file.Name.BaseOffset == _next);
-        Segment segment = Segment.Create(_disk, _directory, _next, _appendedMs, isTaken ? Compaction.NextNumber() : 0);
+        Segment segment = Segment.Create(_disk, Directory, _next, _appendedMs, isTaken ? Compaction.NextNumber() : 0);
         _namesChanged = true;
         _segments = [.. _segments, segment];
         _isPrepared = true;
@@ -381,7 +380,7 @@ public sealed class PartitionLog
     private void Recover(StoredCheckpoint? stored)
     {
         _next = _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
-        _segments = SegmentRecovery.Open(_disk, _directory, stored, _referenced, _options.IndexIntervalBytes);
+        _segments = SegmentRecovery.Open(_disk, Directory, stored, _referenced, _options.IndexIntervalBytes);
         _directoryMade = _segments.Length > 0;
         _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, _segments is [var first, ..] ? first.BaseOffset : _next);
         Compaction.Recover(
@@ -393,7 +392,7 @@ public sealed class PartitionLog
     private void Keep(ReferencedFile file)
     {
         Segment segment = Array.Find(_segments, listed => listed.Name == file.Name)
-            ?? Segment.Recover(_disk, _directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, 0, 0, 0, file.Name.Rewritten));
+            ?? Segment.Recover(_disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, 0, 0, 0, file.Name.Rewritten));
         segment.Placed(file.End, file.Last);
         if (segment.Bytes > 0)
         {

@@ -6,6 +6,8 @@ namespace Chronik.Storage.Tests;
 /// <summary>A disk that calls the test before each operation, on the same thread.</summary>
 internal sealed class HookedDisk(IDisk disk) : IDisk
 {
+    public Action<string>? Listing { get; set; }
+
     public Action<IDiskFile, long, long>? Reading { get; set; }
 
     public Action<IDiskFile>? ZeroFilling { get; set; }
@@ -38,7 +40,11 @@ internal sealed class HookedDisk(IDisk disk) : IDisk
 
     public bool FileExists(string path) => disk.FileExists(path);
 
-    public IReadOnlyList<DiskEntry> List(string directory) => disk.List(directory);
+    public IReadOnlyList<DiskEntry> List(string directory)
+    {
+        Listing?.Invoke(directory);
+        return disk.List(directory);
+    }
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 

@@ -32,6 +32,25 @@ public sealed class PartitionLogTests : IDisposable
     }
 
     [Fact]
+    public void Only_a_log_with_a_folder_is_looked_for_on_the_disk()
+    {
+        PartitionId other = Make.GroupA with { Partition = 1_000 };
+        Make.AppendTo(_storage.OpenLog(Make.GroupA, Tiny), _pool, Make.Batch(0, 1)); // Neither a checkpoint nor the WAL names this file.
+        _disk.CreateDirectory("/data/logs/lost+found");
+        _storage.Dispose();
+        HookedDisk disk = new(_disk);
+        using NodeStorage storage = Make.Open(disk);
+        List<string> listed = [];
+        disk.Listing = listed.Add;
+
+        Assert.Equal(KafkaOffset.Zero, storage.OpenLog(other, Tiny).NextOffset);
+        Assert.Equal(KafkaOffset.Zero, storage.OpenLog(Make.GroupA, Tiny).NextOffset);
+
+        Assert.Equal([$"/data/logs/{Make.GroupA}"], listed);
+        Assert.Empty(_disk.List($"/data/logs/{Make.GroupA}"));
+    }
+
+    [Fact]
     public void What_is_appended_is_read_back_across_segments_from_every_offset()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
