@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using Akka.TestKit.Xunit2;
 using Chronik.Broker.Partitions;
 using Xunit;
@@ -25,6 +26,40 @@ public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig()
         Assert.Contains(read, handled);
         turns.Release(replicas.Length);
         await NodeFixture.UntilAsync(() => handled.Count == replicas.Length);
+    }
+
+    [Fact]
+    public async Task A_replica_gets_the_messages_of_each_sender_once_and_in_order()
+    {
+        const int Senders = 4, Each = 20_000;
+        using SemaphoreSlim turns = new(Senders * Each);
+        ConcurrentQueue<object> handled = new();
+        IActorRef replica = Sys.ActorOf(Props.Create(() => new Slow(turns, handled)).WithDispatcher(ReplicaExecutor.Dispatcher));
+
+        await Task.WhenAll(Enumerable.Range(0, Senders).Select(sender => Task.Run(() =>
+        {
+            for (int number = 0; number < Each; number++) replica.Tell((sender, number), ActorRefs.NoSender);
+        })));
+
+        await NodeFixture.UntilAsync(() => handled.Count == Senders * Each);
+        Assert.All(
+            handled.Cast<(int Sender, int Number)>().GroupBy(message => message.Sender, message => message.Number),
+            numbers => Assert.Equal(Enumerable.Range(0, Each), numbers));
+    }
+
+    [Fact]
+    public async Task The_messages_that_wait_for_a_stopped_replica_become_dead_letters()
+    {
+        using SemaphoreSlim turns = new(0);
+        IActorRef replica = Sys.ActorOf(Props.Create(() => new Slow(turns, new())).WithDispatcher(ReplicaExecutor.Dispatcher));
+        await replica.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience);
+        Sys.EventStream.Subscribe(TestActor, typeof(DeadLetter));
+
+        foreach (object message in (object[])["first", PoisonPill.Instance, "second", "third"]) replica.Tell(message);
+        turns.Release();
+
+        Assert.Equal("second", (await ExpectMsgAsync<DeadLetter>(NodeFixture.Patience)).Message);
+        Assert.Equal("third", (await ExpectMsgAsync<DeadLetter>(NodeFixture.Patience)).Message);
     }
 
     /// <summary>Handles a message only when the test gives it a turn.</summary>

@@ -33,9 +33,6 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
 {
     private const int EventsPerSnapshot = 1_000;
 
-    private static readonly Deploy Internal = new();
-    private static readonly Deploy InTurns = Internal.WithDispatcher(ReplicaExecutor.Dispatcher);
-
     private readonly NodeContext _node;
     private readonly LocalPartitions _partitions;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
@@ -241,9 +238,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         {
             IsRecovering = isLost,
         };
-        // Props.Create would build an expression, and WithDispatcher would parse HOCON, for each of thousands of replicas.
-        Props props = new(TopicNames.IsInternal(assigned.Name.Topic) ? Internal : InTurns, typeof(ReplicaActor), [_node, spec]);
-        IActorRef replica = Context.ActorOf(props, ActorNames.Of(assigned));
+        IActorRef replica = Context.ActorOf(new ReplicaProps(_node, spec), ActorNames.Of(assigned));
         Context.Watch(replica);
         _replicas.Add(assigned.Group, replica);
         if (_replicas.Images.TryGetValue(assigned.Group, out PartitionImage? image)) replica.Tell(image.ToWanted(_replicas.Standbys));

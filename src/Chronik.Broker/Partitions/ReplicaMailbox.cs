@@ -13,16 +13,24 @@ internal sealed class ReplicaMailbox(Settings settings, Config config)
 {
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) => new Queue();
 
-    internal sealed class Queue : UnboundedMessageQueue, IMessageQueue
+    /// <summary>Akka's own queue takes 1 KiB even while it is empty, and most replicas are idle.</summary>
+    internal sealed class Queue : IMessageQueue, IUnboundedMessageQueueSemantics
     {
         private const int ServingMs = 10_000; // Longer than an election: a partition's clients cannot write meanwhile.
 
+        private readonly Queue<Envelope> _messages = new();
+        private readonly Lock _lock = new();
+        private volatile int _count;
         private long _servesUntilMs;
 
         /// <summary>True if the replica has lately been sent records, or a read.</summary>
         public bool ServesClients => Environment.TickCount64 < Volatile.Read(ref _servesUntilMs);
 
-        void IMessageQueue.Enqueue(IActorRef receiver, Envelope envelope)
+        public bool HasMessages => _count > 0;
+
+        public int Count => _count;
+
+        public void Enqueue(IActorRef receiver, Envelope envelope)
         {
             if (envelope.Message is AppendRequest or ConfirmRead or AskReadIndex or ShareRequest
                 or PeerMessage { Message.Entries: [{ Kind: EntryKind.Batch }, ..] })
@@ -30,7 +38,26 @@ internal sealed class ReplicaMailbox(Settings settings, Config config)
                 Volatile.Write(ref _servesUntilMs, Environment.TickCount64 + ServingMs);
             }
 
-            Enqueue(receiver, envelope);
+            lock (_lock)
+            {
+                _messages.Enqueue(envelope);
+                _count = _messages.Count;
+            }
+        }
+
+        public bool TryDequeue(out Envelope envelope)
+        {
+            lock (_lock)
+            {
+                bool isTaken = _messages.TryDequeue(out envelope);
+                _count = _messages.Count;
+                return isTaken;
+            }
+        }
+
+        public void CleanUp(IActorRef owner, IMessageQueue deadletters)
+        {
+            while (TryDequeue(out Envelope envelope)) deadletters.Enqueue(owner, envelope);
         }
     }
 }
