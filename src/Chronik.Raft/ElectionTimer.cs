@@ -12,6 +12,9 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
 
     public long Waited => state.Now - _since;
 
+    /// <summary>True for the first heartbeat interval of a wait that lasts an election timeout or more.</summary>
+    public bool HasJustBegun => !_hurries && Waited < state.Options.HeartbeatTicks;
+
     public bool IsOver => Waited >= _wait;
 
     /// <summary>True if even a busy leader has been silent for too long: an election would add to its node's work.</summary>

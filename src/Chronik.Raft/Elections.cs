@@ -29,7 +29,7 @@ internal sealed class Elections(
 
     private bool MayVote => !state.IsRecovering || state.Has(PlantedFault.RecoveringVotes);
 
-    public bool IsCalm => state.Role == RaftRole.Follower && stickiness.MayBeBusy && timer.Waited < state.Options.HeartbeatTicks;
+    public bool IsCalm => state.Role == RaftRole.Follower && timer.HasJustBegun && !stickiness.IsDoubted && !IsOnlyVoter;
 
     /// <param name="leaderNodeAnswers">True if the leader's node has been heard from just now, although the leader may be silent.</param>
     public void Tick(bool leaderNodeAnswers)

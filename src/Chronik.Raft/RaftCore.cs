@@ -119,7 +119,8 @@ public sealed class RaftCore
     public bool IsAsleep => _state.IsAsleep;
 
     /// <summary>
-    /// True for a follower that has just heard from its leader. Its ticks only count the leader's silence, so they may come late.
+    /// True for a follower that has just started, voted or heard from its leader, and is not about to start an election. Its ticks only
+    /// count a leader's silence, so they may come late.
     /// </summary>
     public bool IsCalm => _elections.IsCalm;
 

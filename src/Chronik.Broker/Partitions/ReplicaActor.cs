@@ -69,7 +69,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _replica.Start();
-        _self.Tell(new Tick(), ActorRefs.NoSender); // The only voter of a group can elect itself immediately.
+        _effects.Tick.IsCalm = _replica.Core.IsCalm;
+        if (!_effects.Tick.IsCalm) _self.Tell(new Tick(), ActorRefs.NoSender); // A first or only voter starts its election at once.
     }
 
     /// <summary>A restarted child would not have the reference to its snapshot.</summary>

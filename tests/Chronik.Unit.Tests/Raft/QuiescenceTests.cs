@@ -264,6 +264,30 @@ public sealed class QuiescenceTests
         Assert.Equal((false, false), (silent.Core.IsCalm, bereft.Core.IsCalm));
     }
 
+    [Fact]
+    public void In_a_new_group_only_the_first_voter_needs_every_tick()
+    {
+        Network network = new(3);
+        Assert.Equal([false, true, true], network.Members.Values.Select(member => member.Core.IsCalm));
+        network[2].Tick(new RaftOptions { Self = network[2].Id }.HeartbeatTicks);
+        Assert.False(network[2].Core.IsCalm);
+    }
+
+    [Fact]
+    public void An_only_voter_needs_its_first_tick_after_a_restart()
+    {
+        RaftRestart restart = new() { HardState = new HardState(new Term(3), new NodeId(1)), Membership = new([new NodeId(1)]) };
+        Assert.False(new RaftCore(new RaftOptions { Self = new NodeId(1) }, restart).IsCalm);
+    }
+
+    [Fact]
+    public void A_follower_is_not_calm_after_its_leaders_node_has_given_up_the_group()
+    {
+        Network network = new(3);
+        network[2].Step(RaftInput.LeaderGone(network.Elect().Id));
+        Assert.False(network[2].Core.IsCalm);
+    }
+
     private static Network Asleep()
     {
         Network network = new(3, options => options with { QuiesceTicks = 20 });
