@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Chronik.Model;
 
 namespace Chronik.Raft;
@@ -55,27 +56,19 @@ internal sealed class Members
     public void FormQuorum()
     {
         Membership membership = Latest;
-        List<Progress> peers = [];
-        foreach (NodeId node in membership.Voters) Add(node);
-        foreach (NodeId node in membership.Outgoing) Add(node);
-        foreach (NodeId node in membership.Learners) Add(node);
-        Peers = [.. peers];
+        ImmutableArray<NodeId> others = membership.All.Remove(_state.Self);
+        Progress[] peers = new Progress[others.Length];
+        for (int i = 0; i < peers.Length; i++) peers[i] = Find(others[i]) ?? NewPeer(others[i]);
+        Peers = peers;
         Quorum = membership.Voters.IsEmpty
             ? null!
             : new Quorum(membership, node => node == _state.Self ? Own : Find(node)!, _state.Has(PlantedFault.CountAnybody));
+    }
 
-        void Add(NodeId node)
-        {
-            if (node == _state.Self || peers.Exists(peer => peer.Id == node)) return;
-            if (Find(node) is { } known)
-            {
-                peers.Add(known);
-                return;
-            }
-
-            Progress peer = new(node);
-            peer.Restart(_state.Log.Last.Next, _state.Now);
-            peers.Add(peer);
-        }
+    private Progress NewPeer(NodeId node)
+    {
+        Progress peer = new(node);
+        peer.Restart(_state.Log.Last.Next, _state.Now);
+        return peer;
     }
 }

@@ -39,6 +39,9 @@ public sealed record Membership
     /// <summary>Nodes that receive all entries and have no vote (thesis, 4.2.1).</summary>
     public ImmutableArray<NodeId> Learners { get; }
 
+    /// <summary>Every member once: voters, previous voters, learners.</summary>
+    public ImmutableArray<NodeId> All => IsJoint || !Learners.IsEmpty ? [.. Voters.Union(Outgoing).Union(Learners)] : Voters;
+
     public bool IsJoint => !Outgoing.IsEmpty;
 
     /// <summary>True if a node's vote counts, in either majority.</summary>

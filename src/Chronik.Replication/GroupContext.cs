@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Chronik.Model;
 using Chronik.Raft;
 
@@ -33,6 +34,9 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node,
     public TopicPartition Name => options.Name;
 
     public PartitionId Id => options.Group;
+
+    /// <summary>All members but this one.</summary>
+    public ImmutableArray<NodeId> Others => Core.Membership.All.Remove(Self);
 
     public NodeId Self => node.Nodes.Self;
 

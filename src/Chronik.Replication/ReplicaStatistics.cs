@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Chronik.Model;
 using Chronik.Raft;
 
@@ -7,7 +7,6 @@ namespace Chronik.Replication;
 /// <summary>The replica writes this after each step, without a lock or an allocation; any thread may read it.</summary>
 internal sealed class ReplicaStatistics
 {
-    private volatile ConcurrentDictionary<NodeId, long>? _ends; // Only a leader has one.
     private volatile FollowerStatistics[] _followers = [];
     private long _term;
     private long _commit;
@@ -49,10 +48,9 @@ internal sealed class ReplicaStatistics
     /// The end of a follower's log, as it last told this leader. Unknown if it has not, if this replica does not lead, or if the follower's
     /// log is damaged or cannot be written. No reader is sent to an unknown end.
     /// </summary>
-    public KafkaOffset EndOf(NodeId follower) =>
-        _ends is { } ends && ends.TryGetValue(follower, out long end) ? new(end) : KafkaOffset.Unknown;
+    public KafkaOffset EndOf(NodeId follower) => Find(follower)?.ToldEnd ?? KafkaOffset.Unknown;
 
-    public void SetEnd(NodeId follower, KafkaOffset end) => (_ends ??= new(concurrencyLevel: 1, capacity: 3))[follower] = end.Value;
+    public void SetEnd(NodeId follower, KafkaOffset end) => Find(follower)?.ToldEnd = end;
 
     public void Update(RaftCore core)
     {
@@ -62,42 +60,44 @@ internal sealed class ReplicaStatistics
         Volatile.Write(ref _end, core.NextOffset.Value);
     }
 
-    /// <summary>Also called when the members change. A member that has not reported yet starts without a lag.</summary>
-    public void BeginLeading(RaftCore core, NodeId self)
+    /// <summary>Called when leadership begins, and when the members change. A member that has not reported yet has no lag.</summary>
+    public void Lead(ImmutableArray<NodeId> others, KafkaOffset end)
     {
-        Membership members = core.Membership;
-        FollowerStatistics[] known = _followers;
-        _followers =
-        [
-            .. members.Voters.Union(members.Outgoing).Union(members.Learners).Where(node => node != self).Select(node =>
-                Array.Find(known, follower => follower.Node == node) ?? new FollowerStatistics(node, core.NextOffset)),
-        ];
+        FollowerStatistics[] followers = new FollowerStatistics[others.Length];
+        for (int i = 0; i < followers.Length; i++) followers[i] = Find(others[i]) ?? new FollowerStatistics(others[i], end);
+        _followers = followers;
     }
 
-    public void StopLeading()
-    {
-        _followers = [];
-        _ends = null;
-    }
+    public void StopLeading() => _followers = [];
 
     public void Acknowledged(RaftCore core, in RaftMessage reply)
     {
-        if (!core.TryGetProgress(reply.From, out PeerProgress progress)) return;
+        if (!core.TryGetProgress(reply.From, out PeerProgress progress) || Find(reply.From) is not { } follower) return;
         bool hasEnd = reply.NextOffset != KafkaOffset.Unknown; // A sleeping core ignores the reply.
-        SetEnd(reply.From, hasEnd ? progress.NextOffset : KafkaOffset.Unknown);
+        follower.ToldEnd = hasEnd ? progress.NextOffset : KafkaOffset.Unknown;
+        if (progress.Match >= core.LastIndex) follower.Has(core.NextOffset);
+        else if (progress.NextOffset != KafkaOffset.Unknown) follower.Has(progress.NextOffset); // A damaged follower does not say.
+    }
+
+    private FollowerStatistics? Find(NodeId node)
+    {
         foreach (FollowerStatistics follower in _followers)
-        {
-            if (follower.Node != reply.From) continue;
-            if (progress.Match >= core.LastIndex) follower.Has(core.NextOffset);
-            else if (progress.NextOffset != KafkaOffset.Unknown) follower.Has(progress.NextOffset); // A damaged follower does not say.
-        }
+            if (follower.Node == node) return follower;
+        return null;
     }
 
     private sealed class FollowerStatistics(NodeId node, KafkaOffset end)
     {
         private long _end = end.Value;
+        private long _toldEnd = KafkaOffset.Unknown.Value;
 
         public NodeId Node => node;
+
+        public KafkaOffset ToldEnd
+        {
+            get => new(Volatile.Read(ref _toldEnd));
+            set => Volatile.Write(ref _toldEnd, value.Value);
+        }
 
         public void Has(KafkaOffset end) => Volatile.Write(ref _end, end.Value);
 

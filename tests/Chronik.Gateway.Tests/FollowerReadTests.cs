@@ -170,6 +170,7 @@ public sealed class FollowerReadTests
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("a", "b")), 9);
         Partition partition = host.Node.Find(new TopicPartition("t", 0))!;
         host.Node.Show("t", view => view with { Isr = [host.Node.Id, new NodeId(8), new NodeId(9)] });
+        partition.Statistics.Lead([new NodeId(8), new NodeId(9), new NodeId(10)], new KafkaOffset(2));
         partition.Statistics.SetEnd(new NodeId(8), new KafkaOffset(1));
         partition.Statistics.SetEnd(new NodeId(9), new KafkaOffset(2));
         partition.Statistics.SetEnd(new NodeId(10), new KafkaOffset(2));

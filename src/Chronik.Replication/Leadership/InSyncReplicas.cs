@@ -45,14 +45,19 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
     public bool Look(long at, LogIndex end, ImmutableArray<NodeId> voters, IReadOnlyList<FollowerMatch> matches)
     {
         Excuse(at);
-        foreach (NodeId gone in _followers.Keys.Where(node => !matches.Any(match => match.Node == node)).ToList()) _followers.Remove(gone);
-        foreach (FollowerMatch match in matches) Update(match, at, end);
+        for (int i = 0; i < matches.Count; i++) Update(matches[i], at, end);
+        if (_followers.Count > matches.Count) ForgetAllBut(matches);
         _lookedAt = at;
         _lookedEnd = end;
         ImmutableArray<NodeId> before = Current;
         Current = [.. voters.Where(node => node == self || _followers.TryGetValue(node, out Follower? known) && known.IsInSync)];
         if (!Current.Contains(self)) Current = [self, .. Current];
         return !Current.AsSpan().SequenceEqual(before.AsSpan());
+    }
+
+    private void ForgetAllBut(IReadOnlyList<FollowerMatch> matches)
+    {
+        foreach (NodeId gone in _followers.Keys.Except(matches.Select(match => match.Node)).ToList()) _followers.Remove(gone);
     }
 
     /// <summary>A long gap between two looks is no lag: the group slept, or this process stood still and heard no follower.</summary>

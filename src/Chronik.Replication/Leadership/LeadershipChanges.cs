@@ -14,7 +14,7 @@ internal sealed class LeadershipChanges(
     public void Notice(RaftEffects effects)
     {
         bool isElected = leadership.IsNew;
-        if (isElected || (effects.MembershipChanged && leadership.Term is not null)) statistics.BeginLeading(_core, group.Self);
+        if (isElected || (effects.MembershipChanged && leadership.Term is not null)) statistics.Lead(group.Others, _core.NextOffset);
         if (isElected)
         {
             leadership.Begin();

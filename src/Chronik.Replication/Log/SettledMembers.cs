@@ -64,7 +64,7 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         }
 
         KafkaOffset settled = new(long.MaxValue);
-        foreach (NodeId member in All(members))
+        foreach (NodeId member in members.All)
         {
             if (!_answers.TryGetValue(member, out KafkaOffset answer)) return;
             if (group.Core.TryGetProgress(member, out PeerProgress progress) && progress.IsRecovering) answer = KafkaOffset.Zero;
@@ -79,8 +79,7 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
 
     private void Tell(SnapshotPart part, long round)
     {
-        foreach (NodeId member in All(group.Core.Membership))
-            if (member != group.Self) Send(member, part, round, machine.Log.Compaction.TombstonesMayGoTo);
+        foreach (NodeId member in group.Others) Send(member, part, round, machine.Log.Compaction.TombstonesMayGoTo);
     }
 
     private void Send(NodeId to, SnapshotPart part, long round, KafkaOffset offset)
@@ -90,6 +89,4 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         group.Outside.Send(
             to, new SnapshotMessage { Group = group.Id, Part = part, Level = level, Transfer = round, Offset = offset });
     }
-
-    private static IEnumerable<NodeId> All(Membership members) => members.Voters.Union(members.Outgoing).Union(members.Learners);
 }
