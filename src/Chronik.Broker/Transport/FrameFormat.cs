@@ -185,6 +185,13 @@ internal ref struct FrameReader(ReadOnlySpan<byte> source)
         return 0;
     }
 
+    /// <summary>Reads the next record's header, and returns a reader for its content.</summary>
+    public FrameReader Record(out FrameRecord kind)
+    {
+        kind = (FrameRecord)Byte();
+        return new FrameReader(Take(Int()));
+    }
+
     /// <summary>The next bytes; fails and returns none when there are fewer.</summary>
     public ReadOnlySpan<byte> Take(int length)
     {

@@ -15,10 +15,8 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
         FrameReader reader = new(frame.Bytes.AsSpan(FrameFormat.HeaderBytes));
         while (reader.Left > 0)
         {
-            FrameRecord kind = (FrameRecord)reader.Byte();
-            int length = reader.Int();
-            int position = FrameFormat.HeaderBytes + reader.Position;
-            FrameReader record = new(reader.Take(length));
+            int position = FrameFormat.HeaderBytes + reader.Position + FrameFormat.RecordHeaderBytes;
+            FrameReader record = reader.Record(out FrameRecord kind);
             if (!reader.Failed && Take(kind, ref record, link, received, position)) continue;
             hub.Meters.Refused();
             return;
@@ -87,9 +85,8 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
     {
         if (Open(frame) is not { } link) return;
         FrameReader reader = new(frame[FrameFormat.HeaderBytes..]);
-        bool isPing = (FrameRecord)reader.Byte() == FrameRecord.Ping;
-        FrameReader record = new(reader.Take(reader.Int()));
-        if (isPing && Ping.Read(ref record) is { } ping) link.Pinged(ping);
+        FrameReader record = reader.Record(out FrameRecord kind);
+        if (kind == FrameRecord.Ping && Ping.Read(ref record) is { } ping) link.Pinged(ping);
         else hub.Meters.Refused();
     }
 

@@ -93,8 +93,8 @@ internal sealed class ClusterPage : IDisposable
     /// </summary>
     private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
     {
-        NodeReply[] answers = await Task.WhenAll(nodes.Select(id => _node.QuestionAsync(
-            id, new NodeQuestion { About = NodeQuestion.Self, Newest = _heard.Missing(id.Value) }))).ConfigureAwait(false);
+        NodeReply[] answers = await _node.QuestionAllAsync(
+            nodes, id => new NodeQuestion { About = NodeQuestion.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
             if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
         if (!_isTold && answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null) is { Answer: not null } other)
@@ -191,7 +191,7 @@ internal sealed class ClusterPage : IDisposable
             Filter = query.Filter,
             Most = (int)Math.Min((long)query.Offset + query.Limit + all - shown.Count, NodeReporter.Most),
         };
-        NodeReply[] answers = await _node.QuestionAllAsync(_ => question).ConfigureAwait(false);
+        NodeReply[] answers = await _node.QuestionAllAsync(_node.Metadata.Brokers.Keys, _ => question).ConfigureAwait(false);
         List<LedReport> ranked = answers.SelectMany(one => one.Answer?.Partitions ?? []).Where(led => names.Contains(led.Name))
             .OrderByDescending(led => query.Order == "lag" ? led.Lag : led.Size)
             .ThenBy(led => led.Name, StringComparer.Ordinal).ThenBy(led => led.Partition).ToList();

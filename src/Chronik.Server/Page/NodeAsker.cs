@@ -14,8 +14,9 @@ internal static class NodeAsker
 
     public static bool IsThere(this ChronikNode node, NodeId id) => id == node.Id || node.IsReachable(id);
 
-    public static Task<NodeReply[]> QuestionAllAsync(this ChronikNode node, Func<NodeId, NodeQuestion> question) =>
-        Task.WhenAll(node.Metadata.Brokers.Keys.Select(id => node.QuestionAsync(id, question(id))));
+    public static Task<NodeReply[]> QuestionAllAsync(
+        this ChronikNode node, IEnumerable<NodeId> nodes, Func<NodeId, NodeQuestion> question) =>
+        Task.WhenAll(nodes.Select(id => node.QuestionAsync(id, question(id))));
 
     public static async Task<NodeReply> QuestionAsync(this ChronikNode node, NodeId id, NodeQuestion question, TimeSpan? patience = null)
     {
