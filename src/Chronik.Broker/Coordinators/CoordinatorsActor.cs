@@ -52,14 +52,17 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
         Receive<SuppressedDeadLetter>(Refuse);
         Receive<Again>(again => StartAgain(again.Led));
         foreach (Partition partition in partitions.All)
-            if (partition.View.IsLeader)
-                Self.Tell(new LeadershipChanged(partition, true, partition.View.Epoch));
+            if (Leads(partition))
+                Self.Tell(new LeadershipChanged(partition, true, partition.Published.Epoch));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>A failed coordinator's state may be wrong. So it stops, and a new one reads the log.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
+
+    /// <summary>The lease does not count here: no message tells of its renewal. The router checks it for each request.</summary>
+    private static bool Leads(Partition partition) => partition.Published.IsLeader;
 
     private void Start(Partition partition)
     {
@@ -91,7 +94,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
 
     private void StartAgain(Led led)
     {
-        if (led.Partition.View.IsLeader && !_led.ContainsKey(led.Partition.Name.Partition)) Start(led.Partition);
+        if (Leads(led.Partition) && !_led.ContainsKey(led.Partition.Name.Partition)) Start(led.Partition);
     }
 
     /// <summary>Answers NOT_COORDINATOR when a request arrives after its coordinator has stopped.</summary>
