@@ -19,6 +19,7 @@ internal sealed class GroupBooks(GroupClients clients)
 
     private readonly Dictionary<string, Described> _groups = [];
     private readonly Dictionary<int, long> _offsets = []; // The highest that was acknowledged, by partition.
+    private readonly Dictionary<string, long> _requests = []; // How many the coordinators have got, by group.
     private GroupHost? _newest;
     private long _changes;
     private bool _hasTopics; // The newest coordinator has described its groups.
@@ -94,6 +95,8 @@ internal sealed class GroupBooks(GroupClients clients)
     {
         if (request is OffsetCommitRequest commit) return Commits(host, commit);
         ITopicCatalogue? topics = host.Topics;
+        string asked = GroupOf(request);
+        long number = _requests[asked] = _requests.GetValueOrDefault(asked) + 1;
         return answer =>
         {
             Look(host);
@@ -103,8 +106,12 @@ internal sealed class GroupBooks(GroupClients clients)
             DescribedMember? member = _groups.GetValueOrDefault(groupId)?.Members.GetValueOrDefault(memberId);
             if (member is null || (member.Epoch >= 0 && member.Epoch < epoch))
                 throw new SimulationFailure($"member {memberId} of {groupId} hears of epoch {epoch}, which is not committed");
-            if (request is ConsumerGroupHeartbeatRequest { RebalanceTimeoutMs: >= 0 } or ShareGroupHeartbeatRequest)
-                host.Later(0, () => Repeat(host, request, version, groupId, epoch, topics));
+            if (request is not (ConsumerGroupHeartbeatRequest { RebalanceTimeoutMs: >= 0 } or ShareGroupHeartbeatRequest)) return;
+            host.Later(0, () =>
+            {
+                // A later request may have freed a partition for this member, or ended its membership, in the same group epoch.
+                if (_requests[asked] == number) Repeat(host, request, version, groupId, epoch, topics);
+            });
         };
     }
 
@@ -138,6 +145,13 @@ internal sealed class GroupBooks(GroupClients clients)
 
         return true;
     }
+
+    private static string GroupOf(IRequestMessage request) => request switch
+    {
+        ShareGroupHeartbeatRequest => ShareClient.GroupId,
+        StreamsGroupHeartbeatRequest => SimStreamsThread.Group,
+        _ => SimConsumer.Group,
+    };
 
     private static (string GroupId, string MemberId, int Epoch)? Accepted(IResponseMessage answer) => answer switch
     {

@@ -109,7 +109,7 @@ internal sealed class GroupClients
         if (!_sim.RunUntil(() => hasOffsets, StableWithin)) throw new SimulationFailure("the consumer group's offsets cannot be read");
     }
 
-    /// <summary>Asks a node that believes to be the coordinator. The answer is null when none arrives in time.</summary>
+    /// <summary>Asks a node that believes to be the coordinator. The answer is null when it refuses, or when none arrives in time.</summary>
     public void Send(IRequestMessage request, short version, Action<IResponseMessage?> answered)
     {
         bool isOver = false;
@@ -123,7 +123,7 @@ internal sealed class GroupClients
                 check(answer);
                 if (!IsLost()) After(Delay(), () => Once(answer));
             });
-        });
+        }, refused: () => After(Delay(), () => Once(null)));
 
         void Once(IResponseMessage? answer)
         {
@@ -149,7 +149,8 @@ internal sealed class GroupClients
         }));
     }
 
-    private void OnCoordinator(Action<GroupHost> action)
+    /// <param name="refused">Called when the node has no lease. A real one answers NOT_COORDINATOR at once.</param>
+    private void OnCoordinator(Action<GroupHost> action, Action? refused = null)
     {
         GroupHost[] hosts =
             [.. _sim.Nodes.Select(node => node.Replicas[CoordinatorHost.LogGroup]?.Leadership.Coordinator).OfType<GroupHost>()];
@@ -158,6 +159,7 @@ internal sealed class GroupClients
         host.Later(Delay(), () =>
         {
             if (host.Serves) action(host);
+            else refused?.Invoke();
         });
     }
 
