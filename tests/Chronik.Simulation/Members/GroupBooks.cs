@@ -248,7 +248,9 @@ internal sealed class GroupBooks(GroupClients clients)
         {
             Work work = new(orders.Id.Value, partition.PartitionIndex);
             SimMember? process = clients.Running.FirstOrDefault(one => one is SimConsumer && one.Id == commit.MemberId);
-            mustPass = epoch == member.Epoch || (process?.Owned.TryGetValue(work, out int since) == true && since <= epoch);
+            // A late commit may have a higher epoch than its member: epochs begin again when an empty group changes its kind.
+            bool hasHadIt = process?.Owned.TryGetValue(work, out int since) == true && since <= epoch;
+            mustPass = epoch == member.Epoch || (epoch < member.Epoch && hasHadIt);
             mustFail = epoch != member.Epoch && group.Members.Any(other => other.Key != commit.MemberId && other.Value.Has.Contains(work));
         }
 
