@@ -109,7 +109,7 @@ internal sealed class GroupClients
         if (!_sim.RunUntil(() => hasOffsets, StableWithin)) throw new SimulationFailure("the consumer group's offsets cannot be read");
     }
 
-    /// <summary>Asks a node that believes to be the coordinator. The answer is null when it refuses, or when none arrives in time.</summary>
+    /// <summary>Asks a node that believes to be the coordinator. The answer is null after a refusal, or when it is late.</summary>
     public void Send(IRequestMessage request, short version, Action<IResponseMessage?> answered)
     {
         bool isOver = false;
