@@ -11,7 +11,7 @@ import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 LOAD = os.path.join(ROOT, "bench/Chronik.Load/bin/Release/net10.0/load")
-CHRONIK = os.path.join(ROOT, "src/Chronik.Server/bin/Release/net10.0/chronik")
+CHRONIK = os.path.join(ROOT, "src/Chronik.Server/bin/published/chronik")
 OURS, CACHE, FSYNC = "chronik", "kafka", "kafka-fsync"
 
 

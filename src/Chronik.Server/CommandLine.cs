@@ -195,7 +195,8 @@ internal static class CommandLine
             string option = equals > 0 ? args[i][..equals] : args[i];
             if (!Keys.ContainsKey(option) && !Others.Contains(option))
             {
-                throw new ChronikStartException(option.StartsWith('-') ? NoOption(option) : NoCommand(option));
+                if (option.StartsWith('-')) throw new ChronikStartException(NoOption(option));
+                throw new ChronikStartException(NoCommand(option)) { IsUnknownCommand = true };
             }
 
             string? value = equals > 0 ? args[i][(equals + 1)..] : ++i < args.Length ? args[i] : null;

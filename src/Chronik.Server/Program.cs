@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Chronik.Cli;
 using Chronik.Server;
 using Chronik.Server.Configuration;
 using Chronik.Server.Local;
@@ -47,7 +48,7 @@ try
 catch (ChronikStartException e)
 {
     Console.Error.WriteLine($"chronik: {e.Message}{CommandLine.CureOf(e)}");
-    return 1;
+    return e.IsUnknownCommand ? ExitCodes.Usage : ExitCodes.Refused;
 }
 
 /// <summary>Internal, because a program that hosts a broker has its own Program.</summary>

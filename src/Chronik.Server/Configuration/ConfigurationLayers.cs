@@ -14,6 +14,9 @@ public sealed class ChronikStartException : Exception
         : base(message, inner)
     {
     }
+
+    /// <summary>True if the command line names no known command.</summary>
+    internal bool IsUnknownCommand { get; init; }
 }
 
 /// <summary>

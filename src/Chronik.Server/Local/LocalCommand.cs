@@ -95,7 +95,8 @@ internal sealed class LocalCommand
                 await CopyLogAsync(Find(number), follows: true).ConfigureAwait(false);
                 break;
             default:
-                throw new ChronikStartException($"local {string.Join(' ', [command, .. args])}: see chronik local --help");
+                string line = string.Join(' ', [command, .. args]);
+                throw new ChronikStartException($"local {line}: see chronik local --help") { IsUnknownCommand = true };
         }
     }
 
