@@ -7,7 +7,8 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class DamageTests
 {
     [Fact]
-    public void A_flipped_bit_on_a_minority_loses_no_record() => Scenario.Seeds(18, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void A_flipped_bit_on_a_minority_loses_no_record() => Scenario.Seeds(30, drawn => drawn with
     {
         BitFlipEvery = 1_000_000,
         WipeEvery = 0,
@@ -61,7 +62,8 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void Wiped_nodes_vote_only_after_they_are_restored() => Scenario.Seeds(18, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void Wiped_nodes_vote_only_after_they_are_restored() => Scenario.Seeds(30, drawn => drawn with
     {
         WipeEvery = 2_000_000,
         BitFlipEvery = 0,
@@ -134,7 +136,8 @@ public sealed class DamageTests
     });
 
     [Fact]
-    public void A_failed_sync_stops_a_node_and_loses_nothing() => Scenario.Seeds(10, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void A_failed_sync_stops_a_node_and_loses_nothing() => Scenario.Seeds(15, drawn => drawn with
     {
         FailedSyncEvery = 1_000_000,
         BitFlipEvery = 0,

@@ -17,6 +17,7 @@ public sealed class DirectWriteTests
     };
 
     [Fact]
+    [Trait("Tier", "2")]
     public void Nothing_is_lost_despite_faults() => Scenario.Seeds(RunKind.Direct, 12);
 
     [Theory]

@@ -23,8 +23,9 @@ public sealed class DurabilityTests
     });
 
     [Fact]
+    [Trait("Tier", "2")]
     public void Random_faults_on_five_nodes_break_nothing() =>
-        Scenario.Seeds(15, drawn => drawn with { Nodes = 5 });
+        Scenario.Seeds(25, drawn => drawn with { Nodes = 5 });
 
     [Fact]
     public void After_a_power_failure_of_all_nodes_any_majority_has_every_acknowledged_record() => Scenario.Each(30, seed =>
@@ -92,8 +93,9 @@ public sealed class DurabilityTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
     public void Idempotent_records_are_written_once_and_in_order_despite_failovers_and_wrapping_sequences() =>
-        Scenario.Seeds(15, drawn => drawn with
+        Scenario.Seeds(25, drawn => drawn with
         {
             IdempotentEvery = 20_000,
             KillEvery = 1_500_000,
@@ -103,7 +105,8 @@ public sealed class DurabilityTests
         });
 
     [Fact]
-    public void Offsets_stay_dense_through_elections_transfers_and_membership_changes() => Scenario.Seeds(10, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void Offsets_stay_dense_through_elections_transfers_and_membership_changes() => Scenario.Seeds(15, drawn => drawn with
     {
         TransferEvery = 400_000,
         MembershipEvery = 700_000,

@@ -6,6 +6,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class FoundingTests
 {
     [Fact]
+    [Trait("Tier", "2")]
     public void At_most_one_new_cluster_can_ever_have_a_leader() =>
-        Scenario.Seeds(RunKind.Founding, 90);
+        Scenario.Seeds(RunKind.Founding, 150);
 }

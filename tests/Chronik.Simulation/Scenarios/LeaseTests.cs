@@ -13,9 +13,10 @@ public sealed class LeaseTests
     [Theory]
     [InlineData(0)]
     [InlineData(20_000_000)]
+    [Trait("Tier", "2")]
     public void No_leader_shows_old_data_as_current(long restMax)
     {
-        for (ulong seed = 1; seed <= 20; seed++)
+        for (ulong seed = 1; seed <= 40; seed++)
         {
             Outcome outcome = Runner.Run(Parameters.Draw(seed) with
             {

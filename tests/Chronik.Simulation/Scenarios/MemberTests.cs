@@ -7,6 +7,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class MemberTests
 {
     [Fact]
+    [Trait("Tier", "2")]
     public void Groups_of_all_kinds_keep_their_promises_despite_faults() => Scenario.Seeds(RunKind.Groups, 3);
 
     [Fact]

@@ -86,7 +86,8 @@ public sealed class MoveTests
     });
 
     [Fact]
-    public void Partitions_move_all_the_time_among_five_nodes() => Scenario.Seeds(18, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void Partitions_move_all_the_time_among_five_nodes() => Scenario.Seeds(30, drawn => drawn with
     {
         Nodes = 5,
         IsPlaced = true,

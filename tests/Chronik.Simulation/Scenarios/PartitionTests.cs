@@ -86,7 +86,8 @@ public sealed class PartitionTests
     });
 
     [Fact]
-    public void Members_change_during_partitions() => Scenario.Seeds(15, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void Members_change_during_partitions() => Scenario.Seeds(25, drawn => drawn with
     {
         Nodes = 5,
         IsPlaced = false,

@@ -83,7 +83,8 @@ public sealed class PlannedStopTests
     });
 
     [Fact]
-    public void Planned_stops_work_while_nodes_crash_and_links_fail() => Scenario.Seeds(8, drawn => drawn with
+    [Trait("Tier", "2")]
+    public void Planned_stops_work_while_nodes_crash_and_links_fail() => Scenario.Seeds(25, drawn => drawn with
     {
         PlannedStopEvery = 1_500_000,
         PartitionEvery = 3_000_000,

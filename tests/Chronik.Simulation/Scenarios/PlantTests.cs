@@ -66,6 +66,7 @@ public sealed class PlantTests
 
     [Theory]
     [MemberData(nameof(Budgets))]
+    [Trait("Tier", "2")]
     public void A_planted_fault_is_found(string name, int first, int seeds)
     {
         Plant plant = Plant.Find(name)!;

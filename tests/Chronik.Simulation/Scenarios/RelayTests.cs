@@ -47,6 +47,7 @@ public sealed class RelayTests
 
     /// <summary>Few of the usual seeds have five near nodes that are idle for long.</summary>
     [Fact]
+    [Trait("Tier", "2")]
     public void Random_faults_hit_idle_nodes() => Scenario.Seeds(20, drawn => drawn with
     {
         Nodes = 5,

@@ -6,5 +6,6 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class RightsTests
 {
     [Fact]
-    public void Every_node_decides_by_the_rules_that_it_has_applied() => Scenario.Seeds(RunKind.Rights, 3);
+    [Trait("Tier", "2")]
+    public void Every_node_decides_by_the_rules_that_it_has_applied() => Scenario.Seeds(RunKind.Rights, 4);
 }

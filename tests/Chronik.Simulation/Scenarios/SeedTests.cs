@@ -4,7 +4,14 @@ namespace Chronik.Simulation.Scenarios;
 
 public sealed class SeedTests
 {
+    public static TheoryData<string> Kinds => [.. RunKind.All.Select(kind => kind.Option)];
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void Two_seeds_of_each_kind_pass(string option) => Scenario.Seeds(RunKind.All.Single(kind => kind.Option == option), 2);
+
     [Fact]
+    [Trait("Tier", "2")]
     public void A_single_node_recovers_from_all_disk_faults()
     {
         for (ulong seed = 1; seed <= 20; seed++)
@@ -39,5 +46,6 @@ public sealed class SeedTests
     }
 
     [Fact]
-    public void Random_seeds_pass() => Scenario.Seeds(20, drawn => drawn);
+    [Trait("Tier", "2")]
+    public void Random_seeds_pass() => Scenario.Seeds(60, drawn => drawn);
 }

@@ -6,7 +6,8 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class ShareTests
 {
     [Fact]
-    public void No_accepted_record_is_delivered_again_despite_faults() => Scenario.Seeds(RunKind.Share, 16);
+    [Trait("Tier", "2")]
+    public void No_accepted_record_is_delivered_again_despite_faults() => Scenario.Seeds(RunKind.Share, 36);
 
     [Fact]
     public void A_group_finishes_everything()

@@ -6,5 +6,6 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class StandbyTests
 {
     [Fact]
-    public void A_standby_takes_over_at_any_point_without_reusing_offsets() => Scenario.Seeds(RunKind.Standby, 6);
+    [Trait("Tier", "2")]
+    public void A_standby_takes_over_at_any_point_without_reusing_offsets() => Scenario.Seeds(RunKind.Standby, 20);
 }

@@ -6,12 +6,14 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class StoreTests
 {
     [Fact]
-    public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 5);
+    [Trait("Tier", "2")]
+    public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 10);
 
     [Theory]
     [InlineData(89_000_173)]
     [InlineData(89_000_230)]
     [InlineData(89_001_231)]
+    [Trait("Tier", "2")]
     public void A_replaced_cluster_that_still_runs_does_not_affect_its_successor(ulong seed)
     {
         Outcome outcome = RunKind.Store.Run(seed, null, null);

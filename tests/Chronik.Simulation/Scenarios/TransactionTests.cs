@@ -6,6 +6,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class TransactionTests
 {
     [Fact]
+    [Trait("Tier", "2")]
     public void Transactions_end_the_same_way_in_all_partitions_despite_faults()
     {
         int committed = 0;
@@ -34,8 +35,9 @@ public sealed class TransactionTests
     }
 
     [Fact]
+    [Trait("Tier", "2")]
     public void Compacted_logs_keep_the_last_committed_value_of_each_key_despite_faults() =>
-        Scenario.Seeds(24, drawn => drawn.WithTransactions().WithCompaction());
+        Scenario.Seeds(40, drawn => drawn.WithTransactions().WithCompaction());
 
     [Fact]
     public void A_transaction_ends_although_its_coordinator_dies_after_each_decision()
