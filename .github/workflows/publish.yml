@@ -1,5 +1,5 @@
-# A tag such as v0.3.0 becomes a release with all packages, the service for Linux, and the container image. To publish them elsewhere, too,
-# set the variables PACKAGE_FEED and IMAGE (with IMAGE_REGISTRY, unless it is Docker's default) and the secrets below.
+# A tag such as v0.3.0 becomes a release with all packages, the archives of deploy/release, and the container image for x64. To publish
+# them elsewhere, too, set the variables PACKAGE_FEED and IMAGE (with IMAGE_REGISTRY, unless it is Docker's default) and the secrets below.
 name: Publish
 
 on:
@@ -13,8 +13,11 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  nightly:
+    uses: ./.github/workflows/nightly.yml
+
   publish:
-    needs: test
+    needs: [test, nightly]
     runs-on: ubuntu-latest
     env:
       PACKAGE_FEED: ${{ vars.PACKAGE_FEED }}
@@ -25,10 +28,10 @@ jobs:
         with:
           global-json-file: global.json
       - run: dotnet pack src/packages.slnf -o packages
-      - run: deploy/systemd/package packages
+      - run: deploy/release packages
       - run: |
           docker build -f deploy/compose/Dockerfile -t "chronik:${GITHUB_REF_NAME#v}" .
-          docker save "chronik:${GITHUB_REF_NAME#v}" | gzip >packages/chronik-image.tar.gz
+          docker save "chronik:${GITHUB_REF_NAME#v}" | gzip >packages/chronik-image-linux-x64.tar.gz
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes packages/*
         env:
           GH_TOKEN: ${{ github.token }}

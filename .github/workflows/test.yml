@@ -20,3 +20,20 @@ jobs:
           global-json-file: global.json
       # As root it installs the clients that tests need, and runs the tests that cut networks and fill disks.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/run
+
+  # The two commands of the README.
+  readme:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: dotnet run -c Release --project src/Chronik.Server -- --check
+      # The first tier starts the executable, writes, kills it and reads, and it runs clusters of Chronik.Testing.
+      - run: dotnet test -c Release

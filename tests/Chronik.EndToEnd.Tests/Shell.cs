@@ -10,9 +10,8 @@ internal static class Shell
     /// <summary>The repository of this build.</summary>
     public static string Repository { get; } = FindRepository();
 
-    /// <summary>The executable in its own build folder: partly compiled ahead of time, as users have it.</summary>
-    public static string Chronik { get; } = Path.Combine(
-        AppContext.BaseDirectory.Replace("/tests/Chronik.EndToEnd.Tests/", "/src/Chronik.Server/", StringComparison.Ordinal), "chronik");
+    /// <summary>The executable: the one in CHRONIK_BUILD, such as that of a release, or else the one that `dotnet run` starts.</summary>
+    public static string Chronik { get; } = Environment.GetEnvironmentVariable("CHRONIK_BUILD") ?? FindBuild();
 
     /// <summary>Runs a command, and returns its output; fails with the output when the command fails.</summary>
     public static Task<string> RunAsync(string file, params string[] arguments) => RunAsync(file, arguments, input: null);
@@ -26,6 +25,7 @@ internal static class Shell
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardInputEncoding = new UTF8Encoding(false),
+            StandardOutputEncoding = Encoding.UTF8,
         };
         using Process process = Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
         using CancellationTokenSource patience = new(limit ?? Patience);
@@ -53,6 +53,12 @@ internal static class Shell
             ? await output
             : throw new InvalidOperationException(
                 $"{file} {string.Join(' ', arguments)}: exit code {process.ExitCode}\n{await output}\n{await error}");
+    }
+
+    private static string FindBuild()
+    {
+        string output = Path.GetRelativePath(Path.Combine(Repository, "tests", "Chronik.EndToEnd.Tests"), AppContext.BaseDirectory);
+        return Path.Combine(Repository, "src", "Chronik.Server", output, OperatingSystem.IsWindows() ? "chronik.exe" : "chronik");
     }
 
     private static string FindRepository()

@@ -1,0 +1,61 @@
+# shellcheck shell=bash
+# What .ci/run and .ci/nightly share: steps, test runs, release builds and the report.
+set -uo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit
+root=$PWD
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# Hundreds of short .NET processes follow, which mostly compile their own code. These make that cheaper; the number is hexadecimal.
+export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=1000
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+results=$root/TestResults/$(basename "$0")
+rm -rf "$results"
+failed_steps=()
+
+say() { printf '\n== %s (%ss)\n' "$1" "$SECONDS"; }
+
+step() { # NAME COMMAND...
+  say "$1"
+  "${@:2}" || failed_steps+=("$1")
+}
+
+# A test that hangs is named and ended after the limit, so that a result always comes.
+run_tests() { # LIMIT OPTIONS...
+  dotnet test -c Release --nologo -v q --logger trx --results-directory "$results" \
+    --blame-hang-timeout "$1" --blame-hang-dump-type none "${@:2}"
+}
+
+# Tests of processes then run the program of a Linux release.
+use_linux_release() { # ARCHIVE
+  mkdir "$work/linux" && tar -xzf "$1" -C "$work/linux" --strip-components=1 && export CHRONIK_BUILD=$work/linux/program/chronik
+}
+
+# Tests under Wine then run the program of a Windows release, and a program that uses Chronik.Testing.
+use_windows_release() { # ARCHIVE
+  mkdir "$work/windows" && unzip -q "$1" -d "$work/windows" && mv "$work"/windows/chronik-*/program "$work/windows/chronik" \
+    && dotnet publish -c Release -v q --runtime win-x64 --self-contained -p:PublishReadyToRun=false -o "$work/windows/hosted" \
+      tests/Chronik.Windows.Probe \
+    && export CHRONIK_WINDOWS_BUILD=$work/windows
+}
+
+# Prints the results of all test runs. The last line is "N passed, N failed"; the exit code is 0 when none has failed.
+report() {
+  local tests=$work/tests.xml passed failed
+  # One line for each test.
+  cat "$results"/*.trx | tr '\r\n' '  ' | sed 's/<UnitTestResult /\n&/g; s/<\/Results>/\n/g' | grep '^<UnitTestResult ' >"$tests"
+  say 'the 20 slowest tests'
+  sed -nE 's/^[^>]* testName="([^"]*)"[^>]* duration="([0-9]+):([0-9]+):([0-9.]+)".*/\2 \3 \4 \1/p' "$tests" \
+    | awk '{ seconds = $1 * 3600 + $2 * 60 + $3; $1 = $2 = $3 = ""; printf "%6.1f s %s\n", seconds, substr($0, 4, 170) }' \
+    | sort -rn | sed -n '1,20s/&quot;/"/g;1,20p'
+  say "done; the result files are in ${results#"$root"/}"
+  # Failures come last, because callers may keep only the last lines.
+  outcome() { grep -E "^[^>]* outcome=\"($1)\"" "$tests"; }
+  outcome NotExecuted | sed -E 's/^[^>]* testName="([^"]*)".*<Message>([^<]{0,200}).*/skipped: \1: \2/'
+  outcome Failed | sed -E 's/^[^>]* testName="([^"]*)".*<Message>([^<]{0,900}).*/FAILED: \1: \2/'
+  [ ${#failed_steps[@]} = 0 ] || printf 'FAILED: %s\n' "${failed_steps[@]}"
+  passed=$(outcome Passed | wc -l) failed=$(outcome Failed | wc -l)
+  # A step can also fail without a failed test: a build error, wrong formatting, a crashed test host.
+  [ "$failed" -gt 0 ] || failed=${#failed_steps[@]}
+  echo "$passed passed, $failed failed"
+  [ "$failed" = 0 ] && [ "$passed" -gt 0 ]
+}

@@ -1,0 +1,32 @@
+# shellcheck shell=bash disable=SC2154 # common.sh sets root and work.
+# Installs the programs that the second and third tier need. Where that is impossible, their tests are skipped with the reason.
+if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
+  missing=()
+  for program in kcat chromium zip unzip; do command -v "$program" >/dev/null || missing+=("$program"); done
+  command -v knotd >/dev/null || missing+=(knot)
+  command -v wine >/dev/null || missing+=(wine wine64)
+  /usr/bin/python3 -c 'import kafka' 2>/dev/null || missing+=(python3-kafka)
+  if [ ${#missing[@]} -gt 0 ]; then
+    { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"; } \
+      >"$work/apt.log" 2>&1 || tail -3 "$work/apt.log"
+    # The tests start their own DNS server. The package's service would answer for the whole machine.
+    if [[ " ${missing[*]} " = *" knot "* ]] && command -v systemctl >/dev/null; then systemctl disable --now knot >/dev/null 2>&1; fi
+  fi
+  # Extracts one program, because installing the package would start a service.
+  if ! command -v promtool >/dev/null; then
+    [ ${#missing[@]} -gt 0 ] || apt-get update -qq >"$work/apt.log" 2>&1 || tail -3 "$work/apt.log"
+    if (cd "$work" && apt-get download -qq prometheus && dpkg-deb -x prometheus_*.deb prometheus) >"$work/promtool.log" 2>&1; then
+      export PATH="$work/prometheus/usr/bin:$PATH"
+    else
+      tail -1 "$work/promtool.log"
+    fi
+  fi
+fi
+if ! { command -v helm && command -v actionlint; } >/dev/null && command -v micromamba >/dev/null; then
+  micromamba create -y -q -p "$work/conda" -c conda-forge kubernetes-helm actionlint >"$work/conda.log" 2>&1 || tail -3 "$work/conda.log"
+  export PATH="$work/conda/bin:$PATH"
+fi
+if command -v npm >/dev/null; then
+  npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.1 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"
+  export NODE_PATH="$work/node_modules${NODE_PATH:+:$NODE_PATH}"
+fi
