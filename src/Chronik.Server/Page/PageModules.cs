@@ -9,7 +9,7 @@ namespace Chronik.Server.Page;
 /// </summary>
 /// <remarks>
 /// A module imports with one line for each other module, and exports with <c>export const</c> or <c>export function</c>. Imports must not
-/// form a circle. The vendored file has one list of exports at its end.
+/// form a circle.
 /// </remarks>
 internal static partial class PageModules
 {
@@ -29,12 +29,6 @@ internal static partial class PageModules
             foreach (Match import in Import().Matches(text)) Add(import.Groups["module"].Value);
             string exported = string.Join(", ", Export().Matches(text).Select(export => export.Groups["name"].Value));
             text = Export().Replace(Import().Replace(text, "const ${names} = $$${module};"), "${declaration}");
-            if (ExportList().Match(text) is { Success: true } list)
-            {
-                exported = Renamed().Replace(list.Groups["names"].Value, "${outside}: ${inside}");
-                text = text[..list.Index];
-            }
-
             script.Append($"\nconst ${name} = (() => {{\n{text}return {{ {exported} }};\n}})();\n");
         }
     }
@@ -44,10 +38,4 @@ internal static partial class PageModules
 
     [GeneratedRegex(@"^export (?<declaration>(?:const|(?:async )?function\*?) (?<name>\w+))", RegexOptions.Multiline)]
     private static partial Regex Export();
-
-    [GeneratedRegex(@"export\{(?<names>[^}]*)\};\s*\z")]
-    private static partial Regex ExportList();
-
-    [GeneratedRegex(@"(?<inside>[\w$]+) as (?<outside>\w+)")]
-    private static partial Regex Renamed();
 }

@@ -16,8 +16,6 @@ public sealed class PageTests(ConsoleBroker broker)
     public async Task The_page_loads_only_from_the_node_and_runs_no_other_scripts()
     {
         HttpClient client = broker.Api.Http;
-        string preact = await client.GetStringAsync("/page/preact.js");
-        string vendored = preact[..preact.LastIndexOf("export{", StringComparison.Ordinal)];
         foreach (string path in Repository.Files(Web).Select(file => $"page/{Path.GetFileName(file)}").Concat(["", "page/console.js"]))
         {
             using HttpResponseMessage response = await client.GetAsync($"/{path}");
@@ -26,8 +24,7 @@ public sealed class PageTests(ConsoleBroker broker)
             Assert.StartsWith("default-src 'none'; script-src 'self'", policy, StringComparison.Ordinal);
             Assert.DoesNotContain("unsafe", policy, StringComparison.Ordinal);
 
-            // Preact's licences have addresses, and Preact can insert markup.
-            string text = (await response.Content.ReadAsStringAsync()).Replace(vendored, "", StringComparison.Ordinal);
+            string text = await response.Content.ReadAsStringAsync();
             Assert.DoesNotMatch("""https?://(?!www\.w3\.org/2000/svg)|['"`]/(api|page)""", text);
             Assert.DoesNotMatch("(?i)innerHTML|outerHTML|insertAdjacentHTML|document\\.write|eval\\(|style=\"", text);
         }

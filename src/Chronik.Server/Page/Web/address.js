@@ -1,5 +1,5 @@
 // The page's address says what it shows: #/topics/orders?filter=anna. So reloading, Back and links work, also behind a proxy with a path.
-import { useLayoutEffect, useState } from './preact.js';
+import { useLayoutEffect, useState } from './hooks.js';
 
 /** The part after the question mark, without empty values. */
 export function query(params = {}) {

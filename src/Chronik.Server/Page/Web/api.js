@@ -1,5 +1,5 @@
 // Requests to /api/v1. Addresses are relative, because a proxy may serve the page below a path.
-import { useLayoutEffect, useState } from './preact.js';
+import { useLayoutEffect, useState } from './hooks.js';
 import { query } from './address.js';
 
 export const urlOf = (path, params) => 'api/v1/' + path + query(params);

@@ -1,5 +1,6 @@
 // Every change takes two steps: the broker first says what will happen, and does it only when the user agrees.
-import { html, useEffect, useLayoutEffect, useRef, useState } from './preact.js';
+import { useEffect, useLayoutEffect, useRef, useState } from './hooks.js';
+import { html } from './html.js';
 import { ask, refresh } from './api.js';
 import { Command, Dialog, Problem } from './parts.js';
 

@@ -1,5 +1,6 @@
 // Small line charts. The caption has the present value, or the one under the pointer.
-import { html, useState } from './preact.js';
+import { useState } from './hooks.js';
+import { html } from './html.js';
 import { bytesPerSecond, clock, duration, known, milliseconds, number, perSecond } from './format.js';
 
 const [width, height] = [300, 60];

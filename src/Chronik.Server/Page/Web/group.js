@@ -1,5 +1,5 @@
 // One group: why it is behind, its lag over time, its partitions and its members.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { link } from './address.js';
 import { groupPlace, usePolled } from './api.js';
 import { Opener } from './change.js';

@@ -1,5 +1,5 @@
 // The list of groups.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
 import { count } from './format.js';

@@ -1,5 +1,5 @@
 // Lists the cluster's problems: since when, what clients notice, and what to do.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { clock, known, plural } from './format.js';
 
 /** When a node last answered. */

@@ -1,5 +1,5 @@
 // The nodes, the replicas that are being filled, and draining.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { ChangeDialog, Opener } from './change.js';
 import { last } from './charts.js';
 import { bytes, count, duration, known, milliseconds, plural } from './format.js';

@@ -1,5 +1,5 @@
 // The first page: how the cluster is, and the ways to its topics and groups. A fresh broker helps with the first record.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
 import { ClusterCharts } from './charts.js';

@@ -1,5 +1,7 @@
 // The frame of the console: the navigation, the keyboard, and the view that the address names.
-import { html, render, useLayoutEffect, useRef, useState } from './preact.js';
+import { useLayoutEffect, useRef, useState } from './hooks.js';
+import { html } from './html.js';
+import { render } from './render.js';
 import { go, link, useAddress } from './address.js';
 import { firstAnswers, usePolled } from './api.js';
 import { plural, showsUtc, switchZone } from './format.js';

@@ -1,5 +1,5 @@
 // The partitions of the whole cluster, or of one topic.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { link } from './address.js';
 import { topicPath, usePolled } from './api.js';
 import { bytes, plural } from './format.js';

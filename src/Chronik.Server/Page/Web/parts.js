@@ -1,5 +1,6 @@
-// The parts that several views share. Clients choose names and records, so all text goes through Preact, which never reads it as markup.
-import { html, useEffect, useLayoutEffect, useRef, useState } from './preact.js';
+// The parts that several views share. Clients choose names and records, so all text goes through html, which never reads it as markup.
+import { useEffect, useLayoutEffect, useRef, useState } from './hooks.js';
+import { html } from './html.js';
 import { linkWith, setParams } from './address.js';
 import { clock, count, known } from './format.js';
 

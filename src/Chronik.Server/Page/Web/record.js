@@ -1,5 +1,6 @@
 // One record in full, in a drawer beside the list. The page never parses a value, so large numbers stay exact.
-import { html, useState } from './preact.js';
+import { useState } from './hooks.js';
+import { html } from './html.js';
 import { linkWith, setParams } from './address.js';
 import { ask, topicPath, urlOf, usePolled } from './api.js';
 import { bytes, duration, moment, zone } from './format.js';

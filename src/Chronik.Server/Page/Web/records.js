@@ -1,5 +1,6 @@
 // The records of a topic: where to start, a filter, the list, and how far the search has read.
-import { html, useEffect, useState } from './preact.js';
+import { useEffect, useState } from './hooks.js';
+import { html } from './html.js';
 import { linkWith, setParams } from './address.js';
 import { bytes, count, fromField, moment, plural, toField, zone } from './format.js';
 import { Command, Problem, Soft, useDraft } from './parts.js';

@@ -1,5 +1,6 @@
 // Resets the offsets of a group. The second step shows the old and the new offset of each partition.
-import { html, useState } from './preact.js';
+import { useState } from './hooks.js';
+import { html } from './html.js';
 import { groupPlace } from './api.js';
 import { ChangeDialog, Field } from './change.js';
 import { count, fromField, known, plural, zone } from './format.js';

@@ -1,5 +1,5 @@
 // Who may do what, and how much: rules, users and quotas. Kafka's tools change them.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { usePolled } from './api.js';
 import { bytesPerSecond, count, known } from './format.js';
 import { Badge, Filter, Heading, Loaded, Pager, Section, Table } from './parts.js';

@@ -1,5 +1,5 @@
 // Runs a search for records: shows them while they arrive, stops it, continues it, and adds new records.
-import { useEffect, useLayoutEffect, useRef, useState } from './preact.js';
+import { useEffect, useLayoutEffect, useRef, useState } from './hooks.js';
 import { lines, topicPath } from './api.js';
 
 const liveRowsMax = 500;

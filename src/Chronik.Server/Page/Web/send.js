@@ -1,5 +1,5 @@
 // Writes a record: a new one, or one that is sent again.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { topicPath } from './api.js';
 import { ChangeDialog, Field } from './change.js';
 

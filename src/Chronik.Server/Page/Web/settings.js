@@ -1,5 +1,5 @@
 // The settings of a topic, and the changes that destroy its records.
-import { html } from './preact.js';
+import { html } from './html.js';
 import { go } from './address.js';
 import { topicPath, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';

@@ -1,5 +1,6 @@
 // One topic: its figures, and tabs for its records, its partitions, the groups that read it, and its settings.
-import { html, useState } from './preact.js';
+import { useState } from './hooks.js';
+import { html } from './html.js';
 import { link, setParams } from './address.js';
 import { topicPath, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';

@@ -1,5 +1,6 @@
 // The list of topics, and creating one.
-import { html, useEffect } from './preact.js';
+import { useEffect } from './hooks.js';
+import { html } from './html.js';
 import { go, link } from './address.js';
 import { refresh, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
