@@ -16,4 +16,4 @@ using (IProducer<string, string> producer = new ProducerBuilder<string, string>(
 }
 
 using OrderService service = new(servers);
-for (int i = 0; i < 3; i++) Console.WriteLine($"{service.ShipNext()} is shipped");
+for (int i = 0; i < 3; i++) service.ShipNext();

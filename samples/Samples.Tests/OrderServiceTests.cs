@@ -23,4 +23,40 @@ public sealed class OrderServiceTests
         using OrderService next = new(cluster.BootstrapServers);
         Assert.Equal("milk", next.ShipNext());
     }
+
+    [Fact]
+    public async Task An_order_that_was_not_shipped_goes_to_the_next_service()
+    {
+        await using ChronikBroker broker = await StartWithOrdersAsync();
+        using (OrderService failing = new(broker.BootstrapServers, _ => throw new IOException("the warehouse does not answer")))
+        {
+            Assert.Throws<IOException>(failing.ShipNext);
+        }
+
+        using OrderService next = new(broker.BootstrapServers);
+        Assert.Equal("tea", next.ShipNext());
+    }
+
+    [Fact]
+    public async Task An_order_that_was_not_shipped_is_tried_again()
+    {
+        await using ChronikBroker broker = await StartWithOrdersAsync();
+        int attempts = 0;
+        using OrderService service = new(broker.BootstrapServers, _ =>
+        {
+            if (++attempts == 1) throw new IOException("the warehouse does not answer");
+        });
+
+        Assert.Throws<IOException>(service.ShipNext);
+        Assert.Equal("tea", service.ShipNext());
+        Assert.Equal("cups", service.ShipNext());
+    }
+
+    private static async Task<ChronikBroker> StartWithOrdersAsync()
+    {
+        ChronikBroker broker = await ChronikBroker.StartAsync();
+        await broker.CreateTopicAsync("orders");
+        foreach (string order in (string[])["tea", "cups"]) await broker.ProduceAsync("orders", "anna", order);
+        return broker;
+    }
 }
