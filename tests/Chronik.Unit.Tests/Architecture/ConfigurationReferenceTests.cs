@@ -63,6 +63,10 @@ public sealed partial class ConfigurationReferenceTests
             $"{Page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it anew");
     }
 
+    [Fact]
+    public void The_configuration_page_has_each_heading_once() =>
+        Assert.Distinct(Repository.Lines(Page).Where(line => line.StartsWith('#')));
+
     private static string MakePage()
     {
         StringBuilder page = new("""
@@ -80,22 +84,16 @@ public sealed partial class ConfigurationReferenceTests
 
             Files are UTF-8. Values with other characters than letters, digits, spaces and `-_./` need double quotes, for example
             `http = "127.0.0.1:9644"`. `${NAME}` inserts another key or an environment variable, `${?NAME}` one that may be missing, and
-            `include "FILE"` another file, by its path from this one. One that is not there is passed over, and `--check` names it; with
+            `include "FILE"` another file, by its path from this one. A missing file is skipped, and `--check` names it; with
             `include required("FILE")` it is an error.
 
 
             """);
-        string section = string.Empty;
-        foreach (Key key in Keys())
+        foreach (IGrouping<string, Key> section in Keys().GroupBy(key => key.Section))
         {
-            if (key.Section != section)
-            {
-                section = key.Section;
-                page.Append(null, $"## {section}\n\n");
-                page.Append(key.SectionComment.Length > 0 ? key.SectionComment + "\n\n" : string.Empty);
-            }
-
-            page.Append(null, $"**`{key.Name}`** = `{key.Default}`\\\n{key.Comment}\n\n");
+            page.Append(null, $"## {section.Key}\n\n");
+            if (section.First().SectionComment is { Length: > 0 } about) page.Append(null, $"{about}\n\n");
+            foreach (Key key in section) page.Append(null, $"**`{key.Name}`** = `{key.Default}`\\\n{key.Comment}\n\n");
         }
 
         return page.ToString().TrimEnd() + "\n";
@@ -113,7 +111,9 @@ public sealed partial class ConfigurationReferenceTests
         {
             if (line.StartsWith('#'))
             {
-                comment = $"{comment} {line.TrimStart('#').Trim()}".Trim();
+                string text = line.TrimStart('#').Trim();
+                char separator = text.StartsWith("- ", StringComparison.Ordinal) ? '\n' : ' '; // An item of a list begins a line.
+                comment = $"{comment}{separator}{text}".Trim();
             }
             else if (line.EndsWith('{'))
             {
