@@ -1,74 +1,59 @@
-using System.Runtime.CompilerServices;
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
-using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Chronik.Protocol;
+using Chronik.Testing;
 
 namespace Chronik.Hosting.Tests;
 
-/// <summary>Every piece of C# in the documents compiles.</summary>
+/// <summary>Every piece of C# in the documents compiles, and the list of APIs is the broker's.</summary>
 public sealed partial class DocumentsTests
 {
-    private const string Usings = """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Net.Http;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        """;
-
     private const string AppHost = """
         global using Aspire.Hosting;
+        global using Orders;
         namespace Projects { public class Shop : IProjectMetadata { public string ProjectPath => ""; } }
         """;
 
-    private static readonly string Repository = FindRepository();
-
-    /// <summary>The code around pieces that a page shows without it, by their first lines.</summary>
-    private static readonly Dictionary<string, (string Before, string After)> Around = new()
-    {
-        ["[Fact]"] = ("using Chronik.Testing; using Orders; using Xunit; public class Tests {", "}"),
-        [".WithChronik(o =>"] =
-            ("using Akka.Hosting; using Chronik.Hosting; using Microsoft.Extensions.DependencyInjection; "
-                + "new ServiceCollection().AddAkka(\"shop\", akka => akka", ");"),
-    };
-
     public static TheoryData<string> Pages =>
     [
-        .. Directory.EnumerateFiles(Repository, "*.md", SearchOption.AllDirectories)
-            .Where(file => !file.Contains("/bin/", StringComparison.Ordinal) && !file.Contains("/obj/", StringComparison.Ordinal))
-            .Where(file => Code().IsMatch(File.ReadAllText(file)))
-            .Select(file => Path.GetRelativePath(Repository, file)),
+        .. Directory.EnumerateFiles(DocumentCode.Repository, "*.md", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(DocumentCode.Repository, file).Replace('\\', '/'))
+            .Where(page => !page.Contains("/bin/", StringComparison.Ordinal) && !page.Contains("/obj/", StringComparison.Ordinal))
+            .Where(page => DocumentCode.Blocks(DocumentCode.Read(page), "csharp").Length > 0),
     ];
 
     [Theory]
     [MemberData(nameof(Pages))]
     public void The_code_in_a_page_compiles(string page)
     {
-        MetadataReference[] references =
-        [
-            .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-                .Select(file => MetadataReference.CreateFromFile(file)),
-        ];
-        string service = File.ReadAllText(Path.Combine(Repository, "samples", "Orders", "OrderService.cs"));
-        foreach (string code in Code().Matches(File.ReadAllText(Path.Combine(Repository, page))).Select(match => match.Groups[1].Value))
-        {
-            (string before, string after) = Around.GetValueOrDefault(code.Split('\n')[0], ("", ""));
-            SyntaxTree tree = CSharpSyntaxTree.ParseText(before + code + after);
-            bool isProgram = tree.GetCompilationUnitRoot().Members.OfType<GlobalStatementSyntax>().Any();
-            CSharpCompilation compilation = CSharpCompilation.Create(
-                "Page", [tree, .. ((string[])[Usings, AppHost, service]).Select(text => CSharpSyntaxTree.ParseText(text))], references,
-                new CSharpCompilationOptions(isProgram ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary));
-            IEnumerable<Diagnostic> wrong = compilation.GetDiagnostics().Where(one => one.Severity == DiagnosticSeverity.Error);
-            Assert.True(!wrong.Any(), $"{page}:\n{code}\n{string.Join('\n', wrong)}");
-        }
+        string service = DocumentCode.Read("samples/Orders/OrderService.cs");
+        foreach (string code in DocumentCode.Blocks(DocumentCode.Read(page), "csharp")) DocumentCode.Compile(code, AppHost, service);
     }
 
-    private static string FindRepository([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", ".."));
+    [Fact]
+    public async Task The_list_of_APIs_names_those_that_a_broker_advertises()
+    {
+        await using ChronikBroker broker = await ChronikBroker.StartAsync();
+        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(1));
+        using TcpClient client = new();
+        await client.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), patience.Token);
+        NetworkStream stream = client.GetStream();
 
-    [GeneratedRegex("^```csharp\n(.*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
-    private static partial Regex Code();
+        // ApiVersions, version 0. The response has its size, the correlation id, an error, a count, and 6 bytes for each API.
+        await stream.WriteAsync((byte[])[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0], patience.Token);
+        byte[] head = new byte[14];
+        await stream.ReadExactlyAsync(head, patience.Token);
+        byte[] apis = new byte[6 * BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(10))];
+        await stream.ReadExactlyAsync(apis, patience.Token);
+
+        IEnumerable<ApiKey> served = apis.Chunk(6).Select(api => (ApiKey)BinaryPrimitives.ReadInt16BigEndian(api))
+            .Union([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]); // These two need a collector.
+        IEnumerable<string> listed = Name().Matches(DocumentCode.Section("docs/compatibility.md", "APIs")).Select(name => name.Value);
+        Assert.Equal(served.Select(key => $"`{key}`").Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
+    [GeneratedRegex(@"`\w+`")]
+    private static partial Regex Name();
 }

@@ -1,19 +1,18 @@
-using System.Runtime.CompilerServices;
+using Chronik.Hosting.Tests;
 
 namespace Chronik.Testing.Tests;
 
 public sealed class ReadmeTests
 {
     [Fact]
+    public Task The_test_in_the_readme_of_the_repository_passes() =>
+        DocumentCode.RunTestAsync(Assert.Single(DocumentCode.Blocks(DocumentCode.Read("README.md"), "csharp")));
+
+    [Fact]
     public void The_readme_shows_the_test_that_runs_in_the_sample()
     {
-        string sample = File.ReadAllText(Path.Combine(Repository(), "samples", "Samples.Tests", "OrderServiceTests.cs"));
-        string test = sample[sample.IndexOf("    [Fact]", StringComparison.Ordinal)..sample.LastIndexOf('}')].TrimEnd();
-        string shown = string.Join('\n', test.Split('\n').Select(line => line.Length > 4 ? line[4..] : line));
-        Assert.Contains($"```csharp\n{shown}\n```", File.ReadAllText(Path.Combine(Repository(), "src", "Chronik.Testing", "README.md")),
-            StringComparison.Ordinal);
+        string shown = Assert.Single(DocumentCode.Blocks(DocumentCode.Section("src/Chronik.Testing/README.md", "Lose a broker"), "csharp"));
+        string indented = string.Join('\n', shown.Split('\n').Select(line => line.Length > 0 ? $"    {line}" : line));
+        Assert.Contains(indented, DocumentCode.Read("samples/Samples.Tests/OrderServiceTests.cs"), StringComparison.Ordinal);
     }
-
-    private static string Repository([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "..", "..", ".."));
 }
