@@ -51,7 +51,7 @@ export function Overview({ session, cluster }) {
         !session.refusal && { name: 'Topics', href: link(['topics']), value: count(topics.data?.total) },
         { name: 'Groups', href: link(['groups']), value: groupCount ?? count(null) },
         report && {
-          name: 'Partitions, also internal', href: link(['partitions'], { internal: true }), value: count(report.partitions.all),
+          name: 'All partitions', href: link(['partitions'], { internal: true }), value: count(report.partitions.all),
         },
         report && {
           name: 'Nodes up', href: link(['nodes']),
