@@ -26,7 +26,7 @@ public sealed class BootstrapTests : IAsyncDisposable
             Assert.Equal([1, 2, 3], node.Founders);
             Assert.Equal((PartitionId.Metadata, 3), (node.Assigned!.Group, node.Assigned.Voters.Count));
             Assert.False(node.Assigned.IsLostBy(node.Storage.Identity.NodeId, node.Storage.Identity.DirectoryId));
-            await NodeFixture.UntilAsync(() => node.Others.All.Count == 2);
+            await Eventually.TrueAsync(() => node.Others.All.Count == 2);
         }
     }
 
@@ -58,7 +58,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     [Fact]
     public async Task Of_too_many_nodes_those_with_the_lowest_ids_create_the_cluster()
     {
-        _world.Patience = NodeFixture.Patience; // Without seed nodes, only this prevents the others from creating their own cluster.
+        _world.Patience = Eventually.Timeout; // Without seed nodes, only this prevents the others from creating their own cluster.
         BootstrapNode[] nodes = [.. Enumerable.Range(1, 6).Reverse().Select(id => _world.Start(id))];
         _world.Introduce(nodes);
         await BootstrapWorld.FormedAsync(nodes);
@@ -72,13 +72,13 @@ public sealed class BootstrapTests : IAsyncDisposable
     public async Task A_later_node_joins_through_any_member()
     {
         BootstrapNode[] nodes = await ThreeAsync();
-        _world.Patience = NodeFixture.Patience; // Without seed nodes, only this prevents it from creating its own cluster.
+        _world.Patience = Eventually.Timeout; // Without seed nodes, only this prevents it from creating its own cluster.
         BootstrapNode fourth = _world.Start(4, expect: 1);
         _world.Introduce(nodes[2], fourth);
         await BootstrapWorld.FormedAsync(fourth);
         Assert.Equal(nodes[0].ClusterId, fourth.ClusterId);
         Assert.Empty(fourth.Assigned!.Voters);
-        await NodeFixture.UntilAsync(() => nodes[2].Others.Find(new NodeId(4)) is not null);
+        await Eventually.TrueAsync(() => nodes[2].Others.Find(new NodeId(4)) is not null);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         await BootstrapWorld.FormedAsync(again);
         _world.Introduce(again);
         Assert.All(again, node => Assert.Equal(cluster, node.ClusterId));
-        foreach (BootstrapNode node in again) await NodeFixture.UntilAsync(() => node.Others.All.Count == 2);
+        foreach (BootstrapNode node in again) await Eventually.TrueAsync(() => node.Others.All.Count == 2);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         BootstrapNode stray = _world.Start(4, seeds: [7002, 7099]);
         await BootstrapWorld.FormedAsync(stray);
         Assert.Equal(nodes[1].ClusterId, stray.ClusterId);
-        await NodeFixture.UntilAsync(() => stray.Others.Find(new NodeId(2)) is not null && nodes[1].Others.Find(new NodeId(4)) is not null);
+        await Eventually.TrueAsync(() => stray.Others.Find(new NodeId(2)) is not null && nodes[1].Others.Find(new NodeId(4)) is not null);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         await BootstrapWorld.FormedAsync(wiped);
         Assert.Equal(nodes[0].ClusterId, wiped.ClusterId);
         Assert.True(wiped.Assigned!.IsLostBy(new NodeId(2), wiped.Storage.Identity.DirectoryId));
-        await NodeFixture.UntilAsync(() => nodes[0].Others.Find(new NodeId(2))?.Directory == wiped.Storage.Identity.DirectoryId);
+        await Eventually.TrueAsync(() => nodes[0].Others.Find(new NodeId(2))?.Directory == wiped.Storage.Identity.DirectoryId);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         BootstrapNode[] nodes = await ThreeAsync();
         BootstrapNode stranger = _world.Start(4, alone: true, seeds: [7001]);
         _world.Introduce([.. nodes, stranger]);
-        string reason = await stranger.Refused.Task.WaitAsync(NodeFixture.Patience);
+        string reason = await stranger.Refused.Task.WaitAsync(Eventually.Timeout);
         Assert.Contains(stranger.ClusterId, reason, StringComparison.Ordinal);
         Assert.Contains(nodes[0].ClusterId, reason, StringComparison.Ordinal);
         Assert.All(nodes, node => Assert.False(node.Refused.Task.IsCompleted));
@@ -137,7 +137,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         await _world.StopAsync(nodes[0]);
         BootstrapNode astray = _world.Start(1, disk: nodes[0].Disk.Crash(), seeds: [7009]);
         _world.Introduce(astray, nodes[1], nodes[2]);
-        await astray.Refused.Task.WaitAsync(NodeFixture.Patience);
+        await astray.Refused.Task.WaitAsync(Eventually.Timeout);
         Assert.False(alone.Refused.Task.IsCompleted);
     }
 
@@ -148,7 +148,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         BootstrapNode double2 = _world.Start(2, port: 7999);
         _world.Introduce(nodes[0], double2);
         _world.Introduce(nodes[1], double2);
-        string reason = await double2.Refused.Task.WaitAsync(NodeFixture.Patience);
+        string reason = await double2.Refused.Task.WaitAsync(Eventually.Timeout);
         Assert.Contains("node id 2 is taken", reason, StringComparison.Ordinal);
         Assert.False(nodes[1].Refused.Task.IsCompleted);
         Assert.False(double2.Storage.Identity.IsFormed && double2.Assigned is not null && nodes[1].Refused.Task.IsCompleted);
@@ -160,7 +160,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         BootstrapNode[] nodes = await ThreeAsync();
         BootstrapNode newer = _world.Start(4, protocol: new ProtocolVersions(8, 9));
         _world.Introduce(nodes[0], newer);
-        string reason = await newer.Refused.Task.WaitAsync(NodeFixture.Patience);
+        string reason = await newer.Refused.Task.WaitAsync(Eventually.Timeout);
         Assert.Contains("8 to 9", reason, StringComparison.Ordinal);
         Assert.Contains($"node 4 speaks chronik.level 8 to 9, node 1 {FeatureLevel.Newest}", reason, StringComparison.Ordinal);
         Assert.False(newer.Storage.Identity.IsFormed);
@@ -198,20 +198,20 @@ public sealed class BootstrapTests : IAsyncDisposable
     public async Task A_withdrawn_proposal_does_not_block_others_even_if_the_withdrawal_was_lost()
     {
         // Played by the test, so that the withdrawal is surely lost.
-        _world.Patience = NodeFixture.Patience;
+        _world.Patience = Eventually.Timeout;
         BootstrapNode second = _world.Start(2, expect: 2);
         BootstrapNode first = _world.Start(1, expect: 3);
         NodeFacts facts = new(
             new NodeId(1), first.Storage.Identity.DirectoryId, Guid.NewGuid(), $"{first.Address}", ProtocolVersions.Current, 2, 0, "", []);
         MetadataVoter[] voters = [new(new NodeId(1), facts.Directory), new(new NodeId(2), second.Storage.Identity.DirectoryId)];
-        Assert.IsType<Accepted>(await second.Bootstrap.Ask<IRpcMessage>(new Propose(facts, "former", voters), NodeFixture.Patience));
+        Assert.IsType<Accepted>(await second.Bootstrap.Ask<IRpcMessage>(new Propose(facts, "former", voters), Eventually.Timeout));
         Propose anew = new(facts, "latter", voters) { Round = 1 };
-        Assert.IsType<Accepted>(await second.Bootstrap.Ask<IRpcMessage>(anew, NodeFixture.Patience));
+        Assert.IsType<Accepted>(await second.Bootstrap.Ask<IRpcMessage>(anew, Eventually.Timeout));
 
         // When the second node repeats its promise, the first one answers that it is void. Then the second can accept a third proposal.
         NodeFacts third = facts with { Id = new NodeId(3), Directory = Guid.NewGuid(), Address = $"{BootstrapWorld.AddressOf(7003)}" };
         for (object? answer = null; answer is not Accepted;)
-            answer = await second.Bootstrap.Ask<IRpcMessage>(new Propose(third, "another", voters), NodeFixture.Patience);
+            answer = await second.Bootstrap.Ask<IRpcMessage>(new Propose(third, "another", voters), Eventually.Timeout);
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         BootstrapNode node = _world.Start(1, expect: 1);
         node.Disk.Fault = (_, _, _) => new IOException("injected");
         _world.Introduce(node);
-        Assert.Contains("injected", await node.Refused.Task.WaitAsync(NodeFixture.Patience), StringComparison.Ordinal);
+        Assert.Contains("injected", await node.Refused.Task.WaitAsync(Eventually.Timeout), StringComparison.Ordinal);
         node.Disk.Fault = null;
     }
 
@@ -255,7 +255,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     [InlineData(5)]
     public async Task Lost_messages_never_lead_to_two_clusters(int seed)
     {
-        await using BootstrapWorld world = new(seed) { Loss = 0.5, Patience = NodeFixture.Patience };
+        await using BootstrapWorld world = new(seed) { Loss = 0.5, Patience = Eventually.Timeout };
         Random random = new(seed);
         List<BootstrapNode> nodes = [world.Start(10)];
         while (nodes.Count < 6)
@@ -274,7 +274,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     }
 
     private static Task SaysAsync(BootstrapNode node, string words) =>
-        NodeFixture.UntilAsync(() => node.Progress.Any(line => line.Contains(words, StringComparison.Ordinal)));
+        Eventually.TrueAsync(() => node.Progress.Any(line => line.Contains(words, StringComparison.Ordinal)));
 
     private async Task<BootstrapNode[]> ThreeAsync()
     {

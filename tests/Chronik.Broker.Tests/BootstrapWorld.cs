@@ -71,7 +71,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
     public async Task StopAsync(BootstrapNode node, bool isGone = false, bool isNoticed = true)
     {
         _running.TryRemove(KeyValuePair.Create(node.Address, node));
-        await node.Bootstrap.GracefulStop(NodeFixture.Patience);
+        await node.Bootstrap.GracefulStop(Eventually.Timeout);
         node.Dispose();
         foreach (BootstrapNode other in _running.Values.Where(_ => isNoticed))
         {
@@ -82,11 +82,11 @@ internal sealed class BootstrapWorld : IAsyncDisposable
     }
 
     public static Task FormedAsync(params BootstrapNode[] nodes) =>
-        NodeFixture.UntilAsync(() => nodes.All(node => node.Storage.Identity.IsFormed && node.Assigned is not null));
+        Eventually.TrueAsync(() => nodes.All(node => node.Storage.Identity.IsFormed && node.Assigned is not null));
 
     public async ValueTask DisposeAsync()
     {
-        await _system.Terminate().WaitAsync(NodeFixture.Patience);
+        await _system.Terminate().WaitAsync(Eventually.Timeout);
         foreach (BootstrapNode node in _running.Values) node.Dispose();
     }
 

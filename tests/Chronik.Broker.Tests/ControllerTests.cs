@@ -33,7 +33,7 @@ public sealed class ControllerTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _system.Terminate().WaitAsync(NodeFixture.Patience);
+        await _system.Terminate().WaitAsync(Eventually.Timeout);
         _node.Dispose();
     }
 
@@ -42,12 +42,12 @@ public sealed class ControllerTests : IAsyncDisposable
     {
         IActorRef controller = await StartAsync(TimeSpan.FromHours(1));
         Host(View() with { Failure = "damaged" });
-        CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, NodeFixture.Patience));
+        CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, Eventually.Timeout));
         Assert.Equal(KafkaError.KafkaStorageError, refused.Error);
         Partition anew = Host(View());
         anew.Publish(View(epoch: 2) with { IsLeader = true });
         (await NextAsync()).Answer(Done);
-        Task<object> answer = controller.Ask<object>(Allocate, NodeFixture.Patience);
+        Task<object> answer = controller.Ask<object>(Allocate, Eventually.Timeout);
         (await NextAsync()).Answer(Done);
         Assert.IsType<CommandDone>(await answer);
     }
@@ -57,7 +57,7 @@ public sealed class ControllerTests : IAsyncDisposable
     {
         IActorRef controller = await StartAsync(TimeSpan.FromHours(1));
         Host(View() with { HighWatermark = new KafkaOffset(1), LogEndOffset = new KafkaOffset(1), Failure = "damaged" });
-        CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, NodeFixture.Patience));
+        CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, Eventually.Timeout));
         Assert.Equal(KafkaError.KafkaStorageError, refused.Error);
         Assert.Empty(_failures);
     }
@@ -75,7 +75,7 @@ public sealed class ControllerTests : IAsyncDisposable
             LogEndOffset = new KafkaOffset(1),
             Replicas = [new NodeId(1), new NodeId(2)],
         });
-        ReportDamage damaged = await _damage.Reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience);
+        ReportDamage damaged = await _damage.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
         Assert.Contains("offset 0", damaged.Reason, StringComparison.Ordinal);
     }
 
@@ -85,7 +85,7 @@ public sealed class ControllerTests : IAsyncDisposable
         IActorRef controller = await StartAsync(TimeSpan.FromMilliseconds(20));
         LeaderLease lease = new(_node.Hub, length: 0);
         Host(View() with { IsLeader = true }, lease);
-        CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, NodeFixture.Patience));
+        CommandRefused refused = Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, Eventually.Timeout));
         Assert.Equal(KafkaError.NotController, refused.Error);
         Assert.False(_appends.Reader.TryRead(out _));
         lease.Extend(long.MaxValue);
@@ -99,7 +99,7 @@ public sealed class ControllerTests : IAsyncDisposable
         Host(View() with { IsLeader = true });
         AppendRequest first = await NextAsync();
         first.Answer(Done);
-        Task<object> answer = controller.Ask<object>(Allocate, NodeFixture.Patience);
+        Task<object> answer = controller.Ask<object>(Allocate, Eventually.Timeout);
         AppendRequest second = await NextAsync();
         first.Answer(Done);
         second.Answer(Done with { Error = KafkaError.KafkaStorageError });
@@ -136,7 +136,7 @@ public sealed class ControllerTests : IAsyncDisposable
             _node.Others, published, Task.FromResult<IActorRef>(ActorRefs.Nobody));
         IActorRef controller = _system.ActorOf(
             Props.Create(() => new ControllerActor(setup, router, ActorRefs.Nobody, ActorRefs.Nobody)));
-        Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, NodeFixture.Patience)); // Its actor now waits for the log.
+        Assert.IsType<CommandRefused>(await controller.Ask<object>(Allocate, Eventually.Timeout)); // Its actor now waits for the log.
         return controller;
     }
 
@@ -163,7 +163,7 @@ public sealed class ControllerTests : IAsyncDisposable
         Isr = [new NodeId(1)],
     };
 
-    private async Task<AppendRequest> NextAsync() => await _appends.Reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience);
+    private async Task<AppendRequest> NextAsync() => await _appends.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private sealed class Replica : ReceiveActor
     {

@@ -52,7 +52,7 @@ public sealed class CoordinatorsActorTests : TestKit
     public async Task A_coordinator_starts_while_the_lease_has_run_out()
     {
         Start();
-        await NodeFixture.UntilAsync(() => _coordinators.Find(0) is not null);
+        await Eventually.TrueAsync(() => _coordinators.Find(0) is not null);
     }
 
     [Fact]
@@ -60,13 +60,13 @@ public sealed class CoordinatorsActorTests : TestKit
     {
         _lease.Extend(long.MaxValue);
         Start();
-        await NodeFixture.UntilAsync(() => _coordinators.Find(0) is not null);
+        await Eventually.TrueAsync(() => _coordinators.Find(0) is not null);
         IActorRef first = _coordinators.Find(0)!;
 
         _lease.End();
         Sys.Stop(first);
 
-        await NodeFixture.UntilAsync(() => _coordinators.Find(0) is { } next && !next.Equals(first));
+        await Eventually.TrueAsync(() => _coordinators.Find(0) is { } next && !next.Equals(first));
     }
 
     private void Start()

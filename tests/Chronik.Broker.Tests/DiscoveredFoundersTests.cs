@@ -34,7 +34,7 @@ public sealed class DiscoveredFoundersTests : IAsyncDisposable
         foreach (BootstrapNode node in nodes[..3]) Tell(node, 1, 2, 3);
         foreach (BootstrapNode node in nodes[3..]) Tell(node, 4, 5, 6);
         await BootstrapWorld.FormedAsync(nodes[..3]);
-        await NodeFixture.UntilAsync(() => nodes[3].Progress.Any(
+        await Eventually.TrueAsync(() => nodes[3].Progress.Any(
             line => line.Contains("waiting for 3 of the nodes with ids 0 to 3", StringComparison.Ordinal)));
         Assert.DoesNotContain(nodes[3..], node => node.Storage.Identity.IsFormed);
 
@@ -52,7 +52,7 @@ public sealed class DiscoveredFoundersTests : IAsyncDisposable
         MetadataVoter[] founders =
             [new(new(4), fourth.Storage.Identity.DirectoryId), new(new(5), fifth.Directory), new(new(6), Guid.NewGuid())];
         Propose proposal = new(fifth, "small", founders) { Round = 1, Participants = founders };
-        Assert.IsType<Withdrawn>(await fourth.Bootstrap.Ask<object>(proposal, NodeFixture.Patience));
+        Assert.IsType<Withdrawn>(await fourth.Bootstrap.Ask<object>(proposal, Eventually.Timeout));
     }
 
     private static void Tell(BootstrapNode node, params int[] ids) =>

@@ -66,7 +66,7 @@ public sealed class FetchWaitersTests
             {
                 for (int i = 0; i <= Rounds; i++) _waiters.Advance(new KafkaOffset(i));
             });
-        Assert.True(woken.Wait(TimeSpan.FromSeconds(30)), $"{woken.CurrentCount} waiters were never woken");
+        Assert.True(woken.Wait(Eventually.Timeout), $"{woken.CurrentCount} waiters were never woken");
     }
 
     private sealed class Waiter : IFetchWaiter

@@ -83,7 +83,7 @@ public sealed class FoundersTests : IAsyncDisposable
         using (BootstrapNode writing = new(disk, new NodeId(1), first.Address, alone: false))
             writing.Storage.Owner.Form("former", founders, FeatureLevel.Oldest);
         BootstrapNode again = _world.Start(1, disk: disk.Crash(), seeds: [7002, 7003, 7004]);
-        Assert.Contains("belongs to cluster former", await again.Refused.Task.WaitAsync(NodeFixture.Patience), StringComparison.Ordinal);
+        Assert.Contains("belongs to cluster former", await again.Refused.Task.WaitAsync(Eventually.Timeout), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class FoundersTests : IAsyncDisposable
 
         NodeFacts formed = first with { ClusterId = "former", MetadataVoters = founders };
         second.Bootstrap.Tell(new Formed("former", founders));
-        Assert.IsType<Welcome>(await second.Bootstrap.Ask<IRpcMessage>(new Hello(formed), NodeFixture.Patience));
+        Assert.IsType<Welcome>(await second.Bootstrap.Ask<IRpcMessage>(new Hello(formed), Eventually.Timeout));
         Assert.False(second.Storage.Identity.IsFormed);
         second.Bootstrap.Tell(new Withdrawn(third.Address, "latter") { Directory = third.Directory });
         second.Bootstrap.Tell(new Hello(formed));
@@ -152,7 +152,7 @@ public sealed class FoundersTests : IAsyncDisposable
     [Fact]
     public async Task A_later_proposal_without_a_majority_does_not_prevent_joining_an_earlier_cluster()
     {
-        _world.Patience = NodeFixture.Patience;
+        _world.Patience = Eventually.Timeout;
         BootstrapNode third = _world.Start(3);
         (NodeFacts first, NodeFacts second, NodeFacts fourth) = (Stranger(1), Stranger(2), Stranger(4));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
@@ -184,13 +184,13 @@ public sealed class FoundersTests : IAsyncDisposable
     [Fact]
     public async Task A_participant_joins_no_other_cluster_while_the_proposer_is_present()
     {
-        _world.Patience = NodeFixture.Patience;
+        _world.Patience = Eventually.Timeout;
         BootstrapNode second = _world.Start(2);
         (NodeFacts first, NodeFacts third, NodeFacts fifth) = (Stranger(1), Stranger(3), Stranger(5));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         Assert.IsType<Accepted>(await ProposeAsync(second, new Propose(first, "own", founders) { Round = 1 }));
         NodeFacts formed = fifth with { ClusterId = "other", MetadataVoters = [Voter(fifth)] };
-        Assert.IsType<Welcome>(await second.Bootstrap.Ask<IRpcMessage>(new Hello(formed), NodeFixture.Patience));
+        Assert.IsType<Welcome>(await second.Bootstrap.Ask<IRpcMessage>(new Hello(formed), Eventually.Timeout));
         Assert.False(second.Storage.Identity.IsFormed);
         second.Bootstrap.Tell(new Withdrawn(first.Address, "own") { Directory = first.Directory });
         second.Bootstrap.Tell(new Hello(formed));
@@ -205,7 +205,7 @@ public sealed class FoundersTests : IAsyncDisposable
         second.Bootstrap.Tell(new Hello(Stranger(1) with { ClusterId = "former", MetadataVoters = [Voter(Stranger(1))] }));
         await BootstrapWorld.FormedAsync(second);
         Withdrawn off = Assert.IsType<Withdrawn>(
-            await second.Bootstrap.Ask<IRpcMessage>(new Accepted(Stranger(3).Address, "latter"), NodeFixture.Patience));
+            await second.Bootstrap.Ask<IRpcMessage>(new Accepted(Stranger(3).Address, "latter"), Eventually.Timeout));
         Assert.Equal(("latter", second.Storage.Identity.DirectoryId), (off.ClusterId, off.Directory));
     }
 
@@ -278,7 +278,7 @@ public sealed class FoundersTests : IAsyncDisposable
     private static MetadataVoter Voter(BootstrapNode node) => new(node.Storage.Identity.NodeId, node.Storage.Identity.DirectoryId);
 
     private static Task<IRpcMessage> ProposeAsync(BootstrapNode node, Propose proposal) =>
-        node.Bootstrap.Ask<IRpcMessage>(proposal, NodeFixture.Patience);
+        node.Bootstrap.Ask<IRpcMessage>(proposal, Eventually.Timeout);
 
     /// <summary>A node accepts a proposal, loses its proposer, and accepts a later one.</summary>
     private static async Task AgreesToBothAsync(
@@ -293,5 +293,5 @@ public sealed class FoundersTests : IAsyncDisposable
     private static void Lose(BootstrapNode node, NodeFacts lost) => node.Bootstrap.Tell(new MemberUnreachable(Address.Parse(lost.Address)));
 
     private static Task SaysAsync(BootstrapNode node, string words) =>
-        NodeFixture.UntilAsync(() => node.Progress.Any(line => line.Contains(words, StringComparison.Ordinal)));
+        Eventually.TrueAsync(() => node.Progress.Any(line => line.Contains(words, StringComparison.Ordinal)));
 }

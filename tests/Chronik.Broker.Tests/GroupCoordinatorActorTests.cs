@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
@@ -17,7 +18,7 @@ public class GroupCoordinatorActorTests
     private static readonly RequestOrigin Origin = new("c", "/127.0.0.1");
 
     /// <summary>The first member waits for others for longer than any test takes.</summary>
-    private static readonly GroupLimits Patient = new() { InitialRebalanceDelayMs = 60_000 };
+    private static readonly GroupLimits Patient = new() { InitialRebalanceDelayMs = 600_000 };
 
     [Fact]
     public async Task A_request_waits_for_the_coordinator_while_the_offsets_topic_is_created()
@@ -25,11 +26,11 @@ public class GroupCoordinatorActorTests
         await using NodeFixture node = await NodeFixture.StartAsync();
         Task<(KafkaError Error, NodeId Node)> first = node.Node.FindGroupCoordinatorAsync("first");
         List<Task<(KafkaError Error, NodeId Node)>> others = [];
-        while (!first.IsCompleted)
+        await Eventually.TrueAsync(() =>
         {
             others.Add(node.Node.FindGroupCoordinatorAsync($"other-{others.Count}"));
-            await NodeFixture.PauseAsync();
-        }
+            return first.IsCompleted;
+        });
 
         Assert.All(await Task.WhenAll([first, .. others]), found => Assert.Equal((KafkaError.None, node.Node.Id), found));
     }
@@ -76,7 +77,7 @@ public class GroupCoordinatorActorTests
         await using NodeFixture node = await StartAsync();
         Partition orders = await node.CreateAsync("orders");
         Assert.Equal(KafkaError.None, await CommitAsync(node, 42, orders.Id.Topic));
-        await node.Node.SubmitAsync(new DeleteTopics([new(null, orders.Id.Topic)]), NodeFixture.Patience);
+        await node.Node.SubmitAsync(new DeleteTopics([new(null, orders.Id.Topic)]), Eventually.Timeout);
         DeleteGroupsRequest delete = new() { GroupsNames = ["g"] };
         Assert.Equal(KafkaError.None, (KafkaError)(await AskAsync<DeleteGroupsResponse>(node, delete, 2)).Results.Single().ErrorCode);
         Assert.Equal(-1, await FetchAsync(node));
@@ -90,14 +91,13 @@ public class GroupCoordinatorActorTests
         Partition orders = await node.CreateAsync("orders");
         IActorRef coordinator = await CoordinatorAsync(node, log, "before");
         GroupRequest commit = new(CommitOf("g", 42, orders.Id.Topic.Value), 9, Origin);
-        await coordinator.Ask<IResponseMessage>(commit, NodeFixture.Patience);
-        await coordinator.GracefulStop(NodeFixture.Patience);
-        await node.Node.SubmitAsync(new DeleteTopics([new(null, orders.Id.Topic)]), NodeFixture.Patience);
+        await coordinator.Ask<IResponseMessage>(commit, Eventually.Timeout);
+        await coordinator.GracefulStop(Eventually.Timeout);
+        await node.Node.SubmitAsync(new DeleteTopics([new(null, orders.Id.Topic)]), Eventually.Timeout);
         await node.CreateAsync("orders"); // Another topic with the same name.
 
         IActorRef next = await CoordinatorAsync(node, log, "after", topics: TopicsOf(node));
-        long began = TimeProvider.System.GetTimestamp();
-        while (await FetchFromAsync(next, "g") != -1) Assert.True(TimeProvider.System.GetElapsedTime(began) < NodeFixture.Patience);
+        await Eventually.GetAsync(() => FetchFromAsync(next, "g"), offset => offset == -1);
     }
 
     [Fact]
@@ -138,12 +138,12 @@ public class GroupCoordinatorActorTests
         await using NodeFixture node = await StartAsync();
         Partition partition = await node.CreateAsync("log");
         IActorRef coordinator = await CoordinatorAsync(node, partition, "waiting", limits: Patient);
-        JoinGroupRequest join = new() { GroupId = "g", SessionTimeoutMs = 60_000, ProtocolType = "consumer", GroupInstanceId = "i" };
+        JoinGroupRequest join = new() { GroupId = "g", SessionTimeoutMs = 600_000, ProtocolType = "consumer", GroupInstanceId = "i" };
         join.Protocols.Add(new() { Name = "range" });
-        Task<IResponseMessage> waiting = coordinator.Ask<IResponseMessage>(new GroupRequest(join, 9, Origin), NodeFixture.Patience);
+        Task<IResponseMessage> waiting = coordinator.Ask<IResponseMessage>(new GroupRequest(join, 9, Origin), Eventually.Timeout);
 
         // When this later request is answered, the first one is waiting in the coordinator.
-        await coordinator.Ask<IResponseMessage>(new GroupRequest(new ListGroupsRequest(), 5, Origin), NodeFixture.Patience);
+        await coordinator.Ask<IResponseMessage>(new GroupRequest(new ListGroupsRequest(), 5, Origin), Eventually.Timeout);
         Assert.False(waiting.IsCompleted);
         coordinator.Tell(PoisonPill.Instance, ActorRefs.NoSender);
         Assert.Equal(KafkaError.NotCoordinator, (KafkaError)((JoinGroupResponse)await waiting).ErrorCode);
@@ -163,7 +163,7 @@ public class GroupCoordinatorActorTests
             await CommitToAsync(coordinator, "moving", ++last);
         }
 
-        await coordinator.GracefulStop(NodeFixture.Patience);
+        await coordinator.GracefulStop(Eventually.Timeout);
         IActorRef next = await CoordinatorAsync(node, partition, "next", cutBytes: 10_000);
         Assert.Equal(7, await FetchFromAsync(next, "kept"));
         Assert.Equal(last, await FetchFromAsync(next, "moving"));
@@ -184,7 +184,7 @@ public class GroupCoordinatorActorTests
             Topics = [new() { Name = "orders", Partitions = [new() { CommittedOffset = 42 }] }],
         };
         GroupRequest request = new(commit, 3, Origin, ConfirmedAt: partition.View.LogEndOffset);
-        TxnOffsetCommitResponse committed = (TxnOffsetCommitResponse)await coordinator.Ask<IResponseMessage>(request, NodeFixture.Patience);
+        TxnOffsetCommitResponse committed = (TxnOffsetCommitResponse)await coordinator.Ask<IResponseMessage>(request, Eventually.Timeout);
         Assert.Equal(0, committed.Topics[0].Partitions[0].ErrorCode);
         for (int i = 0; partition.View.LogStartOffset == KafkaOffset.Zero; i++)
         {
@@ -192,11 +192,11 @@ public class GroupCoordinatorActorTests
             await CommitToAsync(coordinator, "moving", i);
         }
 
-        await coordinator.GracefulStop(NodeFixture.Patience);
+        await coordinator.GracefulStop(Eventually.Timeout);
         IActorRef next = await CoordinatorAsync(node, partition, "next", cutBytes: 10_000);
         Assert.Equal(-1, await FetchFromAsync(next, "pending"));
         MarkerOrder marker = new("log", 0, ProducerId: 5, ProducerEpoch: 0, IsCommit: true, CoordinatorEpoch: 1);
-        Assert.Equal(KafkaError.None, (await next.Ask<MarkerWritten>(new WriteMarker(marker), NodeFixture.Patience)).Error);
+        Assert.Equal(KafkaError.None, (await next.Ask<MarkerWritten>(new WriteMarker(marker), Eventually.Timeout)).Error);
         Assert.Equal(42, await FetchFromAsync(next, "pending"));
         Assert.Equal(0, partition.View.Transactions.OpenCount);
     }
@@ -212,7 +212,7 @@ public class GroupCoordinatorActorTests
             Assert.True(i < 20_000, "the log was not cut");
             await CommitToAsync(coordinator, "short-lived", i);
             GroupRequest delete = new(new DeleteGroupsRequest { GroupsNames = ["short-lived"] }, 2, Origin);
-            await coordinator.Ask<IResponseMessage>(delete, NodeFixture.Patience);
+            await coordinator.Ask<IResponseMessage>(delete, Eventually.Timeout);
         }
     }
 
@@ -236,31 +236,28 @@ public class GroupCoordinatorActorTests
         new(() => Task.FromResult<MetadataImage?>(node.Node.Metadata), () => Task.CompletedTask);
 
     /// <summary>Joins a consumer group, again and again until the answer is as wanted.</summary>
-    private static async Task<ConsumerGroupHeartbeatResponse> JoinAsync(
-        IActorRef coordinator, Func<ConsumerGroupHeartbeatResponse, bool>? until = null)
+    private static Task<ConsumerGroupHeartbeatResponse> JoinAsync(
+        IActorRef coordinator, Func<ConsumerGroupHeartbeatResponse, bool>? until = null,
+        [CallerArgumentExpression(nameof(until))] string source = "")
     {
         ConsumerGroupHeartbeatRequest join =
             new() { GroupId = "g", MemberId = "m", RebalanceTimeoutMs = 60_000, SubscribedTopicNames = ["orders"], TopicPartitions = [] };
-        for (long began = TimeProvider.System.GetTimestamp(); ;)
-        {
-            ConsumerGroupHeartbeatResponse joined =
-                await coordinator.Ask<ConsumerGroupHeartbeatResponse>(new GroupRequest(join, 1, Origin), NodeFixture.Patience);
-            if (until?.Invoke(joined) != false) return joined;
-            Assert.True(TimeProvider.System.GetElapsedTime(began) < NodeFixture.Patience);
-        }
+        return Eventually.GetAsync(
+            () => coordinator.Ask<ConsumerGroupHeartbeatResponse>(new GroupRequest(join, 1, Origin), Eventually.Timeout),
+            until ?? (_ => true), source);
     }
 
     private static async Task CommitToAsync(IActorRef coordinator, string group, long offset)
     {
         GroupRequest request = new(CommitOf(group, offset, Guid.Empty), 9, Origin);
-        OffsetCommitResponse response = (OffsetCommitResponse)await coordinator.Ask<IResponseMessage>(request, NodeFixture.Patience);
+        OffsetCommitResponse response = (OffsetCommitResponse)await coordinator.Ask<IResponseMessage>(request, Eventually.Timeout);
         Assert.Equal(0, response.Topics[0].Partitions[0].ErrorCode);
     }
 
     private static async Task<long> FetchFromAsync(IActorRef coordinator, string group)
     {
         GroupRequest request = new(FetchOf(group), 9, Origin);
-        return OffsetIn((OffsetFetchResponse)await coordinator.Ask<IResponseMessage>(request, NodeFixture.Patience));
+        return OffsetIn((OffsetFetchResponse)await coordinator.Ask<IResponseMessage>(request, Eventually.Timeout));
     }
 
     private static async Task<KafkaError> CommitAsync(NodeFixture node, long offset, TopicId topic = default) =>
@@ -286,12 +283,10 @@ public class GroupCoordinatorActorTests
 
     private static async Task<T> AskAsync<T>(NodeFixture node, IRequestMessage request, short version)
     {
-        KafkaError error;
-        long started = TimeProvider.System.GetTimestamp();
-        do (error, _) = await node.Node.FindGroupCoordinatorAsync("g").WaitAsync(NodeFixture.Patience);
-        while (error == KafkaError.CoordinatorNotAvailable && TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience);
+        (KafkaError error, _) = await Eventually.GetAsync(
+            () => node.Node.FindGroupCoordinatorAsync("g"), found => found.Error != KafkaError.CoordinatorNotAvailable);
         Assert.Equal(KafkaError.None, error);
         Task<IResponseMessage?> response = node.Node.AskGroupCoordinatorAsync("g", request, version, Origin);
-        return Assert.IsType<T>(await response.WaitAsync(NodeFixture.Patience));
+        return Assert.IsType<T>(await response.WaitAsync(Eventually.Timeout));
     }
 }

@@ -44,7 +44,7 @@ internal sealed class HandTime : TimeProvider
     public Task RunUntilAsync(Func<bool> condition)
     {
         long last = System.GetTimestamp();
-        return NodeFixture.UntilAsync(() =>
+        return Eventually.TrueAsync(() =>
         {
             if (condition()) return true;
             long now = System.GetTimestamp();

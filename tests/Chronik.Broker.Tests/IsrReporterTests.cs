@@ -84,7 +84,7 @@ public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
         Find(0, 1, One, Two);
         Asked first = await NextAsync();
         Find(0, 1, One, Two, Three);
-        await _reporter.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience); // The reporter has processed the event.
+        await _reporter.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout); // The reporter has processed the event.
         Record(first);
         PartitionIsr said = Assert.Single((await NextAsync()).Command.Partitions);
         Assert.Equal(3, said.Isr.Count);
@@ -194,7 +194,7 @@ public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
             Metadata = _metadata,
         };
         _reporter = Sys.ActorOf(Props.Create(() => new IsrReporter(context, _partitions, SubmitAsync)));
-        await _reporter.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience); // The reporter is subscribed now.
+        await _reporter.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout); // The reporter is subscribed now.
     }
 
     private Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout)
@@ -204,7 +204,7 @@ public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
         return asked.Answer.Task;
     }
 
-    private Task<Asked> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience);
+    private Task<Asked> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private void Find(int partition, int epoch, params NodeId[] isr) =>
         Sys.EventStream.Publish(new IsrFound(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]));

@@ -39,8 +39,8 @@ public sealed class LevelTests : IAsyncDisposable
         _world.Introduce(nodes);
         await BootstrapWorld.FormedAsync(nodes);
         Assert.All(nodes, node => Assert.Equal(FeatureLevel.Oldest, node.Storage.Identity.Level));
-        foreach (BootstrapNode node in nodes) await NodeFixture.UntilAsync(() => node.Others.All.Count == 2);
-        await NodeFixture.UntilAsync(() => nodes[1].Hub.LevelWith(new NodeId(old == 3 ? 1 : 3)) == FeatureLevel.Newest);
+        foreach (BootstrapNode node in nodes) await Eventually.TrueAsync(() => node.Others.All.Count == 2);
+        await Eventually.TrueAsync(() => nodes[1].Hub.LevelWith(new NodeId(old == 3 ? 1 : 3)) == FeatureLevel.Newest);
         int level = nodes[0].Hub.LevelWith(new NodeId(3));
         Assert.Equal(FeatureLevel.Oldest, old == 3 ? level : nodes[2].Hub.LevelWith(new NodeId(1)));
     }
@@ -53,7 +53,7 @@ public sealed class LevelTests : IAsyncDisposable
         _world.Introduce(nodes[0], late);
         Assert.Equal(
             $"the cluster is at chronik.level {FeatureLevel.Newest}, node 4 speaks 1: it needs a newer version",
-            await late.Refused.Task.WaitAsync(NodeFixture.Patience));
+            await late.Refused.Task.WaitAsync(Eventually.Timeout));
         Assert.False(late.Storage.Identity.IsFormed);
         Assert.All(nodes, node => Assert.False(node.Refused.Task.IsCompleted));
     }
@@ -70,9 +70,9 @@ public sealed class LevelTests : IAsyncDisposable
         BootstrapNode[] raised = [.. nodes.Take(2).Select((node, i) => _world.Start(i + 1, disk: node.Disk.Crash()))];
         foreach (BootstrapNode node in raised) node.Storage.Owner.Raise(FeatureLevel.Newest);
         _world.Introduce([old, .. raised]);
-        string refusal = await old.Refused.Task.WaitAsync(NodeFixture.Patience);
+        string refusal = await old.Refused.Task.WaitAsync(Eventually.Timeout);
         Assert.Contains($"chronik.level {FeatureLevel.Newest}", refusal, StringComparison.Ordinal);
-        foreach (BootstrapNode node in raised) await NodeFixture.UntilAsync(() => node.Others.All.Count > 0);
+        foreach (BootstrapNode node in raised) await Eventually.TrueAsync(() => node.Others.All.Count > 0);
         Assert.All(raised, node => Assert.False(node.Refused.Task.IsCompleted));
     }
 
@@ -83,7 +83,7 @@ public sealed class LevelTests : IAsyncDisposable
         await using (NodeFixture old = await NodeFixture.StartAsync(disk, newestLevel: FeatureLevel.Oldest))
         {
             Assert.Equal(FeatureLevel.Oldest, old.Node.Metadata.Level);
-            ItemResult refused = Assert.Single(await old.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), NodeFixture.Patience));
+            ItemResult refused = Assert.Single(await old.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), Eventually.Timeout));
             Assert.Equal(KafkaError.InvalidUpdateVersion, refused.Error);
             await old.AppendAsync(await old.CreateAsync("t"), "a");
             Assert.Contains("format.version=1\n", Properties(disk), StringComparison.Ordinal);
@@ -100,7 +100,7 @@ public sealed class LevelTests : IAsyncDisposable
 
         await using (NodeFixture raised = await NodeFixture.StartAsync(disk))
         {
-            ItemResult granted = Assert.Single(await raised.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), NodeFixture.Patience));
+            ItemResult granted = Assert.Single(await raised.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), Eventually.Timeout));
             Assert.Equal(KafkaError.None, granted.Error);
             Assert.Equal(FeatureLevel.Newest, raised.Node.Metadata.Level);
             Assert.Equal(["a", "b", "c"], NodeFixture.Values(raised.Node.Find(new TopicPartition("t", 0))!));

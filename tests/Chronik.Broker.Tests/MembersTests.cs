@@ -60,17 +60,12 @@ public sealed class MembersTests
         Assert.Equal(KafkaError.None, (await cluster.DoAsync(new CreateTopics([topic]))).Error);
         Assert.Equal(KafkaError.None, (await cluster.DoAsync(new AlterReassignments([new("t", 2, NodeCluster.Ids(2))]))).Error);
         await cluster.MoveAsync(2);
-        BalancerStatus? status = null;
-        for (long started = TimeProvider.System.GetTimestamp(); status?.State != "waiting"; await NodeFixture.PauseAsync())
-        {
-            Assert.True(TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience, $"{status}");
-            status = (await cluster[1].Operator.DescribeAsync()).Balancer;
-        }
-
-        Assert.Equal(2, status.MovesLeft);
+        BalancerStatus? status = await Eventually.GetAsync(
+            async () => (await cluster[1].Operator.DescribeAsync()).Balancer, balancer => balancer?.State == "waiting");
+        Assert.Equal(2, status!.MovesLeft);
         Assert.Contains("an operator placed partitions less than 10 minutes ago", status.Reason, StringComparison.Ordinal);
         Assert.Equal(KafkaError.None, (await cluster[1].Operator.BalanceAsync()).Error);
-        await NodeFixture.UntilAsync(() => cluster.Image.ReplicaCounts.GetValueOrDefault(new NodeId(1)) == 2);
+        await Eventually.TrueAsync(() => cluster.Image.ReplicaCounts.GetValueOrDefault(new NodeId(1)) == 2);
     }
 
     [Fact]
@@ -83,7 +78,7 @@ public sealed class MembersTests
         await cluster.KillAsync(3);
         await cluster.JoinAsync(4);
         await cluster.VotesAsync(1, 2, 3); // Node 3 may return, so it keeps its vote.
-        await NodeFixture.UntilAsync(() => !cluster.Image.Brokers[new NodeId(3)].IsLive);
+        await Eventually.TrueAsync(() => !cluster.Image.Brokers[new NodeId(3)].IsLive);
         ItemResult refused = await cluster.DoAsync(new UnregisterBroker(new NodeId(3)));
         Assert.Equal(KafkaError.InvalidRequest, refused.Error);
         Assert.Contains("1 replica", refused.Message, StringComparison.Ordinal);
@@ -140,7 +135,7 @@ public sealed class MembersTests
             }
 
             Partition? anew = null; // This may not be the last one yet.
-            await NodeFixture.UntilAsync(() =>
+            await Eventually.TrueAsync(() =>
                 (anew = node.Find(cluster.Group)) is { View: { IsLeader: true, Failure: null } } && anew != former);
             Assert.Equal(0, anew!.View.HighWatermark.Value);
         }
@@ -167,7 +162,7 @@ public sealed class MembersTests
         foreach (int id in new[] { 1, 2 }) await cluster.RemoveAsync(id);
         await cluster.JoinAsync(3); // Its former metadata names only one of the running nodes, the fourth.
         foreach (ChronikNode node in cluster.Nodes)
-            await NodeFixture.UntilAsync(() => cluster.Nodes.All(other => node.IsReachable(other.Id)));
+            await Eventually.TrueAsync(() => cluster.Nodes.All(other => node.IsReachable(other.Id)));
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class NodeFailureTests
         for (int i = 0; i < 400; i++)
         {
             Partition partition = second.Node.Find(new TopicPartition("t", i))!;
-            await NodeFixture.UntilAsync(() => partition.View.Config.MaxMessageBytes == 12345);
+            await Eventually.TrueAsync(() => partition.View.Config.MaxMessageBytes == 12345);
         }
     }
 
@@ -33,9 +33,9 @@ public sealed class NodeFailureTests
     {
         await using NodeFixture node = await NodeFixture.StartAsync();
         await node.Node.SubmitAsync(new CreateTopics([new NewTopic { Name = "t", PartitionCount = 400 }]), TimeSpan.Zero);
-        await node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), NodeFixture.Patience);
+        await node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
         await node.CreateAsync("after");
-        await NodeFixture.UntilAsync(() => node.Node.Progress == (2, 2));
+        await Eventually.TrueAsync(() => node.Node.Progress == (2, 2));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class NodeFailureTests
         Partition partition = second.Node.Find(new TopicPartition("t", 0))!;
         Assert.Equal(KafkaError.KafkaStorageError, (await second.AppendAsync(partition, "too much")).Error);
         IReadOnlyList<ItemResult> results =
-            await second.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), NodeFixture.Patience);
+            await second.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
         Assert.Equal(KafkaError.None, results.Single().Error);
     }
 
@@ -67,11 +67,11 @@ public sealed class NodeFailureTests
         };
         long lent = first.Buffers.LentBytes;
         Task<AppendResult> held = first.AppendAsync(partition, "during");
-        await isFull.Task.WaitAsync(NodeFixture.Patience);
+        await isFull.Task.WaitAsync(Eventually.Timeout);
         AppendResult refused = await first.AppendAsync(partition, "refused");
         Assert.Equal(KafkaError.KafkaStorageError, refused.Error);
         Assert.Contains("No space left on device", refused.Message, StringComparison.Ordinal);
-        await NodeFixture.UntilAsync(() => first.Buffers.LentBytes <= lent); // Waiting batches are in the write-ahead log, not in memory.
+        await Eventually.TrueAsync(() => first.Buffers.LentBytes <= lent); // Waiting batches are in the write-ahead log, not in memory.
         Assert.Equal(["before"], NodeFixture.Values(partition));
         first.Disk.Fault = null;
         Assert.Equal(KafkaError.None, (await held).Error);
@@ -89,11 +89,11 @@ public sealed class NodeFailureTests
         ManualResetEventSlim disk = new(); // Not disposed of, because the disk uses it until the node ends.
         node.Disk.Fault = (_, operation, _) =>
         {
-            if (operation == DiskOperation.Sync) disk.Wait(NodeFixture.Patience);
+            if (operation == DiskOperation.Sync) disk.Wait(Eventually.Timeout);
             return null;
         };
         Task<AppendResult> first = node.AppendAsync(partition, "on its way");
-        await NodeFixture.UntilAsync(() => node.Storage.Wal.IsFull);
+        await Eventually.TrueAsync(() => node.Storage.Wal.IsFull);
         Assert.Equal(KafkaError.NotEnoughReplicas, (await node.AppendAsync(partition, "too much")).Error);
         disk.Set();
         Assert.Equal(KafkaError.None, (await first).Error);
@@ -109,7 +109,7 @@ public sealed class NodeFailureTests
         for (int i = 0; i < 3; i++)
         {
             MetadataAppendException refused = await Assert.ThrowsAsync<MetadataAppendException>(
-                () => node.Node.SubmitAsync(create, NodeFixture.Patience).WaitAsync(NodeFixture.Patience));
+                () => node.Node.SubmitAsync(create, Eventually.Timeout).WaitAsync(Eventually.Timeout));
             Assert.Equal(KafkaError.KafkaStorageError, refused.Error);
         }
     }
@@ -136,8 +136,8 @@ public sealed class NodeFailureTests
             disk.Delete($"/data/logs/{damaged.Id}/00000000000000000000.log"));
         Partition whole = second.Node.Find(new TopicPartition("whole", 0))!;
         Assert.Equal(KafkaError.None, (await second.AppendAsync(whole, "c")).Error);
-        await second.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("damaged")]), NodeFixture.Patience);
-        await NodeFixture.UntilAsync(() => !second.Disk.DirectoryExists($"/data/logs/{damaged.Id}"));
+        await second.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("damaged")]), Eventually.Timeout);
+        await Eventually.TrueAsync(() => !second.Disk.DirectoryExists($"/data/logs/{damaged.Id}"));
     }
 
     [Theory]
@@ -148,8 +148,8 @@ public sealed class NodeFailureTests
         await using NodeFixture node = await NodeFixture.StartAsync();
         Partition partition = await node.CreateAsync("t", 1, KeyValuePair.Create("durability", (string?)durability));
         using ManualResetEventSlim goOn = new();
-        Task<AppendResult> held = AppendAsync(node, partition, 10, () => goOn.Wait(NodeFixture.Patience));
-        Assert.Equal(KafkaError.None, (await held.WaitAsync(NodeFixture.Patience)).Error);
+        Task<AppendResult> held = AppendAsync(node, partition, 10, () => goOn.Wait(Eventually.Timeout));
+        Assert.Equal(KafkaError.None, (await held.WaitAsync(Eventually.Timeout)).Error);
 
         // The replica is blocked in the answer above. So these two batches are proposed together.
         Task<AppendResult> large = AppendAsync(node, partition, 2 << 20);
@@ -162,8 +162,8 @@ public sealed class NodeFailureTests
                 ? new IOException("injected")
                 : null;
         goOn.Set();
-        Assert.Equal(KafkaError.KafkaStorageError, (await large.WaitAsync(NodeFixture.Patience)).Error);
-        Assert.Equal(KafkaError.KafkaStorageError, (await small.WaitAsync(NodeFixture.Patience)).Error);
+        Assert.Equal(KafkaError.KafkaStorageError, (await large.WaitAsync(Eventually.Timeout)).Error);
+        Assert.Equal(KafkaError.KafkaStorageError, (await small.WaitAsync(Eventually.Timeout)).Error);
         Assert.NotEqual(KafkaError.None, (await node.AppendAsync(partition, "late")).Error);
         Assert.Contains("injected", partition.View.Failure!, StringComparison.Ordinal);
     }
@@ -184,7 +184,7 @@ public sealed class NodeFailureTests
         ManualResetEventSlim goOn = new(); // Not disposed of, because the actor uses it until it ends.
         (await node.Node.ActorOfAsync(Props.Create(() => new Busy()), "busy")).Tell(goOn);
         Task stopped = node.DisposeAsync().AsTask();
-        await Task.WhenAny(over.Task, stopped).WaitAsync(NodeFixture.Patience);
+        await Task.WhenAny(over.Task, stopped).WaitAsync(Eventually.Timeout);
         goOn.Set();
         await stopped;
         Assert.True(over.Task.IsCompletedSuccessfully);
@@ -199,6 +199,6 @@ public sealed class NodeFailureTests
     /// <summary>An actor that blocks until it may continue.</summary>
     private sealed class Busy : ReceiveActor
     {
-        public Busy() => Receive<ManualResetEventSlim>(goOn => goOn.Wait(NodeFixture.Patience));
+        public Busy() => Receive<ManualResetEventSlim>(goOn => goOn.Wait(Eventually.Timeout));
     }
 }

@@ -13,8 +13,6 @@ namespace Chronik.Broker.Tests;
 /// <summary>A node on a disk in memory, which can lose power and restart.</summary>
 internal sealed class NodeFixture : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private const string Config = """
         akka.loglevel = WARNING
         akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
@@ -69,7 +67,7 @@ internal sealed class NodeFixture : IAsyncDisposable
         NodeFixture fixture = new(system, disk, storage, buffers, node);
         try
         {
-            await node.Ready.WaitAsync(Patience);
+            await node.Ready.WaitAsync(Eventually.Timeout);
         }
         catch
         {
@@ -92,7 +90,7 @@ internal sealed class NodeFixture : IAsyncDisposable
     public async Task<Partition> CreateAsync(string topic, int partitions = 1, params KeyValuePair<string, string?>[] configs)
     {
         IReadOnlyList<ItemResult> results = await Node.SubmitAsync(
-            new CreateTopics([new NewTopic { Name = topic, PartitionCount = partitions, Configs = configs }]), Patience);
+            new CreateTopics([new NewTopic { Name = topic, PartitionCount = partitions, Configs = configs }]), Eventually.Timeout);
         Xunit.Assert.Equal(KafkaError.None, results.Single().Error);
         return Node.Find(new TopicPartition(topic, 0))!;
     }
@@ -107,17 +105,7 @@ internal sealed class NodeFixture : IAsyncDisposable
 
     public async Task<AppendResult> AppendAsync(
         Partition partition, RecordBatchBuilder builder, RequiredAcks acks = RequiredAcks.All, bool isForwarded = false) =>
-        await partition.AppendAsync(Buffers, builder.Build(), acks, isForwarded).WaitAsync(Patience);
-
-    /// <summary>The pause between two attempts. A loop without one would take a core from the nodes that it waits for.</summary>
-    public static Task PauseAsync() => Task.Delay(1);
-
-    /// <summary>Waits for a condition that has no event.</summary>
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        for (long started = TimeProvider.System.GetTimestamp(); !condition(); await PauseAsync())
-            if (TimeProvider.System.GetElapsedTime(started) > Patience) throw new TimeoutException("what was waited for did not come");
-    }
+        await partition.AppendAsync(Buffers, builder.Build(), acks, isForwarded).WaitAsync(Eventually.Timeout);
 
     public static List<string> Values(Partition partition)
     {
@@ -141,7 +129,7 @@ internal sealed class NodeFixture : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).WaitAsync(Patience);
+        await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).WaitAsync(Eventually.Timeout);
         Storage.Dispose();
     }
 }

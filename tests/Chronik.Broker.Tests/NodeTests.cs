@@ -77,7 +77,7 @@ public sealed class NodeTests
         Partition partition = await first.CreateAsync("t", 1, new KeyValuePair<string, string?>("message.timestamp.type", "LogAppendTime"));
         AppendResult original = await first.AppendAsync(partition, Idempotent(0, "a"));
         Assert.True(original.LogAppendTimeMs > 0);
-        await NodeFixture.UntilAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > original.LogAppendTimeMs);
+        await Eventually.TrueAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > original.LogAppendTimeMs);
         Assert.Equal(original.LogAppendTimeMs, (await first.AppendAsync(partition, Idempotent(0, "a"))).LogAppendTimeMs);
         await using NodeFixture second = await first.CrashAsync();
         Partition again = second.Node.Find(partition.Name)!;
@@ -113,11 +113,11 @@ public sealed class NodeTests
     {
         await using NodeFixture fixture = await NodeFixture.StartAsync();
         Partition partition = await fixture.CreateAsync("t");
-        await fixture.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), NodeFixture.Patience);
-        while (await ConfirmAsync()) await NodeFixture.PauseAsync(); // The replica stops a moment later.
+        await fixture.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
+        await Eventually.TrueAsync(async () => !await ConfirmAsync()); // The replica stops a moment later.
         Assert.False(await ConfirmAsync());
 
-        Task<bool> ConfirmAsync() => partition.ConfirmReadAsync().WaitAsync(NodeFixture.Patience);
+        Task<bool> ConfirmAsync() => partition.ConfirmReadAsync().WaitAsync(Eventually.Timeout);
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class NodeTests
         await using NodeFixture first = await NodeFixture.StartAsync();
         Partition partition = await first.CreateAsync("t");
         await first.AppendAsync(partition, "old");
-        await first.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), NodeFixture.Patience);
+        await first.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
         Assert.Null(first.Node.Find(partition.Name));
         Partition anew = await first.CreateAsync("t");
         Assert.NotEqual(partition.Id, anew.Id);
@@ -166,9 +166,9 @@ public sealed class NodeTests
         Partition partition = await node.CreateAsync("t");
         Woken stopped = new();
         partition.Waiters.Add(stopped, new KafkaOffset(long.MaxValue));
-        await node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), NodeFixture.Patience);
-        await stopped.Task.WaitAsync(NodeFixture.Patience);
-        await NodeFixture.UntilAsync(() => !partition.Published.IsLeader); // The waiter may have been woken by the start of the leadership.
+        await node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
+        await stopped.Task.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => !partition.Published.IsLeader); // The waiter may have been woken by the start of the leadership.
         AppendResult result = await node.AppendAsync(partition, "late");
         Assert.Contains(result.Error, new[] { KafkaError.NotLeaderOrFollower, KafkaError.UnknownTopicOrPartition });
     }
@@ -230,12 +230,12 @@ public sealed class NodeTests
         for (int i = 0; i < 30; i++)
         {
             await first.CreateAsync("gone");
-            await first.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("gone")]), NodeFixture.Patience);
-            await first.Node.SubmitAsync(new AllocateProducerIds(1_000), NodeFixture.Patience);
+            await first.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("gone")]), Eventually.Timeout);
+            await first.Node.SubmitAsync(new AllocateProducerIds(1_000), Eventually.Timeout);
         }
 
         Partition log = first.Node.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
-        await NodeFixture.UntilAsync(() => log.View.HighWatermark.Value - log.View.LogStartOffset.Value < 40);
+        await Eventually.TrueAsync(() => log.View.HighWatermark.Value - log.View.LogStartOffset.Value < 40);
         Assert.True(log.View.LogStartOffset.Value > 50);
         MetadataImage before = first.Node.Metadata;
         await using NodeFixture second = await first.CrashAsync();
@@ -257,8 +257,8 @@ public sealed class NodeTests
             .. Enumerable.Range(0, 200).Select(i => new AclRule(
                 AclResourceType.Topic, $"t{i}", AclPatternType.Literal, "User:a", AclRule.AnyName, AclOperation.Read, AclPermission.Allow)),
         ];
-        await node.Node.SubmitAsync(new CreateAcls(rules), NodeFixture.Patience);
-        for (int i = 0; i < 5; i++) await node.Node.SubmitAsync(new AllocateProducerIds(1_000), NodeFixture.Patience);
+        await node.Node.SubmitAsync(new CreateAcls(rules), Eventually.Timeout);
+        for (int i = 0; i < 5; i++) await node.Node.SubmitAsync(new AllocateProducerIds(1_000), Eventually.Timeout);
         Assert.Equal(200, node.Node.Metadata.Security.Acls.Count);
         Partition log = node.Node.Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
         Assert.InRange(log.View.HighWatermark.Value, 205, 240);

@@ -44,7 +44,7 @@ public sealed class PartitionMetersTests
         Partition partition = await node.CreateAsync("t");
         ConcurrentDictionary<string, double> seen = new();
         using MeterListener listener = Listen(node, seen);
-        Assert.Equal(patienceMs > 0, await partition.ConfirmReadAsync().WaitAsync(NodeFixture.Patience));
+        Assert.Equal(patienceMs > 0, await partition.ConfirmReadAsync().WaitAsync(Eventually.Timeout));
         listener.RecordObservableInstruments();
         Assert.All(counted, name => Assert.True(seen[name] >= 1));
     }
@@ -57,7 +57,7 @@ public sealed class PartitionMetersTests
         Assert.True(node.Node.Committed.Records >= 1_000);
         await using NodeFixture again = await node.CrashAsync();
         Partition? partition = null;
-        await NodeFixture.UntilAsync(() => (partition = again.Node.Find(new TopicPartition("t", 0))) is { View.IsLeader: true });
+        await Eventually.TrueAsync(() => (partition = again.Node.Find(new TopicPartition("t", 0))) is { View.IsLeader: true });
         await again.AppendAsync(partition!, Batch(1_000, 1));
         Assert.InRange(again.Node.Committed.Records, 1, 999);
     }

@@ -15,13 +15,13 @@ public sealed class ReadIndexActorTests() : TestKit("akka.loglevel = ERROR")
     {
         IActorRef actor = Start(ReadIndexActor.IdleTime);
         ReadAnswer first = Read(actor);
-        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>(NodeFixture.Patience);
+        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
         ReadAnswer[] others = [.. Enumerable.Range(0, 1_000).Select(_ => Read(actor))];
         actor.Tell(new ReadIndexAnswer(question.Round, IsCurrent: true));
-        Assert.True(await first.Task.WaitAsync(NodeFixture.Patience));
-        question = await ExpectMsgAsync<AskReadIndex>(NodeFixture.Patience);
+        Assert.True(await first.Task.WaitAsync(Eventually.Timeout));
+        question = await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
         actor.Tell(new ReadIndexAnswer(question.Round, IsCurrent: true));
-        foreach (ReadAnswer read in others) Assert.True(await read.Task.WaitAsync(NodeFixture.Patience));
+        foreach (ReadAnswer read in others) Assert.True(await read.Task.WaitAsync(Eventually.Timeout));
         await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(50));
     }
 
@@ -30,16 +30,16 @@ public sealed class ReadIndexActorTests() : TestKit("akka.loglevel = ERROR")
     {
         IActorRef actor = Start(TimeSpan.FromMilliseconds(20));
         ReadAnswer first = Read(actor);
-        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>(NodeFixture.Patience);
+        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
         actor.Tell(new ReadIndexAnswer(question.Round, IsCurrent: true));
-        Assert.True(await first.Task.WaitAsync(NodeFixture.Patience));
-        await ExpectMsgAsync<ReadsIdle>(NodeFixture.Patience);
+        Assert.True(await first.Task.WaitAsync(Eventually.Timeout));
+        await ExpectMsgAsync<ReadsIdle>(Eventually.Timeout);
         ReadAnswer late = Read(actor); // The reader has not heard yet that the actor ends.
-        ConfirmRead returned = await ExpectMsgAsync<ConfirmRead>(NodeFixture.Patience);
+        ConfirmRead returned = await ExpectMsgAsync<ConfirmRead>(Eventually.Timeout);
         Assert.Same(late, returned.Reader);
         await WatchAsync(actor);
         actor.Tell(PoisonPill.Instance);
-        await ExpectTerminatedAsync(actor, NodeFixture.Patience);
+        await ExpectTerminatedAsync(actor, Eventually.Timeout);
         Assert.False(late.Task.IsCompleted);
     }
 
@@ -48,14 +48,14 @@ public sealed class ReadIndexActorTests() : TestKit("akka.loglevel = ERROR")
     {
         IActorRef actor = Start(ReadIndexActor.IdleTime);
         ReadAnswer read = Read(actor);
-        await ExpectMsgAsync<AskReadIndex>(NodeFixture.Patience);
+        await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
         Sys.Stop(actor);
-        Assert.False(await read.Task.WaitAsync(NodeFixture.Patience));
+        Assert.False(await read.Task.WaitAsync(Eventually.Timeout));
     }
 
     private IActorRef Start(TimeSpan idleTime)
     {
-        PartitionLimits limits = new() { ReadIndexTimeout = NodeFixture.Patience };
+        PartitionLimits limits = new() { ReadIndexTimeout = Eventually.Timeout };
         return ChildActorOf(Props.Create(() => new ReadIndexActor(limits, TimeProvider.System, new NoMeters(), idleTime)));
     }
 

@@ -16,16 +16,16 @@ public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig()
         ConcurrentQueue<object> handled = new();
         Props props = Props.Create(() => new Slow(turns, handled)).WithDispatcher(ReplicaExecutor.Dispatcher);
         IActorRef[] replicas = [.. Enumerable.Range(0, 500 + (8 * Environment.ProcessorCount)).Select(_ => Sys.ActorOf(props))];
-        await Task.WhenAll(replicas.Select(replica => replica.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience)));
+        await Task.WhenAll(replicas.Select(replica => replica.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout)));
 
         foreach (IActorRef idle in replicas[1..]) idle.Tell(new Tick());
         AskReadIndex read = new(1);
         replicas[0].Tell(read);
         turns.Release(replicas.Length / 2);
-        await NodeFixture.UntilAsync(() => handled.Count == replicas.Length / 2);
+        await Eventually.TrueAsync(() => handled.Count == replicas.Length / 2);
         Assert.Contains(read, handled);
         turns.Release(replicas.Length);
-        await NodeFixture.UntilAsync(() => handled.Count == replicas.Length);
+        await Eventually.TrueAsync(() => handled.Count == replicas.Length);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig()
             for (int number = 0; number < Each; number++) replica.Tell((sender, number), ActorRefs.NoSender);
         })));
 
-        await NodeFixture.UntilAsync(() => handled.Count == Senders * Each);
+        await Eventually.TrueAsync(() => handled.Count == Senders * Each);
         Assert.All(
             handled.Cast<(int Sender, int Number)>().GroupBy(message => message.Sender, message => message.Number),
             numbers => Assert.Equal(Enumerable.Range(0, Each), numbers));
@@ -52,14 +52,14 @@ public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig()
     {
         using SemaphoreSlim turns = new(0);
         IActorRef replica = Sys.ActorOf(Props.Create(() => new Slow(turns, new())).WithDispatcher(ReplicaExecutor.Dispatcher));
-        await replica.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience);
+        await replica.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout);
         Sys.EventStream.Subscribe(TestActor, typeof(DeadLetter));
 
         foreach (object message in (object[])["first", PoisonPill.Instance, "second", "third"]) replica.Tell(message);
         turns.Release();
 
-        Assert.Equal("second", (await ExpectMsgAsync<DeadLetter>(NodeFixture.Patience)).Message);
-        Assert.Equal("third", (await ExpectMsgAsync<DeadLetter>(NodeFixture.Patience)).Message);
+        Assert.Equal("second", (await ExpectMsgAsync<DeadLetter>(Eventually.Timeout)).Message);
+        Assert.Equal("third", (await ExpectMsgAsync<DeadLetter>(Eventually.Timeout)).Message);
     }
 
     /// <summary>Handles a message only when the test gives it a turn.</summary>
@@ -67,7 +67,7 @@ public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig()
     {
         protected override void OnReceive(object message)
         {
-            if (turns.Wait(NodeFixture.Patience)) handled.Enqueue(message);
+            if (turns.Wait(Eventually.Timeout)) handled.Enqueue(message);
         }
     }
 }

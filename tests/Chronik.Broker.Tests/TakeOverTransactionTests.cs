@@ -34,7 +34,7 @@ public sealed class TakeOverTransactionTests
     {
         (MemoryDisk copy, long producerId) = await LoseAllButACopyAsync(isCommit, lacksMarker);
         await using NodeFixture heir = await NodeFixture.StartAsync(copy);
-        await NodeFixture.UntilAsync(() => heir.Node.Find(Orders) is { View.IsLeader: true });
+        await Eventually.TrueAsync(() => heir.Node.Find(Orders) is { View.IsLeader: true });
         Partition orders = heir.Node.Find(Orders)!;
         await heir.AppendAsync(orders, "new");
         Assert.Equal(orders.View.HighWatermark, orders.View.LastStableOffset); // Readers with read_committed get all records.
@@ -92,26 +92,27 @@ public sealed class TakeOverTransactionTests
             Committed = isCommit,
         };
         Assert.Equal(0, ((EndTxnResponse)(await node.Node.AskTransactionCoordinatorAsync(Id, end, 5, default))!).ErrorCode);
-        await NodeFixture.UntilAsync(() => partition.View is { HighWatermark.Value: 2, LastStableOffset.Value: 2 });
+        await Eventually.TrueAsync(() => partition.View is { HighWatermark.Value: 2, LastStableOffset.Value: 2 });
         DescribeTransactionsRequest describe = new() { TransactionalIds = [Id] };
-        string state = "";
-        while (!state.StartsWith("Complete", StringComparison.Ordinal))
+        await Eventually.GetAsync(StateAsync, state => state.StartsWith("Complete", StringComparison.Ordinal));
+
+        async Task<string> StateAsync()
         {
             DescribeTransactionsResponse answer =
                 (DescribeTransactionsResponse)(await node.Node.AskTransactionCoordinatorAsync(Id, describe, 0, default))!;
-            state = answer.TransactionStates[0].TransactionState;
+            return answer.TransactionStates[0].TransactionState;
         }
     }
 
     private static async Task<InitProducerIdResponse> InitAsync(NodeFixture node)
     {
         InitProducerIdRequest init = new() { TransactionalId = Id, TransactionTimeoutMs = 60_000 };
-        for (long started = TimeProvider.System.GetTimestamp(); ; await Task.Delay(20))
+        return (await Eventually.GetAsync(AskAsync, producer => producer is { ErrorCode: 0 }))!;
+
+        async Task<InitProducerIdResponse?> AskAsync()
         {
             await node.Node.FindTransactionCoordinatorAsync(Id);
-            if (await node.Node.AskTransactionCoordinatorAsync(Id, init, 4, default) is InitProducerIdResponse { ErrorCode: 0 } producer)
-                return producer;
-            Assert.True(TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience);
+            return await node.Node.AskTransactionCoordinatorAsync(Id, init, 4, default) as InitProducerIdResponse;
         }
     }
 
@@ -131,7 +132,7 @@ public sealed class TakeOverTransactionTests
         Answer answer = new();
         partition.Append(new AppendRequest(bytes, RequiredAcks.All, answer, 0) { ConfirmedAt = new KafkaOffset(long.MaxValue) });
         bytes.Release();
-        return await answer.Task.WaitAsync(NodeFixture.Patience);
+        return await answer.Task.WaitAsync(Eventually.Timeout);
     }
 
     private static NodeStorage Open(MemoryDisk disk) => NodeStorage.Open(
@@ -143,7 +144,7 @@ public sealed class TakeOverTransactionTests
         Done done = new();
         write.Completion = done;
         storage.Wal.Append(write);
-        await done.Task.WaitAsync(NodeFixture.Patience);
+        await done.Task.WaitAsync(Eventually.Timeout);
     }
 
     private sealed class Done : IWalCompletion

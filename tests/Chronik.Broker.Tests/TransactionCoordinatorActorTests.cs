@@ -31,7 +31,7 @@ public class TransactionCoordinatorActorTests
             Assert.Equal(KafkaError.None, (KafkaError)ended.ErrorCode);
         }
 
-        await coordinator.GracefulStop(NodeFixture.Patience);
+        await coordinator.GracefulStop(Eventually.Timeout);
         IActorRef next = await CoordinatorAsync(node, partition, "next");
         DescribeTransactionsResponse described =
             await AskAsync<DescribeTransactionsResponse>(next, new DescribeTransactionsRequest { TransactionalIds = ["kept"] }, 0);
@@ -50,7 +50,7 @@ public class TransactionCoordinatorActorTests
         LeaderEpoch before = new(partition.View.Epoch.Value - 1);
         partition.Append(new AppendRequest(batch, RequiredAcks.All, new Sink(answer), 0) { Epoch = before });
         batch.Release();
-        Assert.Equal(KafkaError.NotLeaderOrFollower, await answer.Task.WaitAsync(NodeFixture.Patience));
+        Assert.Equal(KafkaError.NotLeaderOrFollower, await answer.Task.WaitAsync(Eventually.Timeout));
     }
 
     private static async Task<IActorRef> CoordinatorAsync(NodeFixture node, Partition partition, string name)
@@ -94,7 +94,7 @@ public class TransactionCoordinatorActorTests
         new() { TransactionalId = id, ProducerId = producer.ProducerId, ProducerEpoch = producer.ProducerEpoch, Committed = true };
 
     private static async Task<T> AskAsync<T>(IActorRef coordinator, IRequestMessage request, short version) where T : IResponseMessage =>
-        (T)await coordinator.Ask<IResponseMessage>(new TransactionRequest(request, version), NodeFixture.Patience);
+        (T)await coordinator.Ask<IResponseMessage>(new TransactionRequest(request, version), Eventually.Timeout);
 
     private sealed class Sink(TaskCompletionSource<KafkaError> answer) : IAppendSink
     {

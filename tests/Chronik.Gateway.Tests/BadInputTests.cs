@@ -25,7 +25,7 @@ public sealed class BadInputTests
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         await CostsOnlyItselfAsync(host, Int(size));
-        await GatewayHost.Until(
+        await Eventually.TrueAsync(
             () => host.Log.Has($"{size} bytes is not between 8 and chronik.gateway.max-request-bytes = {100 << 20}"), "it was logged");
     }
 
@@ -38,7 +38,7 @@ public sealed class BadInputTests
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         await CostsOnlyItselfAsync(host, Convert.FromHexString(hex));
-        await GatewayHost.Until(() => host.Log.Has($"that is {name}"), "it was logged");
+        await Eventually.TrueAsync(() => host.Log.Has($"that is {name}"), "it was logged");
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class BadInputTests
         using KafkaClient bad = await host.ConnectAsync();
         await bad.SendRawAsync(Int(10 << 20));
         await bad.SendRawAsync(new byte[3 << 20]);
-        await GatewayHost.Until(() => host.Services.RequestBytesInUse >= 3 << 20, "the half has arrived");
+        await Eventually.TrueAsync(() => host.Services.RequestBytesInUse >= 3 << 20, "the half has arrived");
         await AssertServesAsync(host);
         Assert.True(host.Services.RequestBytesInUse <= 16 << 20);
         bad.Dispose();
@@ -86,7 +86,7 @@ public sealed class BadInputTests
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
         await CostsOnlyItselfAsync(host, KafkaClient.Frame(api, version, 1, _ => { }));
-        await GatewayHost.Until(() => host.Log.Has($"API {api} version {version} is not served"), "it was logged");
+        await Eventually.TrueAsync(() => host.Log.Has($"API {api} version {version} is not served"), "it was logged");
     }
 
     [Fact]
@@ -205,11 +205,11 @@ public sealed class BadInputTests
         }
 
         await early.CallAsync(new MetadataRequest { Topics = [] }, 9);
-        await GatewayHost.Until(() => host.Services.Metrics.Connections <= 50, "the surplus was closed");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections <= 50, "the surplus was closed");
         Assert.True(host.Log.Has("chronik.gateway.max-connections = 50"));
         foreach (KafkaClient one in crowd) one.Dispose();
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 1, "all but one are gone");
-        await GatewayHost.Until(() => ServesAsync(host), "those of the crowd that were accepted late are gone, too");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 1, "all but one are gone");
+        await Eventually.TrueAsync(() => ServesAsync(host), "those of the crowd that were accepted late are gone, too");
     }
 
     [Fact]
@@ -229,7 +229,7 @@ public sealed class BadInputTests
             sends.Add(client.SendAsync(KafkaClient.Produce("t", batch), 9));
         }
 
-        await GatewayHost.Until(() => host.Node.Appends > 0, "some have arrived");
+        await Eventually.TrueAsync(() => host.Node.Appends > 0, "some have arrived");
         Assert.True(host.Services.RequestBytesInUse <= 2 << 20);
         host.Node.LetGo("t");
         await Task.WhenAll(sends);
@@ -260,7 +260,7 @@ public sealed class BadInputTests
             await attacker.SendRawAsync(new byte[10_000]);
         }
 
-        await GatewayHost.Until(() => host.Services.RequestBytesInUse == 4 * Block, "the memory is full");
+        await Eventually.TrueAsync(() => host.Services.RequestBytesInUse == 4 * Block, "the memory is full");
         using KafkaClient innocent = await host.ConnectAsync();
         ProduceResponse response = await innocent.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 40_000))), 9);
         Assert.Equal(0, response.Responses[0].PartitionResponses[0].ErrorCode);
@@ -297,7 +297,7 @@ public sealed class BadInputTests
         {
             // A long poll of many partitions, which keeps its decoded request while it waits.
             FetchRequest poll = KafkaClient.Fetch("t", 0);
-            poll.MaxWaitMs = 60_000;
+            poll.MaxWaitMs = 600_000;
             FetchRequest.FetchPartition partition = poll.Topics[0].Partitions[0];
             for (int more = 0; more < 4_000; more++) poll.Topics[0].Partitions.Add(partition);
             KafkaClient attacker = await host.ConnectAsync();
@@ -305,12 +305,12 @@ public sealed class BadInputTests
             await attacker.SendAsync(poll, 12);
         }
 
-        await GatewayHost.Until(() => host.Log.Has("no room for its request or answer"), "the memory for answers was full");
+        await Eventually.TrueAsync(() => host.Log.Has("no room for its request or answer"), "the memory for answers was full");
         Assert.True(host.Services.AnswerBytesInUse <= 4 << 20);
         await AssertServesAsync(host);
-        await GatewayHost.Until(() => host.Services.AnswerBytesInUse <= 2 << 20, "those that hold much for long were closed");
+        await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse <= 2 << 20, "those that hold much for long were closed");
         foreach (KafkaClient attacker in attackers) attacker.Dispose();
-        await GatewayHost.Until(() => host.Services.AnswerBytesInUse == 0, "everything was given back");
+        await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse == 0, "everything was given back");
     }
 
     [Fact]
@@ -329,15 +329,15 @@ public sealed class BadInputTests
         {
             KafkaClient attacker = await host.ConnectAsync();
             attackers.Add(attacker);
-            await attacker.SendAsync(Large(60_000), 12);
-            await GatewayHost.Until(() => host.Services.AnswerBytesInUse >= (i + 1) * 1_000_000, "the long poll holds its memory");
+            await attacker.SendAsync(Large(600_000), 12);
+            await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse >= (i + 1) * 1_000_000, "the long poll holds its memory");
         }
 
         using KafkaClient innocent = await host.ConnectAsync();
         for (int i = 0; i < 10; i++)
         {
             Assert.NotEmpty((await innocent.CallAsync(Large(0), 12)).Responses);
-            await GatewayHost.Until(() => host.Services.AnswerBytesInUse < 7_000_000, "those that were closed gave theirs back");
+            await Eventually.TrueAsync(() => host.Services.AnswerBytesInUse < 7_000_000, "those that were closed gave theirs back");
         }
 
         Assert.True(host.Log.Has("held a large request or answer for too long"));
@@ -375,7 +375,7 @@ public sealed class BadInputTests
             client.Socket.LingerState = new LingerOption(true, 0);
         }
 
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 0, "all are gone");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "all are gone");
         await AssertServesAsync(host);
         Assert.False(host.Log.Has("Unhandled exception"));
         Assert.False(host.Log.Has("its connection failed"));

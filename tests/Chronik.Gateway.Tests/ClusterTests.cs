@@ -44,7 +44,7 @@ public sealed class ClusterTests
         using KafkaClient client = await host.ConnectAsync();
         for (short version = 4; version <= 18; version++)
         {
-            FetchRequest request = KafkaClient.Fetch("t", 0, maxWaitMs: 30_000);
+            FetchRequest request = KafkaClient.Fetch("t", 0, maxWaitMs: 600_000);
             request.Topics[0].TopicId = topic.Id.Value;
             FetchResponse response = await client.CallAsync(request, version);
             FetchResponse.PartitionData partition = response.Responses[0].Partitions[0];

@@ -18,7 +18,7 @@ public sealed class ConnectionLimitTests
             Assert.True(host.Log.Has("max.connections.per.ip"));
         }
 
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 0, "the first was gone");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "the first was gone");
         using KafkaClient third = await host.ConnectAsync();
         await AssertServedAsync(third);
     }

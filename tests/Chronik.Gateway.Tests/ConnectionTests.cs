@@ -19,7 +19,7 @@ public sealed class ConnectionTests
         await client.SendAsync(KafkaClient.Produce("slow", KafkaClient.Batch("1")), 9);
         await client.SendAsync(KafkaClient.Produce("fast", KafkaClient.Batch("2")), 9);
         await client.SendAsync(KafkaClient.Produce("slow", KafkaClient.Batch("3")), 9);
-        await GatewayHost.Until(() => host.Node.Appends == 3, "all three were handed to their partitions");
+        await Eventually.TrueAsync(() => host.Node.Appends == 3, "all three were handed to their partitions");
         Assert.Equal(0, client.Socket.Available);
         host.Node.LetGo("slow");
         Assert.Equal("slow", (await client.ReceiveAsync<ProduceResponse>()).Responses[0].Name);
@@ -37,7 +37,7 @@ public sealed class ConnectionTests
         await client.SendAsync(KafkaClient.Produce("t", KafkaClient.Batch("1")), 9);
         await client.SendAsync(KafkaClient.Fetch("t", 0), 12);
         await client.SendAsync(KafkaClient.Produce("t", KafkaClient.Batch("2")), 9);
-        await GatewayHost.Until(() => host.Node.Appends == 1, "the first was handed over");
+        await Eventually.TrueAsync(() => host.Node.Appends == 1, "the first was handed over");
         host.Node.LetGo("t");
         Assert.Equal(0, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].BaseOffset);
         Assert.Equal(1, (await client.ReceiveAsync<FetchResponse>()).Responses[0].Partitions[0].HighWatermark);
@@ -78,11 +78,11 @@ public sealed class ConnectionTests
         using (KafkaClient client = await host.ConnectAsync())
         {
             await client.SendAsync(new EndTxnRequest { TransactionalId = "t", Committed = true }, 3);
-            await GatewayHost.Until(() => host.Node.Withdrawn.CanBeCanceled, "it waits for its coordinator");
+            await Eventually.TrueAsync(() => host.Node.Withdrawn.CanBeCanceled, "it waits for its coordinator");
             Assert.False(host.Node.Withdrawn.IsCancellationRequested);
         }
 
-        await GatewayHost.Until(() => host.Node.Withdrawn.IsCancellationRequested, "it is withdrawn");
+        await Eventually.TrueAsync(() => host.Node.Withdrawn.IsCancellationRequested, "it is withdrawn");
         answer.SetResult(new EndTxnResponse());
     }
 
@@ -95,7 +95,7 @@ public sealed class ConnectionTests
         using KafkaClient client = await host.ConnectAsync();
         for (int i = 0; i < 5; i++) await client.SendAsync(KafkaClient.Produce("t", KafkaClient.Batch("x")), 9);
         client.Socket.Shutdown(SocketShutdown.Send);
-        await GatewayHost.Until(() => host.Node.Appends == 5, "all were handed over");
+        await Eventually.TrueAsync(() => host.Node.Appends == 5, "all were handed over");
         host.Node.LetGo("t");
         for (int i = 0; i < 5; i++)
             Assert.Equal(i, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].BaseOffset);
@@ -112,7 +112,7 @@ public sealed class ConnectionTests
         using KafkaClient client = await host.ConnectAsync();
         await client.SendAsync(KafkaClient.Produce("t", KafkaClient.Batch("x")), 9);
         client.Socket.Shutdown(SocketShutdown.Send);
-        await slowly.ClientClosed.WaitAsync(TimeSpan.FromSeconds(30));
+        await slowly.ClientClosed.WaitAsync(Eventually.Timeout);
         slowly.Go();
         Assert.Equal(0, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].BaseOffset);
         await client.AssertClosedAsync();
@@ -130,7 +130,7 @@ public sealed class ConnectionTests
             await client.SendAsync(KafkaClient.Fetch("t", 0, maxWaitMs: 600_000), 12);
         }
 
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 0, "all connections are gone");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "all connections are gone");
         await host.UntilMemoryIsFree();
     }
 
@@ -143,13 +143,13 @@ public sealed class ConnectionTests
         using (KafkaClient client = await host.ConnectAsync())
         {
             await client.SendAsync(KafkaClient.Produce("t", KafkaClient.Batch("x")), 9);
-            await GatewayHost.Until(() => host.Node.Appends == 1, "it was handed over");
+            await Eventually.TrueAsync(() => host.Node.Appends == 1, "it was handed over");
             client.Socket.LingerState = new LingerOption(true, 0);
         }
 
         host.Node.LetGo("t");
         await host.UntilMemoryIsFree();
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 0, "the connection is gone");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "the connection is gone");
     }
 
     [Fact]
@@ -160,8 +160,8 @@ public sealed class ConnectionTests
         using KafkaClient used = await host.ConnectAsync();
         await used.CallAsync(new MetadataRequest { Topics = [] }, 9);
         foreach (KafkaClient idle in new[] { unused, used })
-            Assert.Equal(0, await idle.Socket.ReceiveAsync(new byte[1]).WaitAsync(TimeSpan.FromSeconds(30))); // A reset would throw.
-        await GatewayHost.Until(() => BadInputTests.ServesAsync(host), "a connection is used before it is idle for too long");
+            Assert.Equal(0, await idle.Socket.ReceiveAsync(new byte[1]).WaitAsync(Eventually.Timeout)); // A reset would throw.
+        await Eventually.TrueAsync(() => BadInputTests.ServesAsync(host), "a connection is used before it is idle for too long");
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class ConnectionTests
         using KafkaClient idle = await host.ConnectAsync();
         using KafkaClient polling = await host.ConnectAsync();
         await polling.SendAsync(KafkaClient.Fetch("t", 0, maxWaitMs: 600_000), 12);
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 2, "both are connected");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 2, "both are connected");
         Task stopping = host.DisposeAsync().AsTask();
         await idle.AssertClosedAsync();
         await polling.AssertClosedAsync();

@@ -39,8 +39,8 @@ public sealed class FetchTests
         using KafkaClient client = await host.ConnectAsync();
         byte[] batch = KafkaClient.Batch(new string('x', 1_000));
         for (int i = 0; i < 2; i++) await client.CallAsync(KafkaClient.Produce("t", batch), 9);
-        FetchRequest request = KafkaClient.Fetch("t", 0, maxWaitMs: 60_000, minBytes: 1_000_000, partitionMaxBytes: 1_500);
-        FetchResponse response = await client.CallAsync(request, 12).WaitAsync(TimeSpan.FromSeconds(30));
+        FetchRequest request = KafkaClient.Fetch("t", 0, maxWaitMs: 600_000, minBytes: 1_000_000, partitionMaxBytes: 1_500);
+        FetchResponse response = await client.CallAsync(request, 12).WaitAsync(Eventually.Timeout);
         Assert.Equal(batch.Length, response.Responses[0].Partitions[0].Records!.Length);
     }
 
@@ -54,7 +54,7 @@ public sealed class FetchTests
         ((MemoryDisk)host.Disk).FlipBit($"/data/logs/{new PartitionId(topic.Id, 0)}/{0:D20}.log", 16, 1); // The format of the batch.
         FetchResponse.PartitionData data = (await client.CallAsync(KafkaClient.Fetch("t", 0), 12)).Responses[0].Partitions[0];
         Assert.Equal(((short)KafkaError.KafkaStorageError, 0), (data.ErrorCode, data.Records!.Length));
-        await GatewayHost.Until(() => host.Node.Damages > 0, "the replica was told");
+        await Eventually.TrueAsync(() => host.Node.Damages > 0, "the replica was told");
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class FollowerReadTests
 
     // For fetches that wait for the next step of the test.
     private static readonly GatewaySettings Patient =
-        new() { Limits = new GatewayLimits { FollowerFetchWait = TimeSpan.FromMinutes(1) } };
+        new() { Limits = new GatewayLimits { FollowerFetchWait = TimeSpan.FromMinutes(10) } };
 
     [Fact]
     public async Task A_follower_answers_after_the_read_is_confirmed()
@@ -24,7 +24,7 @@ public sealed class FollowerReadTests
         for (short version = 11; version <= 18; version++)
         {
             await client.SendAsync(Fetch(host, 0), version);
-            await GatewayHost.Until(() => !host.Node.Unconfirmed.IsEmpty, "the read was asked for");
+            await Eventually.TrueAsync(() => !host.Node.Unconfirmed.IsEmpty, "the read was asked for");
             Assert.True(host.Node.Unconfirmed.TryDequeue(out IReadSink? read));
             read.Confirmed(true);
             FetchResponse.PartitionData data = (await client.ReceiveAsync<FetchResponse>()).Responses[0].Partitions[0];
@@ -58,7 +58,7 @@ public sealed class FollowerReadTests
 
         // On a busy machine, this answer may be late, too. Then another fetch must succeed.
         host.Node.Confirms = true;
-        await GatewayHost.Until(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             data = (await client.CallAsync(Fetch(host, 2, maxWaitMs: 600_000), 12)).Responses[0].Partitions[0];
             return data.HighWatermark >= 0;
@@ -72,7 +72,7 @@ public sealed class FollowerReadTests
         await using GatewayHost host = await StartAsync(Patient);
         using KafkaClient client = await host.ConnectAsync();
         await client.SendAsync(Fetch(host, 2, maxWaitMs: 600_000), 12);
-        await GatewayHost.Until(() => Volatile.Read(ref host.Node.Confirmations) == 1, "the read was asked for");
+        await Eventually.TrueAsync(() => Volatile.Read(ref host.Node.Confirmations) == 1, "the read was asked for");
         await BadInputTests.AssertServesAsync(host);
         using KafkaClient producer = await host.ConnectAsync();
         // The fake replica accepts it, as if it came from a leader.
@@ -111,10 +111,10 @@ public sealed class FollowerReadTests
         FetchRequest both = Fetch(host, 0, maxWaitMs: 0);
         both.Topics.Add(new() { Topic = "led", Partitions = [new() { PartitionMaxBytes = 1 << 20 }] });
         Assert.Equal([false, true], HaveRecords(await client.CallAsync(both, 12)));
-        await GatewayHost.Until(() => !host.Node.Unconfirmed.IsEmpty, "the first read has arrived");
+        await Eventually.TrueAsync(() => !host.Node.Unconfirmed.IsEmpty, "the first read has arrived");
         host.Node.Unconfirmed.Clear();
         await client.SendAsync(both, 12);
-        await GatewayHost.Until(() => !host.Node.Unconfirmed.IsEmpty, "the read was asked for");
+        await Eventually.TrueAsync(() => !host.Node.Unconfirmed.IsEmpty, "the read was asked for");
         await BadInputTests.AssertServesAsync(host);
         Assert.True(host.Node.Unconfirmed.TryDequeue(out IReadSink? read));
         read.Confirmed(true);

@@ -33,22 +33,22 @@ public sealed class ForwardingTests
         pair.Far.Node.Hold("t");
         for (int i = 0; i < 50; i++) await client.SendAsync(pair.Produce($"{i}"), 9);
         await client.SendAsync(pair.Produce("silent", acks: 0), 9, expectsAnswer: false);
-        await GatewayHost.Until(() => Volatile.Read(ref pair.Far.Node.Appends) == 51, "all batches have arrived");
+        await Eventually.TrueAsync(() => Volatile.Read(ref pair.Far.Node.Appends) == 51, "all batches have arrived");
         pair.Far.Node.LetGo("t");
         for (int i = 0; i < 50; i++)
             Assert.Equal(i, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].BaseOffset);
-        await GatewayHost.Until(() => pair.Far.Node.Find(new TopicPartition("t", 0))!.View.HighWatermark.Value == 51, "all are there");
+        await Eventually.TrueAsync(() => pair.Far.Node.Find(new TopicPartition("t", 0))!.View.HighWatermark.Value == 51, "all are there");
     }
 
     [Fact]
     public async Task A_fetch_is_forwarded_with_the_clients_maximum_wait()
     {
-        await using Pair pair = await Pair.StartAsync(new GatewayLimits { FollowerFetchWait = TimeSpan.FromMinutes(1) });
+        await using Pair pair = await Pair.StartAsync(new GatewayLimits { FollowerFetchWait = TimeSpan.FromMinutes(10) });
         using KafkaClient client = await pair.Near.ConnectAsync();
         using KafkaClient producer = await pair.Far.ConnectAsync();
         for (short version = 4; version <= 18; version++)
         {
-            await client.SendAsync(pair.Fetch(version - 4, maxWaitMs: 60_000), version);
+            await client.SendAsync(pair.Fetch(version - 4, maxWaitMs: 600_000), version);
             await BadInputTests.AssertServesAsync(pair.Near);
             await producer.CallAsync(pair.Produce("x"), 9);
             FetchResponse.PartitionData data = (await client.ReceiveAsync<FetchResponse>()).Responses[0].Partitions[0];
@@ -100,7 +100,7 @@ public sealed class ForwardingTests
             (short)KafkaError.NotLeaderOrFollower, (await client.CallAsync(pair.Fetch(0), 10)).Responses[0].Partitions[0].ErrorCode);
         pair.Far.Node.Hold("t");
         await client.SendAsync(pair.Produce("y"), 9);
-        await GatewayHost.Until(() => Volatile.Read(ref pair.Far.Node.Appends) >= 2, "the batch has arrived");
+        await Eventually.TrueAsync(() => Volatile.Read(ref pair.Far.Node.Appends) >= 2, "the batch has arrived");
         pair.Near.Node.Reachable.Clear();
         ProduceResponse lost = await client.ReceiveAsync<ProduceResponse>();
         Assert.Equal((short)KafkaError.NotLeaderOrFollower, lost.Responses[0].PartitionResponses[0].ErrorCode);
@@ -123,10 +123,8 @@ public sealed class ForwardingTests
 
         // Requests above the limit are told at once to ask the leader themselves.
         int refused = 0;
-        long began = Environment.TickCount64;
-        while (pair.Far.Node.Appends + refused < clients.Count)
+        await Eventually.TrueAsync(async () =>
         {
-            Assert.True(Environment.TickCount64 - began < 30_000, $"{pair.Far.Node.Appends} arrived, {refused} were refused");
             foreach (int i in left.ToArray())
             {
                 if (clients[i].Socket.Available == 0) continue;
@@ -137,8 +135,8 @@ public sealed class ForwardingTests
                 refused++;
             }
 
-            await Task.Delay(1);
-        }
+            return pair.Far.Node.Appends + refused >= clients.Count;
+        });
 
         Assert.InRange(refused, 1, clients.Count - 1);
         using KafkaClient other = await pair.Near.ConnectAsync();

@@ -27,7 +27,7 @@ public sealed class FuzzTests
             await Task.WhenAll(Enumerable.Range(0, Connections).Select(i => Task.Run(() => AttackAsync(host, new Random(seed + i), end))));
             await innocent.CallAsync(new Protocol.Messages.MetadataRequest { Topics = [] }, 9);
             await BadInputTests.AssertServesAsync(host);
-            await GatewayHost.Until(() => host.Services.Metrics.Connections <= 2, "the attackers' connections are gone");
+            await Eventually.TrueAsync(() => host.Services.Metrics.Connections <= 2, "the attackers' connections are gone");
             await host.UntilMemoryIsFree();
             Assert.False(
                 host.Log.Has("its connection failed"),
@@ -99,10 +99,10 @@ public sealed class FuzzTests
     private static async Task DrainAsync(KafkaClient client)
     {
         byte[] sink = new byte[64 << 10];
-        using CancellationTokenSource patience = new(AnswerPatience);
+        using CancellationTokenSource timeout = new(AnswerPatience);
         try
         {
-            while (await client.Socket.ReceiveAsync(sink, patience.Token) > 0)
+            while (await client.Socket.ReceiveAsync(sink, timeout.Token) > 0)
             {
             }
         }

@@ -103,29 +103,14 @@ internal sealed class GatewayHost : IAsyncDisposable
 
     public Task<KafkaClient> ConnectAsync() => KafkaClient.ConnectAsync(Endpoint);
 
-    /// <summary>Waits until a condition is true.</summary>
-    public static Task Until(Func<bool> condition, string what) => Until(() => Task.FromResult(condition()), what);
-
-    /// <inheritdoc cref="Until(Func{bool}, string)"/>
-    public static async Task Until(Func<Task<bool>> condition, string what)
-    {
-        for (int i = 0; i < 3_000; i++)
-        {
-            if (await condition()) return;
-            await Task.Delay(10);
-        }
-
-        Assert.Fail($"waited 30 s in vain until {what}");
-    }
-
-    public Task UntilMemoryIsFree() => Until(
-        () => Services.RequestBytesInUse == 0 && Buffers.LentBytes == 0,
-        $"all memory was given back ({Services.RequestBytesInUse} bytes of requests, {Buffers.LentBytes} of buffers are out)");
+    public Task UntilMemoryIsFree() => Eventually.GetAsync(
+        () => Task.FromResult((Requests: Services.RequestBytesInUse, Buffers: Buffers.LentBytes)),
+        bytes => bytes is { Requests: 0, Buffers: 0 });
 
     public async ValueTask DisposeAsync()
     {
-        using (CancellationTokenSource patience = new(TimeSpan.FromSeconds(30)))
-            await _application.StopAsync(patience.Token);
+        using (CancellationTokenSource timeout = new(Eventually.Timeout))
+            await _application.StopAsync(timeout.Token);
         await _application.DisposeAsync();
         await _system.Terminate();
         Node.Dispose();

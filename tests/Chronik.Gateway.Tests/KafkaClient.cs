@@ -10,8 +10,6 @@ namespace Chronik.Gateway.Tests;
 /// <summary>A client that sends exactly the bytes of a test.</summary>
 internal sealed class KafkaClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly Queue<(ApiKey Api, short Version, int CorrelationId)> _asked = new();
     private int _correlationId;
 
@@ -68,7 +66,7 @@ internal sealed class KafkaClient : IDisposable
     public static ProduceRequest Produce(string topic, byte[] records, short acks = -1, int partition = 0) => new()
     {
         Acks = acks,
-        TimeoutMs = 30_000,
+        TimeoutMs = (int)Eventually.Timeout.TotalMilliseconds,
         TopicData = [new() { Name = topic, PartitionData = [new() { Index = partition, Records = new MemoryRecords(records) }] }],
     };
 
@@ -127,14 +125,14 @@ internal sealed class KafkaClient : IDisposable
     public async Task<byte[]?> ReceiveBytesAsync(int count)
     {
         byte[] bytes = new byte[count];
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
         int have = 0;
         try
         {
             while (have < count)
             {
                 Memory<byte> into = bytes.AsMemory(have);
-                int got = Stream is null ? await Socket.ReceiveAsync(into, patience.Token) : await Stream.ReadAsync(into, patience.Token);
+                int got = Stream is null ? await Socket.ReceiveAsync(into, timeout.Token) : await Stream.ReadAsync(into, timeout.Token);
                 if (got == 0) return have == 0 ? null : throw new IOException("the broker closed the connection within a frame");
                 have += got;
             }

@@ -123,7 +123,7 @@ public sealed class OffsetTests
         Assert.Equal(
             [((short)KafkaError.KafkaStorageError, -1L), (0, 0L)],
             response.Topics.Select(topic => (topic.Partitions[0].ErrorCode, topic.Partitions[0].Offset)));
-        await GatewayHost.Until(() => host.Node.Damages > 0, "the replica was told");
+        await Eventually.TrueAsync(() => host.Node.Damages > 0, "the replica was told");
     }
 
     private static async Task<(int Error, int Epoch, long End)> EpochAsync(KafkaClient client, int epoch)

@@ -187,7 +187,7 @@ public sealed class ProduceTests
         ProduceRequest one = KafkaClient.Produce("t", KafkaClient.Batch("a"), acks: 1);
         one.TimeoutMs = 0;
         await patient.SendAsync(one, 9);
-        await GatewayHost.Until(() => Volatile.Read(ref host.Node.Appends) == 1, "the first has arrived");
+        await Eventually.TrueAsync(() => Volatile.Read(ref host.Node.Appends) == 1, "the first has arrived");
 
         // On one connection, some requests may wait for long and others not.
         ProduceRequest all = KafkaClient.Produce("t", KafkaClient.Batch("b"));

@@ -43,7 +43,7 @@ public sealed class ShareSessionTests
             Assert.StartsWith("1 members", refused.ErrorMessage);
         }
 
-        await GatewayHost.Until(async () => await FetchAsync(second, 0) == KafkaError.None, "the first session has ended");
+        await Eventually.TrueAsync(async () => await FetchAsync(second, 0) == KafkaError.None, "the first session has ended");
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class ShareSessionTests
         Assert.Empty((await member.CallAsync(request, Version)).Responses);
         Assert.Equal(0, asked);
 
-        (request.MaxWaitMs, request.MaxRecords) = (60_000, 1);
+        (request.MaxWaitMs, request.MaxRecords) = (600_000, 1);
         Task<ShareFetchResponse> waiting = member.CallAsync(request, Version);
         await ProduceAsync(Partitions - 1);
         Assert.Equal((Partitions - 1, 1), ((await waiting).Responses.Single().Partitions.Single().PartitionIndex, asked));

@@ -58,7 +58,7 @@ public sealed class TelemetryTests
         using KafkaClient client = await host.ConnectAsync();
         GetTelemetrySubscriptionsResponse told = await client.CallAsync(new GetTelemetrySubscriptionsRequest(), 0);
         Assert.Equal(KafkaError.None, await PushAsync(client, told, compression: 1));
-        await GatewayHost.Until(() => !collector.Got.IsEmpty, "the collector has the metrics");
+        await Eventually.TrueAsync(() => !collector.Got.IsEmpty, "the collector has the metrics");
         (string path, IHeaderDictionary headers, byte[] body) = collector.Got.Single();
         Assert.Equal("secret", headers["key"]);
         Assert.Equal(told.ClientInstanceId.ToString(), headers["kafka-client-instance-id"]);
@@ -116,8 +116,8 @@ public sealed class TelemetryTests
         Assert.Equal(KafkaError.ThrottlingQuotaExceeded, await AnotherAsync());
         Assert.True(host.Log.Has("64 reports of clients wait"));
         collector.Answer();
-        await GatewayHost.Until(() => collector.Got.Count == 64, "the collector has everything that was taken");
-        await GatewayHost.Until(async () => await AnotherAsync() == KafkaError.None, "there is room again");
+        await Eventually.TrueAsync(() => collector.Got.Count == 64, "the collector has everything that was taken");
+        await Eventually.TrueAsync(async () => await AnotherAsync() == KafkaError.None, "there is room again");
 
         Task<KafkaError> AnotherAsync()
         {

@@ -64,7 +64,7 @@ public sealed partial class TransportTests
             client.Socket.LingerState = new LingerOption(true, 0);
         }
 
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 0, "it is gone");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "it is gone");
         await host.UntilMemoryIsFree();
         await BadInputTests.AssertServesAsync(host);
         Assert.False(host.Log.Has("its connection failed"));

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -9,7 +8,6 @@ namespace Chronik.Server.Tests;
 
 public sealed class ChronikHostTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-host-").FullName;
 
     private string Data => Path.Combine(_folder, "data");
@@ -20,32 +18,28 @@ public sealed class ChronikHostTests : IDisposable
     public async Task A_node_serves_health_metrics_and_Kafka_and_stops()
     {
         await using ChronikHost host = await StartAsync();
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         Assert.All(host.KafkaEndpoints, e => Assert.NotEqual(0, e.Port));
         Assert.Matches(@"^chronik ready: kafka 127\.0\.0\.1:\d+, http http://127\.0\.0\.1:\d+, data \S+ \(\d+\.\d s\)$", host.ReadyLine);
         Assert.Equal((HttpStatusCode.OK, "live\n"), await GetAsync(host, "/health/live"));
         Assert.Equal((HttpStatusCode.OK, "ready\n"), await GetAsync(host, "/health/ready"));
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync(host, "/elsewhere")).Status);
-        (HttpStatusCode status, string? metrics) = await GetAsync(host, "/metrics");
-        for (long start = Stopwatch.GetTimestamp(); status != HttpStatusCode.OK && Stopwatch.GetElapsedTime(start) < Patience;)
-        {
-            // The metrics appear moments after the node is ready, and no event reports that.
-            (status, metrics) = await GetAsync(host, "/metrics");
-        }
 
+        // The metrics appear moments after the node is ready, and no event reports that.
+        (_, string metrics) = await Eventually.GetAsync(() => GetAsync(host, "/metrics"), answer => answer.Status == HttpStatusCode.OK);
         Assert.Contains("# TYPE chronik_partitions gauge\n", metrics, StringComparison.Ordinal);
         Assert.Contains("chronik_disk_free_bytes", metrics, StringComparison.Ordinal);
 
         await AskVersionsAsync(host);
-        await host.StopAsync().WaitAsync(Patience);
-        await host.Ended.WaitAsync(Patience);
+        await host.StopAsync().WaitAsync(Eventually.Timeout);
+        await host.Ended.WaitAsync(Eventually.Timeout);
     }
 
     [Fact]
     public async Task Durations_have_buckets_in_seconds_and_every_metric_has_a_help_text()
     {
         await using ChronikHost host = await StartAsync();
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         await MetricsWithAsync(host, "chronik_ready"); // Earlier requests are not measured.
         await AskVersionsAsync(host);
         const string Latency = "chronik_gateway_latency_seconds_bucket";
@@ -65,8 +59,8 @@ public sealed class ChronikHostTests : IDisposable
         await using ChronikHost host = await StartAsync();
         await using (ChronikHost other = await StartAsync(("chronik.data", Path.Combine(_folder, "other"))))
         {
-            await host.Ready.WaitAsync(Patience);
-            await other.Ready.WaitAsync(Patience);
+            await host.Ready.WaitAsync(Eventually.Timeout);
+            await other.Ready.WaitAsync(Eventually.Timeout);
             await MetricsWithAsync(host, "chronik_ready");
             await AskVersionsAsync(other);
             await AskVersionsAsync(other);
@@ -86,13 +80,13 @@ public sealed class ChronikHostTests : IDisposable
         Assert.False(DataFolder.HasData(Data));
         await using (ChronikHost first = await StartAsync())
         {
-            await first.Ready.WaitAsync(Patience);
+            await first.Ready.WaitAsync(Eventually.Timeout);
             cluster = first.Node!.ClusterId;
             Assert.True(DataFolder.HasData(Data));
         }
 
         await using ChronikHost second = await StartAsync();
-        await second.Ready.WaitAsync(Patience);
+        await second.Ready.WaitAsync(Eventually.Timeout);
         Assert.Equal(cluster, second.Node!.ClusterId);
     }
 
@@ -102,17 +96,17 @@ public sealed class ChronikHostTests : IDisposable
         StringWriter said = new();
         ManualResetEventSlim goOn = new(); // Not disposed of, because the actor uses it until it ends.
         ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Synchronized(said));
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         TaskCompletionSource begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
         (await host.Node!.ActorOfAsync(Props.Create(() => new Busy(begun)), "busy")).Tell(goOn);
-        await begun.Task.WaitAsync(Patience); // Otherwise the stop could come first.
+        await begun.Task.WaitAsync(Eventually.Timeout); // Otherwise the stop could come first.
         try
         {
-            await host.StopAsync().WaitAsync(Patience);
-            await host.Ended.WaitAsync(Patience);
+            await host.StopAsync().WaitAsync(Eventually.Timeout);
+            await host.Ended.WaitAsync(Eventually.Timeout);
             Assert.Contains("chronik: stopping: ", said.ToString(), StringComparison.Ordinal);
             await using ChronikHost next = await StartAsync();
-            await next.Ready.WaitAsync(Patience);
+            await next.Ready.WaitAsync(Eventually.Timeout);
         }
         finally
         {
@@ -126,8 +120,8 @@ public sealed class ChronikHostTests : IDisposable
         ChronikHost host = await StartAsync(
             ("chronik.cluster.bootstrap-expect", "2"), ("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"),
             ("akka.remote.dot-netty.tcp.port", "0"));
-        await host.StopAsync().WaitAsync(Patience);
-        await Assert.ThrowsAsync<ChronikStartException>(() => host.Ready.WaitAsync(Patience));
+        await host.StopAsync().WaitAsync(Eventually.Timeout);
+        await Assert.ThrowsAsync<ChronikStartException>(() => host.Ready.WaitAsync(Eventually.Timeout));
     }
 
     [Fact]
@@ -149,7 +143,7 @@ public sealed class ChronikHostTests : IDisposable
         await using ChronikHost host = await StartAsync();
         ChronikStartException refused = await RefusedAsync();
         Assert.Contains(Data, refused.Message, StringComparison.Ordinal);
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
     }
 
     [Fact]
@@ -157,7 +151,7 @@ public sealed class ChronikHostTests : IDisposable
     {
         await using (ChronikHost host = await StartAsync())
         {
-            await host.Ready.WaitAsync(Patience);
+            await host.Ready.WaitAsync(Eventually.Timeout);
         }
 
         List<string> before = Snapshot();
@@ -181,23 +175,21 @@ public sealed class ChronikHostTests : IDisposable
         MemoryDisk disk = new();
         StringWriter said = new();
         await using ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Synchronized(said), disk);
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         disk.Fault = (_, operation, _) => operation == DiskOperation.Sync ? new IOException("no luck") : null;
         using TcpClient client = new();
         await client.ConnectAsync(host.KafkaEndpoints[0]);
         // Metadata, version 4, for a topic that does not exist. Creating it is a write.
         await client.GetStream().WriteAsync(
             new byte[] { 0, 0, 0, 18, 0, 3, 0, 4, 0, 0, 0, 7, 255, 255, 0, 0, 0, 1, 0, 1, (byte)'t', 1 });
-        using CancellationTokenSource patience = new(Patience);
-        (HttpStatusCode Status, string Text) answer;
-        do answer = await GetAsync(host, "/health/ready");
-        while (answer.Status == HttpStatusCode.OK && !patience.IsCancellationRequested);
+        (HttpStatusCode Status, string Text) answer =
+            await Eventually.GetAsync(() => GetAsync(host, "/health/ready"), ready => ready.Status != HttpStatusCode.OK);
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "the storage failed: no luck\n"), answer);
         Assert.Equal((HttpStatusCode.OK, "live\n"), await GetAsync(host, "/health/live"));
 
         // The line is written a moment after the failure is detected.
         const string Line = "the storage failed, nothing is written until the next start: no luck";
-        await TestCluster.UntilAsync(() => said.ToString().Contains(Line, StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => said.ToString().Contains(Line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -206,11 +198,12 @@ public sealed class ChronikHostTests : IDisposable
         MemoryDisk disk = new();
         StringWriter said = new();
         await using ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Synchronized(said), disk);
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         disk.Free = 1 << 20;
-        await UntilAsync("ready, but produce is refused: 1048576 bytes free, chronik.storage.reserve-bytes = 67108864\n");
+        const string Refusing = "ready, but produce is refused: 1048576 bytes free, chronik.storage.reserve-bytes = 67108864\n";
+        await Eventually.GetAsync(ReadinessAsync, text => text == Refusing);
         disk.Free = 1 << 30;
-        await UntilAsync("ready\n");
+        await Eventually.GetAsync(ReadinessAsync, text => text == "ready\n");
         IEnumerable<string> lines = said.ToString().Split('\n').Where(line => line.Contains("produce is", StringComparison.Ordinal));
         Assert.Equal(
             ["Warning chronik: produce is refused: 1048576 bytes are free, chronik.storage.reserve-bytes = 67108864",
@@ -218,14 +211,11 @@ public sealed class ChronikHostTests : IDisposable
             lines.Select(line => line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..]));
 
         // Consumers are still served, so a load balancer must keep the node.
-        async Task UntilAsync(string text)
+        async Task<string> ReadinessAsync()
         {
-            using CancellationTokenSource patience = new(Patience);
-            while (await GetAsync(host, "/health/ready") is var answer && answer.Text != text)
-            {
-                Assert.Equal(HttpStatusCode.OK, answer.Status);
-                patience.Token.ThrowIfCancellationRequested();
-            }
+            (HttpStatusCode status, string text) = await GetAsync(host, "/health/ready");
+            Assert.Equal(HttpStatusCode.OK, status);
+            return text;
         }
     }
 
@@ -260,15 +250,8 @@ public sealed class ChronikHostTests : IDisposable
     }
 
     /// <summary>A node's metrics, once this one is among them: requests are counted a moment after their answer.</summary>
-    private static async Task<string> MetricsWithAsync(ChronikHost host, string name)
-    {
-        for (long start = Stopwatch.GetTimestamp(); ;)
-        {
-            (HttpStatusCode _, string? metrics) = await GetAsync(host, "/metrics");
-            if (metrics.Contains(name, StringComparison.Ordinal)) return metrics;
-            Assert.True(Stopwatch.GetElapsedTime(start) < Patience, $"{name} does not come: {metrics}");
-        }
-    }
+    private static Task<string> MetricsWithAsync(ChronikHost host, string name) => Eventually.GetAsync(
+        async () => (await GetAsync(host, "/metrics")).Text, metrics => metrics.Contains(name, StringComparison.Ordinal), $"{name} exists");
 
     private static async Task<(HttpStatusCode Status, string Text)> GetAsync(ChronikHost host, string path)
     {
@@ -283,7 +266,7 @@ public sealed class ChronikHostTests : IDisposable
         public Busy(TaskCompletionSource begun) => Receive<ManualResetEventSlim>(goOn =>
         {
             begun.SetResult();
-            goOn.Wait(Patience);
+            goOn.Wait(Eventually.Timeout);
         });
     }
 

@@ -11,7 +11,6 @@ namespace Chronik.Server.Tests;
 /// <summary>Operators' requests and commands to nodes in this process.</summary>
 public sealed class ClusterOperationTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-operate-").FullName;
     private readonly List<ChronikHost> _hosts = [];
     private readonly HttpClient _http = new();
@@ -29,12 +28,12 @@ public sealed class ClusterOperationTests : IAsyncLifetime
     public async Task A_single_node_answers_operators_commands_or_refuses_them_with_the_reason()
     {
         ChronikHost host = await StartAsync(1, isAlone: true);
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(host.Node!, "t", partitions: 3, replicas: 1);
 
         HttpStatusCode code;
         JsonElement status = default, node = default;
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             // Facts that a node does not send in time are omitted.
             (code, status) = await AskAsync(host, HttpMethod.Get, "/cluster/status");
@@ -143,7 +142,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
     public async Task A_node_joins_gets_its_share_is_drained_and_removed()
     {
         ChronikHost first = await StartAsync(1, expect: 1);
-        await first.Ready.WaitAsync(Patience);
+        await first.Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(first.Node!, "t", partitions: 6, replicas: 1);
         (int exit, string? text) = await RunAsync(first, "add");
         Assert.Equal(0, exit);
@@ -154,7 +153,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         (exit, text) = await RunAsync(first, "add", "2", "--wait");
         Assert.True(exit == 0, text);
         Assert.Contains("broker 2 has 3 replicas", text, StringComparison.Ordinal);
-        await second.Ready.WaitAsync(Patience);
+        await second.Ready.WaitAsync(Eventually.Timeout);
 
         // Through the node itself, which is not the controller.
         (exit, text) = await RunAsync(second, "drain", "2");
@@ -173,14 +172,14 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         Assert.True(exit == 0, text);
         Assert.Contains("\"exitCode\":0", text, StringComparison.Ordinal);
         Assert.DoesNotContain(new NodeId(2), first.Node.Metadata.Brokers.Keys);
-        await second.Ended.WaitAsync(Patience);
+        await second.Ended.WaitAsync(Eventually.Timeout);
     }
 
     private static string? Text(JsonElement element, string name) => element.GetProperty(name).GetString();
 
     private static async Task<(int Exit, string Text)> RunAsync(ChronikHost host, params string[] args)
     {
-        using CancellationTokenSource stop = new(Patience);
+        using CancellationTokenSource stop = new(Eventually.Timeout);
         (int exit, string output, string errors) =
             await ClusterShell.RunAsync([.. args, "--http", host.HttpAddress.Authority], stop.Token);
         return (exit, output + errors);

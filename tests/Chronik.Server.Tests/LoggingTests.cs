@@ -92,7 +92,7 @@ public sealed class LoggingTests
         await using TestCluster cluster = new();
         ChronikHost first = await cluster.BeginAsync(1, 2, _written);
         await cluster.BeginAsync(2, 2);
-        await first.Ready.WaitAsync(TestCluster.Patience);
+        await first.Ready.WaitAsync(Eventually.Timeout);
         await cluster.StopAsync(2);
         await UntilSaidAsync("node 2 is out of reach");
         await cluster.BeginAsync(2, 2);
@@ -105,7 +105,7 @@ public sealed class LoggingTests
         await using TestCluster cluster = new();
         ChronikHost host = await cluster.BeginAsync(
             1, 1, _written, more: ("chronik.retention-check-interval", "100 ms"));
-        await host.Ready.WaitAsync(TestCluster.Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(host.Node!, "t", 1, 1, new KeyValuePair<string, string?>(TopicConfigs.RetentionMs, "1"));
         using KafkaClient client = await KafkaClient.ConnectAsync(host.KafkaEndpoints[0]);
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("a", "b")), 9);
@@ -114,7 +114,7 @@ public sealed class LoggingTests
     }
 
     private Task UntilSaidAsync(string what) =>
-        TestCluster.UntilAsync(() => Lines.Any(line => line.Contains(what, StringComparison.Ordinal)));
+        Eventually.TrueAsync(() => Lines.Any(line => line.Contains(what, StringComparison.Ordinal)), $"the log says '{what}'");
 
     private async Task LogAsync(string level, Action<ActorSystem> act)
     {

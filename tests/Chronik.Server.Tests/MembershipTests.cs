@@ -16,7 +16,7 @@ public sealed class MembershipTests
         ChronikHost removed = await cluster.BeginAsync(1, 3, TextWriter.Synchronized(log)); // It is older than the other nodes.
         ChronikHost second = await cluster.BeginAsync(2, 3);
         ChronikHost third = await cluster.BeginAsync(3, 3);
-        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(TestCluster.Patience);
+        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         cluster.CutOff(removed);
         await UnregisterAsync(second, removed.Node!.Id);
         if (isReplaced)
@@ -26,11 +26,11 @@ public sealed class MembershipTests
             removed.BrokenLinks.Break($"127.0.0.1:{port}");
             ChronikHost successor = await cluster.BeginAsync(
                 1, 3, folder: "successor", more: [TestCluster.SeedAt(second.AkkaPort), TestCluster.AkkaAt(port)]);
-            await successor.Ready.WaitAsync(TestCluster.Patience);
+            await successor.Ready.WaitAsync(Eventually.Timeout);
         }
 
         cluster.CutOff(removed, isBroken: false);
-        await removed.Ended.WaitAsync(TestCluster.Patience);
+        await removed.Ended.WaitAsync(Eventually.Timeout);
         Assert.Contains("this node was removed from its cluster", log.ToString(), StringComparison.Ordinal);
         Assert.Equal(isReplaced, third.Node!.Metadata.Brokers.ContainsKey(removed.Node.Id));
         Assert.DoesNotContain(cluster.Hosts, host => host != removed && host.Ended.IsCompleted);
@@ -44,7 +44,7 @@ public sealed class MembershipTests
         ChronikHost removed = cluster.Hosts.First(host => host != controller);
         TestCluster.SetLink(controller, removed, isBroken: true);
         await UnregisterAsync(controller, removed.Node!.Id);
-        await removed.Ended.WaitAsync(TestCluster.Patience);
+        await removed.Ended.WaitAsync(Eventually.Timeout);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class MembershipTests
         await UnregisterAsync(cluster[1], new NodeId(3));
         StringWriter log = new();
         ChronikHost again = await cluster.BeginAsync(3, 3, TextWriter.Synchronized(log), more: TestCluster.SeedAt(port));
-        await again.Ready.WaitAsync(TestCluster.Patience);
+        await again.Ready.WaitAsync(Eventually.Timeout);
         Assert.False(again.Node!.Metadata.Topics.ContainsKey("old"));
         Assert.Contains("this node was removed from its cluster", log.ToString(), StringComparison.Ordinal);
         Assert.True(again.Node.Metadata.Brokers.ContainsKey(new NodeId(3)));
@@ -73,7 +73,7 @@ public sealed class MembershipTests
         cluster.CutOff(cluster[1]);
         foreach ((int id, _) in others) await cluster.StopAsync(id);
         foreach ((int id, int? port) in others) await cluster.BeginAsync(id, 4, more: [seed, TestCluster.AkkaAt(port)]);
-        await TestCluster.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster[3].Node!.IsReachable(new NodeId(4)) && cluster[4].Node!.IsReachable(new NodeId(3)));
     }
 
@@ -86,10 +86,10 @@ public sealed class MembershipTests
         foreach (int id in new[] { 1, 2, 3 }) await cluster.StopAsync(id);
         foreach ((int id, int? port) in others)
             await cluster.BeginAsync(id, 3, more: [seed, TestCluster.AkkaAt(port)]);
-        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(TestCluster.Patience);
-        await TestCluster.UntilAsync(() => cluster.Hosts.All(host => host.Node!.Controller.IsSome));
+        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Controller.IsSome));
     }
 
-    private static async Task UnregisterAsync(ChronikHost asked, NodeId broker) => await TestCluster.UntilAsync(
+    private static async Task UnregisterAsync(ChronikHost asked, NodeId broker) => await Eventually.TrueAsync(
         async () => await TestCluster.SubmitAsync(asked.Node!, new UnregisterBroker(broker)) is [{ Error: KafkaError.None }]);
 }

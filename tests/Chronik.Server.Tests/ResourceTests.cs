@@ -84,7 +84,7 @@ public sealed class ResourceTests : IDisposable
                 ("chronik.data", _data), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0"),
                 ("chronik.retention-check-interval", "100 ms"), ("chronik.snapshot.threshold", "1 MiB")),
             TextWriter.Null, disk);
-        await host.Ready.WaitAsync(TestCluster.Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(
             host.Node!, "t", 1, 1, new KeyValuePair<string, string?>(TopicConfigs.SegmentBytes, "1048576"),
             new KeyValuePair<string, string?>(TopicConfigs.RetentionMs, "-1"));
@@ -92,14 +92,14 @@ public sealed class ResourceTests : IDisposable
         using KafkaClient client = await KafkaClient.ConnectAsync(host.KafkaEndpoints[0]);
         for (int i = 0; i < Segments; i++)
             await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 600_000))), 9);
-        await TestCluster.UntilAsync(() => disk.OpenFiles < before + Segments);
+        await Eventually.TrueAsync(() => disk.OpenFiles < before + Segments);
         for (int i = 0; i < Segments; i++)
         {
             Protocol.Messages.FetchResponse read = await client.CallAsync(KafkaClient.Fetch("t", i), 12);
             Assert.True(read.Responses[0].Partitions[0].Records!.Length > 600_000);
         }
 
-        await TestCluster.UntilAsync(() => disk.OpenFiles < before + Segments);
+        await Eventually.TrueAsync(() => disk.OpenFiles < before + Segments);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class ResourceTests : IDisposable
             ChronikOptions.Load(
                 ("chronik.data", _data), ("chronik.kafka.listeners", "[\"127.0.0.1:0\"]"), ("chronik.http", "127.0.0.1:0")),
             progress, new MemoryDisk(), Limit);
-        await host.Ready.WaitAsync(TestCluster.Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         OpenFiles files = new(Limit, new MemoryDisk());
         await FillAsync(host.HttpAddress.Port, files.HttpConnections, "connections are open to chronik.http = 127.0.0.1:0", Said);
         await FillAsync(host.KafkaEndpoints[0].Port, files.ForClients, "connections are open", Said);
@@ -138,7 +138,7 @@ public sealed class ResourceTests : IDisposable
         int port = host.KafkaEndpoints[0].Port;
         using TcpClient client = new();
         await client.ConnectAsync(IPAddress.Loopback, port);
-        Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(TestCluster.Patience));
+        Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1]).AsTask().WaitAsync(Eventually.Timeout));
         await FillAsync(port, new OpenFiles(Limit, new MemoryDisk()).ForClients, "connections wait for this node to start", Said);
 
         string Said()
@@ -167,7 +167,7 @@ public sealed class ResourceTests : IDisposable
                 }
             }
 
-            await TestCluster.UntilAsync(() => said().Contains($"{most} {why}, all that ulimit -n = 512", StringComparison.Ordinal));
+            await Eventually.TrueAsync(() => said().Contains($"{most} {why}, all that ulimit -n = 512", StringComparison.Ordinal));
         }
         finally
         {

@@ -20,27 +20,27 @@ public sealed class StandbyTests
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3);
         await cluster.BeginAsync(Standby.Value, 3);
-        await cluster[Standby.Value].Ready.WaitAsync(TestCluster.Patience);
+        await cluster[Standby.Value].Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "before", 1, 3);
         await ProduceAsync(cluster, "before", 5);
         IReadOnlyList<ItemResult> drained =
-            await cluster[1].Node!.SubmitAsync(new DrainBroker(Standby, true) { AsStandby = true }, TestCluster.Patience);
+            await cluster[1].Node!.SubmitAsync(new DrainBroker(Standby, true) { AsStandby = true }, Eventually.Timeout);
         Assert.Equal((KafkaError.None, null), (drained[0].Error, drained[0].Message));
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "after", 1, 3);
         await ProduceAsync(cluster, "after", 7);
         foreach ((string? topic, int count) in new[] { ("before", 5), ("after", 7) })
         {
-            await TestCluster.UntilAsync(() => PartitionOn(cluster[Standby.Value], topic) is { View: { IsRecovering: false } view }
+            await Eventually.TrueAsync(() => PartitionOn(cluster[Standby.Value], topic) is { View: { IsRecovering: false } view }
                 && view.HighWatermark.Value == count);
             Assert.DoesNotContain(Standby, LeaderOf(cluster, topic).View.Replicas);
             Assert.DoesNotContain(Standby, LeaderOf(cluster, topic).View.Isr);
         }
 
         await CommitAsync(cluster, 4);
-        await TestCluster.UntilAsync(() => cluster[Standby.Value].Node!.Metadata.Topics.TryGetValue(Offsets, out TopicImage? offsets)
+        await Eventually.TrueAsync(() => cluster[Standby.Value].Node!.Metadata.Topics.TryGetValue(Offsets, out TopicImage? offsets)
             && Enumerable.Range(0, offsets.Partitions.Length).All(i => HasAll(cluster, offsets.Id, i)));
 
-        await TestCluster.UntilAsync(async () => (await cluster[Standby.Value].Operator!.DescribeAsync()).Nodes
+        await Eventually.TrueAsync(async () => (await cluster[Standby.Value].Operator!.DescribeAsync()).Nodes
             .Single(node => node.Id == Standby).Standby is { SecondsBehind: >= 0 and < 60, RecordsBehind: 0 });
         string metrics = (await Scrape.OfAsync(cluster[Standby.Value])).Text;
         Assert.Contains("chronik_standby_lag{", metrics, StringComparison.Ordinal);
@@ -54,13 +54,13 @@ public sealed class StandbyTests
         Assert.Equal(0, TakeOverCommand.Run([.. options, "--yes"], said));
 
         ChronikHost heir = await cluster.BeginAsync(Standby.Value, 1);
-        await TestCluster.UntilAsync(() => heir.Node!.Metadata.Brokers.Count > 0);
+        await Eventually.TrueAsync(() => heir.Node!.Metadata.Brokers.Count > 0);
         Assert.Equal([Standby], heir.Node!.Metadata.Brokers.Keys); // Already the first metadata that clients can see.
         Assert.Empty(heir.Node.Metadata.Standbys);
-        await heir.Ready.WaitAsync(TestCluster.Patience);
+        await heir.Ready.WaitAsync(Eventually.Timeout);
         foreach ((string? topic, int count) in new[] { ("before", 5), ("after", 7) })
         {
-            await TestCluster.UntilAsync(() => PartitionOn(heir, topic) is { View.IsLeader: true });
+            await Eventually.TrueAsync(() => PartitionOn(heir, topic) is { View.IsLeader: true });
             using KafkaClient client = await KafkaClient.ConnectAsync(heir.KafkaEndpoints[0]);
             FetchResponse.PartitionData found = (await client.CallAsync(KafkaClient.Fetch(topic, 0), 11)).Responses[0].Partitions[0];
             Assert.Equal((0, count + (long)TakeOver.OffsetsLeftOut), (found.ErrorCode, found.HighWatermark));
@@ -74,7 +74,7 @@ public sealed class StandbyTests
         // A returning node of the old cluster learns of the take-over, and accepts nothing more.
         StringWriter progress = new();
         ChronikHost old = await cluster.BeginAsync(1, 3, progress);
-        Exception gone = await Assert.ThrowsAnyAsync<Exception>(() => old.Ended.WaitAsync(TestCluster.Patience));
+        Exception gone = await Assert.ThrowsAnyAsync<Exception>(() => old.Ended.WaitAsync(Eventually.Timeout));
         Assert.Contains("has taken over cluster", $"{gone.Message}{progress}", StringComparison.Ordinal);
         await cluster.StopAsync(1);
     }
@@ -95,7 +95,7 @@ public sealed class StandbyTests
             GenerationIdOrMemberEpoch = -1,
             Topics = [new() { Name = "before", Partitions = [new() { PartitionIndex = 0, CommittedOffset = offset }] }],
         };
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             foreach (ChronikHost host in cluster.Hosts)
             {
@@ -111,7 +111,7 @@ public sealed class StandbyTests
     private static async Task<long> CommittedAsync(ChronikHost host)
     {
         long committed = -1;
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             using KafkaClient client = await KafkaClient.ConnectAsync(host.KafkaEndpoints[0]);
             OffsetFetchRequest fetch = new() { GroupId = "g", Topics = [new() { Name = "before", PartitionIndexes = [0] }] };
@@ -125,7 +125,7 @@ public sealed class StandbyTests
 
     private static async Task ProduceAsync(TestCluster cluster, string topic, int count)
     {
-        await TestCluster.UntilAsync(() => cluster.Hosts.Any(host => PartitionOn(host, topic) is { View.IsLeader: true }));
+        await Eventually.TrueAsync(() => cluster.Hosts.Any(host => PartitionOn(host, topic) is { View.IsLeader: true }));
         ChronikHost leader = cluster.Hosts.First(host => PartitionOn(host, topic) is { View.IsLeader: true });
         using KafkaClient client = await KafkaClient.ConnectAsync(leader.KafkaEndpoints[0]);
         for (int i = 0; i < count; i++)

@@ -11,7 +11,7 @@ namespace Chronik.Server.Tests;
 /// <summary>Several nodes in this process that reach each other over loopback, like processes.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    public static readonly TimeSpan Patience = Eventually.Timeout;
 
     private const string Seeds = "akka.cluster.seed-nodes";
     private const string AkkaPort = "akka.remote.dot-netty.tcp.port";
@@ -33,8 +33,9 @@ internal sealed class TestCluster : IAsyncDisposable
         try
         {
             for (int id = 1; id <= nodes; id++) await cluster.BeginAsync(id, nodes, more: more);
-            foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Patience);
-            await UntilAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == nodes && host.Node.Controller.IsSome));
+            foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
+            await Eventually.TrueAsync(
+                () => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == nodes && host.Node.Controller.IsSome));
             return cluster;
         }
         catch
@@ -110,7 +111,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         NewTopic topic = new() { Name = name, PartitionCount = partitions, ReplicationFactor = replicas, Configs = configs };
         bool isAgain = false;
-        await UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             if (await SubmitAsync(node, new CreateTopics([topic])) is not { } results)
             {
@@ -130,7 +131,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         try
         {
-            return await node.SubmitAsync(command, Patience);
+            return await node.SubmitAsync(command, Eventually.Timeout);
         }
         catch (Exception e) when (e is TimeoutException or MetadataAppendException)
         {
@@ -154,12 +155,5 @@ internal sealed class TestCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    /// <summary>Waits for a condition that has no event.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        for (long started = TimeProvider.System.GetTimestamp(); !await condition(); await Task.Delay(20))
-            if (TimeProvider.System.GetElapsedTime(started) > Patience) throw new TimeoutException("what was waited for did not come");
-    }
+    public static Task UntilAsync(Func<Task<bool>> condition) => Eventually.TrueAsync(condition);
 }

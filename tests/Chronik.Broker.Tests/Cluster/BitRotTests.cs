@@ -32,7 +32,7 @@ public sealed class BitRotTests
         Partition damaged = cluster.At(victim);
         FlipBit(cluster, victim);
         await FilledAgainAsync(cluster, victim, damaged);
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster[victim].Lines.Any(line => line.Contains("t-0 is damaged", StringComparison.Ordinal)));
         await cluster.ProduceAllAsync(values, 1);
         await cluster.AllShowAsync(values);
@@ -94,8 +94,8 @@ public sealed class BitRotTests
         Assert.Contains(cluster[leads].Lines, line => line.Contains("cannot be sent", StringComparison.Ordinal));
 
         Cut(false);
-        await NodeFixture.UntilAsync(() => !lacking.View.IsRecovering);
-        await NodeFixture.UntilAsync(() => cluster[leads].Hub.Leaders.Locate(cluster.Group) is { Isr.Length: 3 });
+        await Eventually.TrueAsync(() => !lacking.View.IsRecovering);
+        await Eventually.TrueAsync(() => cluster[leads].Hub.Leaders.Locate(cluster.Group) is { Isr.Length: 3 });
         damaged.ReportDamage("by a test"); // Every reader of the damaged part reports it.
         await FilledAgainAsync(cluster, leads, damaged);
         await cluster.ProduceAllAsync(values, 1);
@@ -148,9 +148,9 @@ public sealed class BitRotTests
         List<string> values = await BeginAsync(cluster);
         Partition leader = await cluster.LeaderAsync();
         NodeId follower = cluster.Ids.First(id => id != cluster.NodeOf(leader));
-        await NodeFixture.UntilAsync(() => leader.EndOf(follower).Value == values.Count);
+        await Eventually.TrueAsync(() => leader.EndOf(follower).Value == values.Count);
         cluster.At(follower).ReportDamage("by a test");
-        await NodeFixture.UntilAsync(() => leader.EndOf(follower) == KafkaOffset.Unknown);
+        await Eventually.TrueAsync(() => leader.EndOf(follower) == KafkaOffset.Unknown);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class BitRotTests
         NodeId[] others = [.. cluster.Ids.Where(id => id != leads)];
         Partition[] damaged = [.. others.Select(cluster.At)];
         foreach (NodeId id in others) FlipBit(cluster, id);
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             // Checks the first one twice, because it may return just before the second one leaves.
             Assert.False(IsAway(others[0]) && IsAway(others[1]) && IsAway(others[0]));
@@ -220,11 +220,11 @@ public sealed class BitRotTests
         cluster[node].Disk.FlipBit($"/data/logs/{cluster.Group}/{0:D20}.log", 120, 3);
 
     private static Task FilledAgainAsync(ReplicaCluster cluster, NodeId node, Partition damaged) =>
-        NodeFixture.UntilAsync(() => IsFilledAgain(cluster, node, damaged));
+        Eventually.TrueAsync(() => IsFilledAgain(cluster, node, damaged));
 
     private static bool IsFilledAgain(ReplicaCluster cluster, NodeId node, Partition damaged) =>
         cluster.TryAt(node) is { View: { Failure: null, IsRecovering: false } } anew && anew != damaged;
 
-    private static Task StaysAsync(ReplicaCluster cluster, NodeId node) => NodeFixture.UntilAsync(
+    private static Task StaysAsync(ReplicaCluster cluster, NodeId node) => Eventually.TrueAsync(
         () => cluster[node].Lines.Any(line => line.Contains("so it stays", StringComparison.Ordinal)));
 }

@@ -99,7 +99,7 @@ internal sealed class ClusterNode : IAsyncDisposable
     {
         _partitions.Tell(new ConfigureTopic(replica.Group.Topic, config), ActorRefs.NoSender);
         _partitions.Tell(new AssignReplicas([replica]), ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => Find(replica.Group) is not null);
+        await Eventually.TrueAsync(() => Find(replica.Group) is not null);
         return Find(replica.Group)!;
     }
 
@@ -122,9 +122,9 @@ internal sealed class ClusterNode : IAsyncDisposable
         _worker?.Dispose();
         // This actor ends after all replicas and their children, and releases the messages in their mailboxes.
         _system.Stop(_partitions);
-        await _partitions.WatchAsync().WaitAsync(NodeFixture.Patience);
-        await _releaser.GracefulStop(NodeFixture.Patience);
-        await _system.Terminate().WaitAsync(NodeFixture.Patience);
+        await _partitions.WatchAsync().WaitAsync(Eventually.Timeout);
+        await _releaser.GracefulStop(Eventually.Timeout);
+        await _system.Terminate().WaitAsync(Eventually.Timeout);
         _ticker.Dispose();
         _meters.Dispose();
         Snapshots.Dispose();

@@ -52,7 +52,7 @@ public sealed class CompactionTests
         await WriteAsync(cluster, 300);
         foreach (NodeId id in cluster.Ids) await CompactedAsync(cluster, id);
         foreach (NodeId id in cluster.Ids) Assert.Equal(Values(_expected), await ReadAsync(cluster, id));
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster.Nodes.All(node => node.Context.Compaction.Report is { LastEnd: not null, Running: null }));
         listener.RecordObservableInstruments();
         string[] moved = ["duration", "last.end", "read.bytes", "removed.bytes", "removed.records"];
@@ -108,7 +108,7 @@ public sealed class CompactionTests
 
         await cluster.RestartAsync(away);
         await CompactedAsync(cluster, away);
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             foreach (NodeId id in cluster.Ids) cluster.At(id).Replica.Tell(ApplyRetention.Instance);
             return cluster.Ids.All(id => !Read(cluster.At(id).View).ContainsKey("deleted"));
@@ -124,7 +124,7 @@ public sealed class CompactionTests
         await cluster.CheckpointAsync(id); // Only records before a checkpoint are compacted.
         PartitionView view = cluster.At(id).View;
         CleaningTerms terms = new() { Limit = view.HighWatermark, NowMs = 0 };
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => view.Log.NeedForCleaning(terms).DirtyBytes == 0 && view.Log.Cleaning.CleanedTo > KafkaOffset.Zero);
     }
 
@@ -153,7 +153,7 @@ public sealed class CompactionTests
 
     private async Task<string> ReadAsync(ReplicaCluster cluster, NodeId id)
     {
-        await NodeFixture.UntilAsync(() => cluster.At(id).View.HighWatermark.Value == _sequence);
+        await Eventually.TrueAsync(() => cluster.At(id).View.HighWatermark.Value == _sequence);
         return Values(Read(cluster.At(id).View));
     }
 

@@ -21,12 +21,12 @@ public sealed class FullDiskTests
         NodeId full = cluster.Ids.First(id => id != cluster.NodeOf(leader));
         Fill(cluster, full);
         await cluster.ProduceAsync("b");
-        await NodeFixture.UntilAsync(() => leader.EndOf(full) == KafkaOffset.Unknown);
-        TransferAnswer refused = await leader.Replica.Ask<TransferAnswer>(new TransferLeadership(full), NodeFixture.Patience);
+        await Eventually.TrueAsync(() => leader.EndOf(full) == KafkaOffset.Unknown);
+        TransferAnswer refused = await leader.Replica.Ask<TransferAnswer>(new TransferLeadership(full), Eventually.Timeout);
         Assert.Equal(KafkaError.PreferredLeaderNotAvailable, refused.Error);
 
         cluster[full].Disk.Fault = null;
-        await NodeFixture.UntilAsync(() => leader.EndOf(full).Value == 2);
+        await Eventually.TrueAsync(() => leader.EndOf(full).Value == 2);
         await cluster.LeadAsync(full);
         await cluster.AllShowAsync(["a", "b"]);
     }
@@ -57,10 +57,10 @@ public sealed class FullDiskTests
         Fill(cluster, full);
         cluster.Isolate(late);
         await cluster.ProduceAsync(ReplicaCluster.Batch("b"), RequiredAcks.Leader);
-        await NodeFixture.UntilAsync(() => cluster.At(leads).View.HighWatermark.Value == 2);
+        await Eventually.TrueAsync(() => cluster.At(leads).View.HighWatermark.Value == 2);
         await cluster.KillAsync(leads);
         cluster.Isolate(late, isCut: false); // It lacks a record, so the other node is elected first.
-        await NodeFixture.UntilAsync(() => cluster.At(late).View.IsLeader);
+        await Eventually.TrueAsync(() => cluster.At(late).View.IsLeader);
         Assert.Equal(["a", "b"], NodeFixture.Values(cluster.At(late)));
     }
 
@@ -75,10 +75,10 @@ public sealed class FullDiskTests
         Fill(cluster, full);
         await cluster.ProduceAsync("b"); // There is no space for it until "a" is deleted.
         await leader.DeleteRecordsAsync(new KafkaOffset(1));
-        await NodeFixture.UntilAsync(() => cluster.At(full).View.LogStartOffset.Value == 1);
-        await NodeFixture.UntilAsync(() => !cluster[full].Disk.List($"/data/logs/{cluster.Group}").Any(file => file.Length > 0));
+        await Eventually.TrueAsync(() => cluster.At(full).View.LogStartOffset.Value == 1);
+        await Eventually.TrueAsync(() => !cluster[full].Disk.List($"/data/logs/{cluster.Group}").Any(file => file.Length > 0));
         cluster[full].Disk.Fault = null;
-        await NodeFixture.UntilAsync(() => NodeFixture.Shows(cluster.At(full), "b"));
+        await Eventually.TrueAsync(() => NodeFixture.Shows(cluster.At(full), "b"));
     }
 
     [Fact]
@@ -91,16 +91,16 @@ public sealed class FullDiskTests
         Partition leader = await cluster.LeaderAsync();
         NodeId full = cluster.Ids.First(id => id != cluster.NodeOf(leader));
         cluster[full].Disk.Free = 0;
-        await NodeFixture.UntilAsync(() => cluster[full].Storage.RoomToFollow == 0);
+        await Eventually.TrueAsync(() => cluster[full].Storage.RoomToFollow == 0);
         await cluster.ProduceAllAsync(values, 5);
         await leader.DeleteRecordsAsync(new KafkaOffset(8));
         foreach (NodeId id in cluster.Ids.Where(id => id != full)) await cluster.CheckpointAsync(id);
 
         // The others' logs now start after the end of its own log, so a snapshot tells it about the deletion.
-        await NodeFixture.UntilAsync(() => cluster.At(full).View.LogStartOffset.Value == 5);
+        await Eventually.TrueAsync(() => cluster.At(full).View.LogStartOffset.Value == 5);
         Assert.Equal(5, cluster.At(full).View.HighWatermark.Value);
         cluster[full].Disk.Free = 1L << 40;
-        await NodeFixture.UntilAsync(() => NodeFixture.Shows(cluster.At(full), values[8..]));
+        await Eventually.TrueAsync(() => NodeFixture.Shows(cluster.At(full), values[8..]));
     }
 
     private static void Fill(ReplicaCluster cluster, NodeId node)

@@ -33,13 +33,13 @@ public sealed class IsrTests
         NodeId other = cluster.Ids.First(id => id != cluster.NodeOf(leader));
         await cluster.KillAsync(other);
         Task<AppendResult> append = cluster.Begin(leader, ReplicaCluster.Batch("b").Build());
-        await NodeFixture.UntilAsync(() => leader.View.HighWatermark.Value == 2);
+        await Eventually.TrueAsync(() => leader.View.HighWatermark.Value == 2);
         Assert.Equal(3, leader.View.Isr.Count);
 
         // Two nodes have the record, but three must. So the producer waits until the third one has it, or is out of sync.
         Assert.False(append.IsCompleted);
         await cluster.RestartAsync(other);
-        Assert.Equal(KafkaError.None, (await append.WaitAsync(NodeFixture.Patience)).Error);
+        Assert.Equal(KafkaError.None, (await append.WaitAsync(Eventually.Timeout)).Error);
         Assert.Equal(3, leader.View.Isr.Count);
         await cluster.AllShowAsync(["a", "b"]);
     }
@@ -49,19 +49,19 @@ public sealed class IsrTests
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Hasty with { MinInsyncReplicas = 3 });
         await cluster.ProduceAsync("a");
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         Partition leader = await cluster.LeaderAsync();
         NodeId dead = cluster.Ids.First(id => id != cluster.NodeOf(leader));
         await cluster.KillAsync(dead);
-        await NodeFixture.UntilAsync(() => leader.View.Isr.Count == 2);
+        await Eventually.TrueAsync(() => leader.View.Isr.Count == 2);
         Assert.DoesNotContain(dead, leader.View.Isr);
         Assert.Equal(1, Gauge(cluster, "chronik.under.replicated.partitions"));
         Assert.Equal(1, Gauge(cluster, "chronik.under.min.isr.partitions"));
         await cluster.ProduceAsync(ReplicaCluster.Batch("b"), RequiredAcks.Leader);
         await cluster.RestartAsync(dead);
-        await NodeFixture.UntilAsync(() => leader.View.Isr.Count == 3);
+        await Eventually.TrueAsync(() => leader.View.Isr.Count == 3);
         await cluster.AllShowAsync(["a", "b"]);
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         Assert.Equal(3, leader.View.Isr.Count);
     }
 
@@ -81,7 +81,7 @@ public sealed class IsrTests
         Partition second = cluster.At(next);
         Assert.Equal(cluster.Ids.Where(id => id != behind), second.View.Isr);
         foreach (NodeId id in cluster.Ids) cluster.Link(id, behind).LetGo();
-        await NodeFixture.UntilAsync(() => second.View.Isr.Count == 3);
+        await Eventually.TrueAsync(() => second.View.Isr.Count == 3);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class IsrTests
         await cluster.ProduceAsync("a");
         Partition leader = await cluster.LeaderAsync();
         NodeId dead = cluster.Ids.First(id => id != cluster.NodeOf(leader));
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         await cluster.KillAsync(dead);
         await cluster.ProduceAsync("b");
         QuorumState state = await leader.DescribeQuorumAsync();
@@ -113,8 +113,8 @@ public sealed class IsrTests
         Assert.True(anew.View.IsRecovering);
         Assert.Equal(1, Gauge(cluster, "chronik.partition.recovering"));
         foreach (NodeId id in cluster.Ids) cluster.Link(id, wiped).LetGo();
-        await NodeFixture.UntilAsync(() => !anew.View.IsRecovering);
-        await NodeFixture.UntilAsync(() => leader.View.Isr.Count == 3);
+        await Eventually.TrueAsync(() => !anew.View.IsRecovering);
+        await Eventually.TrueAsync(() => leader.View.Isr.Count == 3);
     }
 
     private static void Record(ReplicaCluster cluster, NodeId node, LeaderEpoch epoch, params NodeId[] isr)

@@ -17,16 +17,16 @@ public sealed class LeaseTests
         await cluster.ProduceAsync("a");
         Partition old = await cluster.LeaderAsync();
         NodeId leads = cluster.NodeOf(old);
-        if (sleeps) await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        if (sleeps) await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         NodeId[] others = [.. cluster.Ids.Where(id => id != leads)];
         foreach (NodeId other in others) cluster[other].Hub.Disconnect(leads); // The leader's node does not notice.
         Partition? next = null;
-        await NodeFixture.UntilAsync(() => (next = others.Select(cluster.At).FirstOrDefault(at => at.View.IsLeader)) is not null);
+        await Eventually.TrueAsync(() => (next = others.Select(cluster.At).FirstOrDefault(at => at.View.IsLeader)) is not null);
         Assert.Equal(new KafkaOffset(1), (await cluster.AppendAsync(next!, ReplicaCluster.Batch("b").Build())).BaseOffset);
         Assert.False(old.View.IsLeader);
         foreach (NodeId other in others)
             cluster[other].Hub.Connect(leads, cluster[leads].Directory, cluster.Link(other, leads), cluster.Link(other, leads));
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             PartitionView view = old.View;
             Assert.False(view.IsLeader && view.HighWatermark.Value < 2);
@@ -46,10 +46,10 @@ public sealed class LeaseTests
         Partition leader = await cluster.LeaderAsync();
         NodeId leads = cluster.NodeOf(leader);
         LeaderEpoch epoch = leader.View.Epoch;
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         NodeId deaf = cluster.Ids.Last(id => id != leads);
         cluster.Link(leads, deaf).IsCut = true;
-        await NodeFixture.UntilAsync(() => !leader.Published.Isr.Contains(deaf));
+        await Eventually.TrueAsync(() => !leader.Published.Isr.Contains(deaf));
         Assert.Equal(new KafkaOffset(1), (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).BaseOffset);
         Assert.Equal(epoch, leader.View.Epoch);
         cluster.Link(leads, deaf).IsCut = false;

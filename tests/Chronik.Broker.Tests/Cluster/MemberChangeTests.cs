@@ -24,7 +24,7 @@ public sealed class MemberChangeTests
         NodeId leaving = cluster.Ids.First(id => id != cluster.NodeOf(first));
         PartitionImage move = new([.. cluster.Ids]) { Removing = [leaving], Move = new KafkaOffset(5) };
         Say(cluster, move);
-        await NodeFixture.UntilAsync(() => !_claims.IsEmpty);
+        await Eventually.TrueAsync(() => !_claims.IsEmpty);
         Assert.Empty(_reached);
         foreach (NodeId id in cluster.Ids) Assert.Equal(3, cluster.At(id).View.Replicas.Count);
         await RecordUntilAsync(cluster, move, () => !_reached.IsEmpty);
@@ -49,7 +49,7 @@ public sealed class MemberChangeTests
     private async Task RecordUntilAsync(ReplicaCluster cluster, PartitionImage image, Func<bool> isSo)
     {
         LeaderEpoch recorded = LeaderEpoch.Unknown;
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             LeaderEpoch latest = new(_claims.Select(claim => claim.Epoch.Value).DefaultIfEmpty(LeaderEpoch.Unknown.Value).Max());
             if (latest != recorded) Say(cluster, image with { IsrEpoch = latest });

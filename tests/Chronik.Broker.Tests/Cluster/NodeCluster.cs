@@ -75,10 +75,10 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     private async Task StartedAsync(int id)
     {
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => this[id].Metadata.Brokers.TryGetValue(new NodeId(id), out BrokerImage? own)
                 && own.IsLive && own.Directory == DirectoryOf(id));
-        await this[id].Ready.WaitAsync(NodeFixture.Patience);
+        await this[id].Ready.WaitAsync(Eventually.Timeout);
     }
 
     /// <summary>Kills the node's process; its disk loses all writes that were not synced.</summary>
@@ -96,24 +96,24 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         DrainBroker remove = new(new NodeId(id), IsDraining: true) { ThenRemove = true };
         Assert.Equal(KafkaError.None, (await DoAsync(remove)).Error);
-        await this[id].Left.WaitAsync(NodeFixture.Patience);
+        await this[id].Left.WaitAsync(Eventually.Timeout);
         await KillAsync(id);
-        await NodeFixture.UntilAsync(() => !Image.Brokers.ContainsKey(new NodeId(id)));
+        await Eventually.TrueAsync(() => !Image.Brokers.ContainsKey(new NodeId(id)));
     }
 
     public async Task RegisteredAsync(params int[] ids)
     {
         foreach (ChronikNode node in Nodes)
-            await NodeFixture.UntilAsync(() => ids.All(id => node.Metadata.Brokers.ContainsKey(new NodeId(id))));
+            await Eventually.TrueAsync(() => ids.All(id => node.Metadata.Brokers.ContainsKey(new NodeId(id))));
     }
 
     /// <summary>
     /// Sends a command to any node, and repeats it while there is no controller. An earlier try may have succeeded without an answer.
     /// </summary>
-    public async Task<ItemResult> DoAsync(MetadataCommand command)
+    public Task<ItemResult> DoAsync(MetadataCommand command)
     {
         bool isRepeated = false;
-        for (long started = TimeProvider.System.GetTimestamp(); ; isRepeated = true)
+        return Eventually.SucceedsAsync(async () =>
         {
             try
             {
@@ -122,9 +122,10 @@ internal sealed class NodeCluster : IAsyncDisposable
             }
             catch (Exception e) when (e is TimeoutException or Controller.MetadataAppendException)
             {
-                if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience) throw;
+                isRepeated = true;
+                throw new RetryException($"{command} has no result", e);
             }
-        }
+        });
 
         static bool IsDone(MetadataCommand command, KafkaError error) => (command, error) is
             (CreateTopics, KafkaError.TopicAlreadyExists)
@@ -150,30 +151,24 @@ internal sealed class NodeCluster : IAsyncDisposable
         NodeId[] wanted = Ids(target);
         foreach (ChronikNode node in Nodes)
         {
-            await NodeFixture.UntilAsync(
+            await Eventually.TrueAsync(
                 () => node.Metadata.Topics["t"].Partitions[0] is { IsMoving: false } there && there.Replicas.SequenceEqual(wanted));
             bool isHere = wanted.Contains(node.Id);
-            await NodeFixture.UntilAsync(() => node.Find(new TopicPartition("t", 0)) is not null == isHere);
+            await Eventually.TrueAsync(() => node.Find(new TopicPartition("t", 0)) is not null == isHere);
         }
     }
 
     /// <summary>Waits until the metadata has these voters, according to its leader.</summary>
     public async Task VotesAsync(params int[] expected)
     {
-        for (long started = TimeProvider.System.GetTimestamp(); ;)
-        {
-            QuorumState state = await Nodes[0].DescribeMetadataQuorumAsync();
-            if (state.Voters.Select(voter => voter.Node.Value).Order().SequenceEqual(expected))
-            {
-                // The first command is committed after the joint state, the second after its end.
-                for (int i = 0; i < 2; i++) Assert.Equal(KafkaError.None, (await DoAsync(new AllocateProducerIds(1))).Error);
-                return;
-            }
+        string wanted = string.Join(',', expected);
+        await Eventually.GetAsync(VotersAsync, voters => voters == wanted, $"the voters are {wanted}");
 
-            if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience)
-                Assert.Equal(expected, state.Voters.Select(voter => voter.Node.Value).Order());
-            await NodeFixture.PauseAsync();
-        }
+        // The first command is committed after the joint state, the second after its end.
+        for (int i = 0; i < 2; i++) Assert.Equal(KafkaError.None, (await DoAsync(new AllocateProducerIds(1))).Error);
+
+        async Task<string> VotersAsync() =>
+            string.Join(',', (await Nodes[0].DescribeMetadataQuorumAsync()).Voters.Select(voter => voter.Node.Value).Order());
     }
 
     /// <summary>Appends one record like an idempotent producer, and retries until it is acknowledged.</summary>
@@ -181,22 +176,13 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         string value = $"value-{_sequence}";
         byte[] bytes = ReplicaCluster.Idempotent(_sequence, value).Build();
-        for (long started = TimeProvider.System.GetTimestamp(); ; await NodeFixture.PauseAsync())
-        {
-            AppendResult? result = await TryAppendAsync(bytes);
-            if (result is { Error: KafkaError.None })
-            {
-                Assert.Equal(_sequence, result.Value.BaseOffset.Value);
-                _sequence++;
-                Acknowledged.Add(value);
-                return;
-            }
+        AppendResult? result = await Eventually.GetAsync(() => TryAppendAsync(bytes), answer => !IsRetriable(answer));
+        Assert.Equal((KafkaError.None, _sequence), (result!.Value.Error, result.Value.BaseOffset.Value));
+        _sequence++;
+        Acknowledged.Add(value);
 
-            bool isRetriable = result is null or
-            { Error: KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas or KafkaError.NotEnoughReplicasAfterAppend };
-            Assert.True(isRetriable, $"{result}");
-            if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience) throw new TimeoutException($"{result}");
-        }
+        static bool IsRetriable(AppendResult? answer) => answer is null or
+        { Error: KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas or KafkaError.NotEnoughReplicasAfterAppend };
     }
 
     /// <summary>Appends records until a task ends.</summary>
@@ -209,7 +195,7 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     /// <summary>Waits until a node may vote in the partition, which takes one round of messages after it has all records.</summary>
     public Task RecoveredAsync(int id) =>
-        NodeFixture.UntilAsync(() => this[id].Find(new TopicPartition("t", 0)) is { View.IsRecovering: false });
+        Eventually.TrueAsync(() => this[id].Find(new TopicPartition("t", 0)) is { View.IsRecovering: false });
 
     /// <summary>Waits until the replicas on these nodes show exactly the acknowledged records.</summary>
     public async Task ShowsAsync(params int[] ids)
@@ -217,7 +203,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         foreach (int id in ids)
         {
             Partition? Here() => this[id].Find(new TopicPartition("t", 0));
-            await NodeFixture.UntilAsync(() => Here()?.View.HighWatermark.Value >= Acknowledged.Count);
+            await Eventually.TrueAsync(() => Here()?.View.HighWatermark.Value >= Acknowledged.Count);
             Assert.Equal(Acknowledged, NodeFixture.Values(Here()!));
         }
     }
@@ -236,7 +222,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         foreach (ChronikNode node in Nodes)
         {
             if (node.Find(new TopicPartition("t", 0)) is { View.IsLeader: true } leader)
-                return await leader.AppendAsync(Get(node.Id.Value)!.Buffers, bytes).WaitAsync(NodeFixture.Patience);
+                return await leader.AppendAsync(Get(node.Id.Value)!.Buffers, bytes).WaitAsync(Eventually.Timeout);
         }
 
         return null;
@@ -299,7 +285,7 @@ internal sealed class NodeCluster : IAsyncDisposable
 
         public async Task StopAsync()
         {
-            await System.Terminate().WaitAsync(NodeFixture.Patience);
+            await System.Terminate().WaitAsync(Eventually.Timeout);
             Storage.Dispose();
         }
     }

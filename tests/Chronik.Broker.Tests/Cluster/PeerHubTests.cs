@@ -72,14 +72,14 @@ public sealed class PeerHubTests : TestKit
         Assert.True(_one.Send(Two, Group, sent));
         payload.Release();
 
-        PeerMessage received = await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience);
+        PeerMessage received = await ExpectMsgAsync<PeerMessage>(Eventually.Timeout);
         Assert.Equal(sent with { Entries = null }, received.Message with { Entries = null });
         Assert.Equal(
             sent.Entries.Select(e => (e.Index, e.Term, e.Kind, e.NextOffset)),
             received.Message.Entries!.Select(e => (e.Index, e.Term, e.Kind, e.NextOffset)));
         Assert.Equal([7, 8, 9], received.Message.Entries![1].Payload.Span.ToArray());
         received.Release();
-        await NodeFixture.UntilAsync(() => _buffers.LentBytes == 0);
+        await Eventually.TrueAsync(() => _buffers.LentBytes == 0);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class PeerHubTests : TestKit
         Random random = new(seed);
         byte[]? good = null;
         _toTwo.Damage = bytes => good = [.. bytes];
-        await NodeFixture.UntilAsync(() => good is not null);
+        await Eventually.TrueAsync(() => good is not null);
         _toTwo.Damage = null;
         try
         {
@@ -137,7 +137,7 @@ public sealed class PeerHubTests : TestKit
 
         Assert.True(_two.Meters.RefusedFrames > 500);
         Assert.Equal(0, _buffers.LentBytes);
-        await NodeFixture.UntilAsync(() => _two.IsAlive(One));
+        await Eventually.TrueAsync(() => _two.IsAlive(One));
 
         byte[] Noise(int length)
         {
@@ -169,7 +169,7 @@ public sealed class PeerHubTests : TestKit
         await ConnectAsync();
         Assert.Equal(KafkaOffset.Unknown, _two.FollowedBy(One));
         _one.Followed = new KafkaOffset(5);
-        await NodeFixture.UntilAsync(() => _two.FollowedBy(One) == new KafkaOffset(5));
+        await Eventually.TrueAsync(() => _two.FollowedBy(One) == new KafkaOffset(5));
         Assert.Equal(KafkaOffset.Unknown, _two.FollowedBy(new NodeId(3)));
     }
 
@@ -188,13 +188,13 @@ public sealed class PeerHubTests : TestKit
         stranger.Form("test");
         stranger.Connect(Two, _two.Directory, _toTwo, _toTwo);
         _two.Connect(One, _one.Directory, _toOne, _toOne);
-        await NodeFixture.UntilAsync(() => _two.Meters.RefusedFrames > 2);
+        await Eventually.TrueAsync(() => _two.Meters.RefusedFrames > 2);
         Assert.False(_two.IsAlive(One));
 
         _one.Form("another");
         _one.Connect(Two, _two.Directory, _toTwo, _toTwo);
         long refused = _two.Meters.RefusedFrames;
-        await NodeFixture.UntilAsync(() => _two.Meters.RefusedFrames > refused + 4);
+        await Eventually.TrueAsync(() => _two.Meters.RefusedFrames > refused + 4);
         Assert.False(_two.IsAlive(One));
     }
 
@@ -222,9 +222,9 @@ public sealed class PeerHubTests : TestKit
         CommandRouter router = new(
             One, _one, partitions, new PartitionLocator(One, partitions, _one.Leaders), new PeerBook(), new PublishedMetadata(),
             Task.FromResult<IActorRef>(ActorRefs.Nobody));
-        await NodeFixture.UntilAsync(() => router.Controller == Two);
+        await Eventually.TrueAsync(() => router.Controller == Two);
         MetadataAppendException refused = await Assert.ThrowsAsync<MetadataAppendException>(
-            () => router.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), NodeFixture.Patience));
+            () => router.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), Eventually.Timeout));
         Assert.Equal(KafkaError.UnsupportedVersion, refused.Error);
         Assert.Contains("node 2, is of an older version that does not know ChangeLevel", refused.Message, StringComparison.Ordinal);
     }
@@ -237,13 +237,13 @@ public sealed class PeerHubTests : TestKit
         frame[4] = FrameFormat.Version + 1;
         BinaryPrimitives.WriteUInt32LittleEndian(frame, Crc32C.Compute(frame.AsSpan(sizeof(uint))));
         IActorRef peers = Sys.ActorOf(Props.Create(() => new PeersActor(_two)));
-        await peers.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience); // A selection drops messages until the child exists.
+        await peers.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout); // A selection drops messages until the child exists.
         ActorSelection control = Sys.ActorSelection(peers.Path / PeersActor.ControlName);
-        await EventFilter.Warning(contains: $"sent a frame of version {FrameFormat.Version + 1}").ExpectOneAsync(NodeFixture.Patience, () =>
+        await EventFilter.Warning(contains: $"sent a frame of version {FrameFormat.Version + 1}").ExpectOneAsync(Eventually.Timeout, () =>
         {
             control.Tell(new PeerFrame(frame));
             control.Tell(new PeerFrame(frame));
-            return NodeFixture.UntilAsync(() => _two.Meters.RefusedFrames >= 2);
+            return Eventually.TrueAsync(() => _two.Meters.RefusedFrames >= 2);
         });
     }
 
@@ -254,12 +254,12 @@ public sealed class PeerHubTests : TestKit
         await ConnectAsync();
         _two.Register(Group, TestActor, [One]);
         _toTwo.IsCut = true;
-        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>(NodeFixture.Patience));
-        await NodeFixture.UntilAsync(() => !_two.IsAlive(One));
+        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>(Eventually.Timeout));
+        await Eventually.TrueAsync(() => !_two.IsAlive(One));
         _toTwo.IsCut = false;
-        Assert.Equal(new PeerStatus(One, IsLost: false), await ExpectMsgAsync<PeerStatus>(NodeFixture.Patience));
+        Assert.Equal(new PeerStatus(One, IsLost: false), await ExpectMsgAsync<PeerStatus>(Eventually.Timeout));
         _two.Disconnect(One);
-        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>(NodeFixture.Patience));
+        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>(Eventually.Timeout));
     }
 
     [Fact]
@@ -269,21 +269,21 @@ public sealed class PeerHubTests : TestKit
         _one.Announce(Group, new LeaderEpoch(3), [One, Two]);
         for (int i = 0; i < 3_000; i++) _one.Announce(new PartitionId(Group.Topic, 1_000 + i), new LeaderEpoch(1), [One]);
         await ConnectAsync();
-        await NodeFixture.UntilAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 3_999)) is not null);
+        await Eventually.TrueAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 3_999)) is not null);
         Assert.Equal([One, Two], _two.Leaders.Locate(Group)!.Isr.AsEnumerable());
 
         _one.Announce(Group, new LeaderEpoch(3), [One]);
-        await NodeFixture.UntilAsync(() => _two.Leaders.Locate(Group)!.Isr.Length == 1);
+        await Eventually.TrueAsync(() => _two.Leaders.Locate(Group)!.Isr.Length == 1);
         _two.Announce(Group, new LeaderEpoch(4), [Two]);
-        await NodeFixture.UntilAsync(() => _one.Leaders.Locate(Group)!.Leader == Two);
+        await Eventually.TrueAsync(() => _one.Leaders.Locate(Group)!.Leader == Two);
         _one.Renounce(new PartitionId(Group.Topic, 1_000));
-        await NodeFixture.UntilAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 1_000)) is null);
+        await Eventually.TrueAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 1_000)) is null);
 
         _toTwo.IsCut = true;
-        await NodeFixture.UntilAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 2_000)) is null);
+        await Eventually.TrueAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 2_000)) is null);
         Assert.Equal(Two, _two.Leaders.Locate(Group)!.Leader);
         _toTwo.IsCut = false;
-        await NodeFixture.UntilAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 2_000)) is not null);
+        await Eventually.TrueAsync(() => _two.Leaders.Locate(new PartitionId(Group.Topic, 2_000)) is not null);
     }
 
     [Fact]
@@ -291,11 +291,11 @@ public sealed class PeerHubTests : TestKit
     {
         await ConnectAsync();
         _one.Announce(Group, new LeaderEpoch(3), [One, Two]);
-        await NodeFixture.UntilAsync(() => _two.Leaders.Locate(Group) is not null);
+        await Eventually.TrueAsync(() => _two.Leaders.Locate(Group) is not null);
         IgnoreMessages<PeerStatus>();
         _two.Register(Group, TestActor, [One]);
         _one.Unregister(Group);
-        await ExpectMsgAsync<LeaderGone>(NodeFixture.Patience);
+        await ExpectMsgAsync<LeaderGone>(Eventually.Timeout);
     }
 
     [Fact]
@@ -313,12 +313,12 @@ public sealed class PeerHubTests : TestKit
         payload.Release();
         Assert.Equal(16, sent);
         Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(1) }));
-        PeerMessage vote = await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience);
+        PeerMessage vote = await ExpectMsgAsync<PeerMessage>(Eventually.Timeout);
         Assert.Equal(MessageKind.Vote, vote.Message.Kind);
 
         bulk.LetGo();
-        for (int i = 0; i < sent; i++) (await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience)).Release();
-        await NodeFixture.UntilAsync(() => _one.Send(Two, Group, Append(BufferSlice.Empty)));
+        for (int i = 0; i < sent; i++) (await ExpectMsgAsync<PeerMessage>(Eventually.Timeout)).Release();
+        await Eventually.TrueAsync(() => _one.Send(Two, Group, Append(BufferSlice.Empty)));
     }
 
     /// <summary>Otherwise, such a message would never leave while other messages are on their way.</summary>
@@ -347,7 +347,7 @@ public sealed class PeerHubTests : TestKit
         for (int term = 1; term <= 2; term++)
         {
             Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(term) }));
-            Assert.Equal(term, (await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience)).Message.Term.Value);
+            Assert.Equal(term, (await ExpectMsgAsync<PeerMessage>(Eventually.Timeout)).Message.Term.Value);
         }
 
         int sender = 0;
@@ -365,10 +365,10 @@ public sealed class PeerHubTests : TestKit
         TestLink broken = new(() => _two) { Damage = _ => throw new IOException($"injected loss {Interlocked.Increment(ref lost)}") };
         _one.Connect(Two, _two.Directory, broken, broken, sendBare: SendBare);
         _two.Connect(One, _one.Directory, _toOne, _toOne);
-        await NodeFixture.UntilAsync(() => Volatile.Read(ref lost) > 3);
+        await Eventually.TrueAsync(() => Volatile.Read(ref lost) > 3);
         Assert.Equal((0, false), (bare, _two.IsAlive(One)));
         _one.Connect(Two, _two.Directory, _toTwo, _toTwo, sendBare: SendBare);
-        await NodeFixture.UntilAsync(() => Volatile.Read(ref bare) > 20 && _two.IsAlive(One)); // Twice the silence limit.
+        await Eventually.TrueAsync(() => Volatile.Read(ref bare) > 20 && _two.IsAlive(One)); // Twice the silence limit.
 
         bool SendBare(byte[] frame)
         {
@@ -391,7 +391,7 @@ public sealed class PeerHubTests : TestKit
         Assert.Equal(dropped + 1, _one.Meters.DroppedMessages);
         bulk.Damage = null;
         Assert.True(_one.Send(Two, Group, Append(BufferSlice.Empty)));
-        (await ExpectMsgAsync<PeerMessage>(NodeFixture.Patience)).Release();
+        (await ExpectMsgAsync<PeerMessage>(Eventually.Timeout)).Release();
     }
 
     private static RaftMessage Append(BufferSlice payload) => new()
@@ -421,7 +421,7 @@ public sealed class PeerHubTests : TestKit
     {
         _one.Connect(Two, _two.Directory, _toTwo, _toTwo);
         _two.Connect(One, _one.Directory, _toOne, _toOne);
-        await NodeFixture.UntilAsync(() => _one.IsAlive(Two) && _two.IsAlive(One));
+        await Eventually.TrueAsync(() => _one.IsAlive(Two) && _two.IsAlive(One));
     }
 
     /// <summary>Counts how often its only timer fires.</summary>

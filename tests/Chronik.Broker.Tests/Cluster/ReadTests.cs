@@ -8,7 +8,7 @@ namespace Chronik.Broker.Tests.Cluster;
 /// <summary>Linearizable reads from every replica: each shows all records that were acknowledged before, or fails.</summary>
 public sealed class ReadTests
 {
-    private static readonly ClusterOptions Patient = new() { Limits = new PartitionLimits { ReadIndexTimeout = NodeFixture.Patience } };
+    private static readonly ClusterOptions Patient = new() { Limits = new PartitionLimits { ReadIndexTimeout = Eventually.Timeout } };
 
     private static readonly ClusterOptions Impatient = new()
     {
@@ -34,7 +34,7 @@ public sealed class ReadTests
         NodeId leads = cluster.NodeOf(leader);
         NodeId lags = cluster.Ids.First(id => id != leads);
         await cluster.ProduceAsync("a");
-        await NodeFixture.UntilAsync(() => cluster.At(lags).View.HighWatermark.Value == 1);
+        await Eventually.TrueAsync(() => cluster.At(lags).View.HighWatermark.Value == 1);
         cluster.Link(leads, lags).Hold();
         await cluster.ProduceAsync("b");
         Task<long?> read = ReadAsync(cluster.At(lags));
@@ -55,7 +55,7 @@ public sealed class ReadTests
             NodeId cutOff = isLeader ? leads : cluster.Ids.First(id => id != leads);
             Partition old = cluster.At(cutOff);
             cluster.Isolate(cutOff);
-            if (isLeader) await NodeFixture.UntilAsync(() => !old.View.IsLeader);
+            if (isLeader) await Eventually.TrueAsync(() => !old.View.IsLeader);
             KafkaOffset end = (await cluster.ProduceAsync("b")).BaseOffset + 1;
             Assert.Null(await ReadAsync(old));
             foreach (NodeId id in cluster.Ids.Where(id => id != cutOff)) Assert.Equal(end.Value, await UntilConfirmedAsync(cluster.At(id)));
@@ -83,20 +83,15 @@ public sealed class ReadTests
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Patient);
         await cluster.ProduceAsync("a");
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         foreach (NodeId id in cluster.Ids) Assert.Equal(1, await ReadAsync(cluster.At(id)));
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
     }
 
-    private static async Task<long?> UntilConfirmedAsync(Partition partition)
-    {
-        long? end = null;
-        for (long started = TimeProvider.System.GetTimestamp(); end is null; end = await ReadAsync(partition))
-            Assert.True(TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience);
-        return end;
-    }
+    private static Task<long?> UntilConfirmedAsync(Partition partition) =>
+        Eventually.GetAsync(() => ReadAsync(partition), end => end is not null);
 
     /// <summary>The high watermark after a confirmed read; null for a failed one.</summary>
     private static async Task<long?> ReadAsync(Partition partition) =>
-        await partition.ConfirmReadAsync().WaitAsync(NodeFixture.Patience) ? partition.View.HighWatermark.Value : null;
+        await partition.ConfirmReadAsync().WaitAsync(Eventually.Timeout) ? partition.View.HighWatermark.Value : null;
 }

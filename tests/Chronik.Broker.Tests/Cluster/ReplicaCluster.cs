@@ -125,42 +125,35 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     public async Task<Partition> LeaderAsync()
     {
         Partition? leader = null;
-        await NodeFixture.UntilAsync(() => (leader = Leading()) is not null);
+        await Eventually.TrueAsync(() => (leader = Leading()) is not null);
         return leader!;
     }
 
     /// <summary>Transfers the leadership, and retries until that succeeds.</summary>
-    public async Task LeadAsync(NodeId next)
+    public Task LeadAsync(NodeId next) => Eventually.TrueAsync(async () =>
     {
-        for (long started = TimeProvider.System.GetTimestamp(); !At(next).View.IsLeader; await NodeFixture.PauseAsync())
-        {
-            IActorRef leader = (await LeaderAsync()).Replica;
-            await leader.Ask<TransferAnswer>(new TransferLeadership(next), NodeFixture.Patience);
-            Assert.True(TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience);
-        }
-    }
+        if (At(next).View.IsLeader) return true;
+        IActorRef leader = (await LeaderAsync()).Replica;
+        await leader.Ask<TransferAnswer>(new TransferLeadership(next), Eventually.Timeout);
+        return false;
+    });
 
     public NodeId NodeOf(Partition partition) => _nodes.Single(node => node.Value.Find(Group) == partition).Key;
 
     /// <summary>Appends one batch to the leader, and retries until it is acknowledged.</summary>
-    public async Task<AppendResult> ProduceAsync(RecordBatchBuilder builder, RequiredAcks acks = RequiredAcks.All)
+    public Task<AppendResult> ProduceAsync(RecordBatchBuilder builder, RequiredAcks acks = RequiredAcks.All)
     {
         byte[] bytes = builder.Build();
-        for (long started = TimeProvider.System.GetTimestamp(); ;)
-        {
-            Partition leader = await LeaderAsync();
-            AppendResult result = await AppendAsync(leader, [.. bytes], acks);
-            if (result.Error is not (KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas)) return result;
-            if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience) return result;
-            await NodeFixture.PauseAsync();
-        }
+        return Eventually.GetAsync(
+            async () => await AppendAsync(await LeaderAsync(), [.. bytes], acks),
+            result => result.Error is not (KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas));
     }
 
     public Task<AppendResult> ProduceAsync(params string[] values) => ProduceAsync(Batch(values));
 
     /// <summary>Appends one batch to a replica, once.</summary>
     public async Task<AppendResult> AppendAsync(Partition partition, byte[] bytes, RequiredAcks acks = RequiredAcks.All) =>
-        await Begin(partition, bytes, acks).WaitAsync(NodeFixture.Patience);
+        await Begin(partition, bytes, acks).WaitAsync(Eventually.Timeout);
 
     /// <summary>Appends one batch without waiting for the answer.</summary>
     public Task<AppendResult> Begin(Partition partition, byte[] bytes, RequiredAcks acks = RequiredAcks.All) =>
@@ -196,7 +189,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     public async Task CheckpointAsync()
     {
         KafkaOffset end = (await LeaderAsync()).View.HighWatermark;
-        await NodeFixture.UntilAsync(() => _nodes.Values.All(node => node.Find(Group)!.View.HighWatermark >= end));
+        await Eventually.TrueAsync(() => _nodes.Values.All(node => node.Find(Group)!.View.HighWatermark >= end));
         foreach (NodeId id in _nodes.Keys) await CheckpointAsync(id);
     }
 
@@ -209,8 +202,8 @@ internal sealed class ReplicaCluster : IAsyncDisposable
         using CheckpointWatch durable = WatchCheckpoints(id);
         long shown = At(id).View.HighWatermark.Value;
         At(id).Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => durable.Next >= shown);
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(() => durable.Next >= shown);
+        await Eventually.TrueAsync(
             () => !_nodes[id].Storage.Wal.TryReadEntry(Group, new LogIndex(1), out LogEntry entry) || !Release(entry));
 
         static bool Release(LogEntry entry)
@@ -227,7 +220,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     {
         foreach (NodeId id in _nodes.Keys)
         {
-            await NodeFixture.UntilAsync(() => At(id).View.HighWatermark.Value >= values.Count);
+            await Eventually.TrueAsync(() => At(id).View.HighWatermark.Value >= values.Count);
             Assert.Equal(values, NodeFixture.Values(At(id)));
         }
     }
@@ -237,7 +230,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     {
         foreach (TestLink link in _links.Values) await link.CloseAsync();
         foreach (ClusterNode node in _nodes.Values) await node.DisposeAsync();
-        foreach (ClusterNode node in _nodes.Values) await NodeFixture.UntilAsync(() => node.Buffers.LentBytes == 0);
+        foreach (ClusterNode node in _nodes.Values) await Eventually.TrueAsync(() => node.Buffers.LentBytes == 0);
     }
 
     private Partition? Leading() => _nodes.Values

@@ -39,9 +39,9 @@ public sealed class ReplicationTests
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
         Partition leader = await cluster.LeaderAsync();
         NodeId leads = cluster.NodeOf(leader);
-        await NodeFixture.UntilAsync(() => cluster.Ids.All(id => cluster.At(id).View.Leader == leads));
+        await Eventually.TrueAsync(() => cluster.Ids.All(id => cluster.At(id).View.Leader == leads));
         Assert.All(cluster.Ids, id => Assert.Equal(leader.View.Epoch, cluster.At(id).View.Epoch));
-        await NodeFixture.UntilAsync(() => cluster.Ids.All(
+        await Eventually.TrueAsync(() => cluster.Ids.All(
             id => cluster[id].Hub.Leaders.Locate(cluster.Group) is { } location && location.Leader == leads && location.Isr.Length == 3));
     }
 
@@ -126,8 +126,8 @@ public sealed class ReplicationTests
         cluster.Isolate(oldNode);
         Task<AppendResult> lost = cluster.Begin(old, Idempotent(1, "lost").Build());
 
-        await NodeFixture.UntilAsync(() => !old.View.IsLeader);
-        Assert.Equal(KafkaError.NotLeaderOrFollower, (await lost.WaitAsync(NodeFixture.Patience)).Error);
+        await Eventually.TrueAsync(() => !old.View.IsLeader);
+        Assert.Equal(KafkaError.NotLeaderOrFollower, (await lost.WaitAsync(Eventually.Timeout)).Error);
         Assert.Equal(new KafkaOffset(1), (await cluster.ProduceAsync(Idempotent(1, "b"))).BaseOffset);
         Assert.Equal(new KafkaOffset(1), old.View.HighWatermark);
 
@@ -152,7 +152,7 @@ public sealed class ReplicationTests
         Assert.Equal((KafkaError.None, new KafkaOffset(2)), (one.Error, one.BaseOffset));
         Assert.False(all.IsCompleted);
         foreach (NodeId other in cluster.Ids) cluster.Link(other, leads).LetGo();
-        Assert.Equal(KafkaError.None, (await all.WaitAsync(NodeFixture.Patience)).Error);
+        Assert.Equal(KafkaError.None, (await all.WaitAsync(Eventually.Timeout)).Error);
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class ReplicationTests
         Partition leader = await cluster.LeaderAsync();
         NodeId dead = cluster.Ids.First(id => id != cluster.NodeOf(leader));
         await cluster.KillAsync(dead);
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster.Nodes.Any(node => node.Find(cluster.Group) is { View: { IsLeader: true, Isr.Count: 2 } }));
         leader = await cluster.LeaderAsync(); // There may be a new leader.
         Assert.Equal(KafkaError.NotEnoughReplicas, (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).Error);
@@ -201,7 +201,7 @@ public sealed class ReplicationTests
         }
 
         cluster.Link(leads, others[1]).LetGo();
-        AppendResult result = await append.WaitAsync(NodeFixture.Patience);
+        AppendResult result = await append.WaitAsync(Eventually.Timeout);
         Assert.Equal(KafkaError.NotEnoughReplicasAfterAppend, result.Error);
         Assert.NotEqual(KafkaOffset.Unknown, result.BaseOffset); // Coordinators need the offset of a committed write.
     }
@@ -214,13 +214,13 @@ public sealed class ReplicationTests
             options: new ClusterOptions { TickInterval = TimeSpan.FromMilliseconds(150) });
         await cluster.ProduceAsync("a");
         Partition leader = await cluster.LeaderAsync();
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         Assert.Same(leader, await cluster.LeaderAsync());
         LeaderEpoch epoch = leader.View.Epoch;
         Assert.Equal(KafkaError.None, (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).Error);
         Assert.Equal(epoch, leader.View.Epoch);
 
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         await cluster.KillAsync(cluster.NodeOf(leader));
         Assert.Equal(new KafkaOffset(2), (await cluster.ProduceAsync("c")).BaseOffset);
         await cluster.AllShowAsync(["a", "b", "c"]);
@@ -234,17 +234,17 @@ public sealed class ReplicationTests
             options: new ClusterOptions { TickInterval = TimeSpan.FromMilliseconds(200) });
         await cluster.ProduceAsync("a");
         Partition leader = await cluster.LeaderAsync();
-        await NodeFixture.UntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
 
         // The lease from the last heartbeats has ended, and there will be no others.
         foreach (ClusterNode node in cluster.Nodes) node.StopTicking();
         long asleep = TimeProvider.System.GetTimestamp();
-        await NodeFixture.UntilAsync(() => TimeProvider.System.GetElapsedTime(asleep) > TimeSpan.FromSeconds(2));
-        await NodeFixture.UntilAsync(() => leader.View.IsLeader);
+        await Eventually.TrueAsync(() => TimeProvider.System.GetElapsedTime(asleep) > TimeSpan.FromSeconds(2));
+        await Eventually.TrueAsync(() => leader.View.IsLeader);
         LeaderEpoch epoch = leader.View.Epoch;
 
         Assert.Equal(KafkaError.None, (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).Error);
-        await NodeFixture.UntilAsync(() => leader.View.IsLeader);
+        await Eventually.TrueAsync(() => leader.View.IsLeader);
         Assert.Equal(epoch, leader.View.Epoch);
         Assert.True(cluster[cluster.NodeOf(leader)].AwakeGroups > 0); // The lease does not come from sleeping.
     }
@@ -280,12 +280,12 @@ public sealed class ReplicationTests
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
         for (int i = 0; i < 10; i++) await cluster.ProduceAsync($"{i}");
-        await NodeFixture.UntilAsync(() => cluster.Ids.All(id => cluster.At(id).View.HighWatermark.Value == 10));
+        await Eventually.TrueAsync(() => cluster.Ids.All(id => cluster.At(id).View.HighWatermark.Value == 10));
         Partition leader = await cluster.LeaderAsync();
         TopicConfig config = ReplicaCluster.Config(1) with { RetentionMs = 1 }; // Retention uses the records' timestamps, which are old.
         leader.Replica.Tell(new Configure(config), ActorRefs.NoSender);
         leader.Replica.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => leader.View.LogStartOffset.Value == 10);
+        await Eventually.TrueAsync(() => leader.View.LogStartOffset.Value == 10);
         await cluster.KillAsync(cluster.NodeOf(leader));
         Assert.Equal(10, (await cluster.LeaderAsync()).View.LogStartOffset.Value);
     }
@@ -306,20 +306,20 @@ public sealed class ReplicationTests
         await cluster.AllShowAsync(["a"]); // A slow follower would sync the next record together with this one.
         foreach (NodeId id in cluster.Ids) cluster.At(id).Replica.Tell(new Configure(relaxed), ActorRefs.NoSender);
         Assert.Equal(new KafkaOffset(1), (await cluster.ProduceAsync("b")).BaseOffset);
-        await NodeFixture.UntilAsync(() => cluster.Ids.All(id => cluster.At(id).View.HighWatermark.Value == 2));
+        await Eventually.TrueAsync(() => cluster.Ids.All(id => cluster.At(id).View.HighWatermark.Value == 2));
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
         cluster.Isolate(leads);
         NodeId[] others = [.. cluster.Ids.Where(id => id != leads)];
         foreach (NodeId other in others) await cluster.KillAsync(other, losesAll: true);
         foreach (NodeId other in others) await cluster.RestartAsync(other);
         Partition? next = null;
-        await NodeFixture.UntilAsync(() => (next = others.Select(cluster.At).FirstOrDefault(at => at.View.IsLeader)) is not null);
+        await Eventually.TrueAsync(() => (next = others.Select(cluster.At).FirstOrDefault(at => at.View.IsLeader)) is not null);
         KafkaOffset offset = (await cluster.AppendAsync(next!, ReplicaCluster.Batch("c").Build())).BaseOffset;
         if (offset == new KafkaOffset(2)) return false;
         Assert.Equal(new KafkaOffset(1), offset);
         cluster.Inform(leads);
         cluster.Isolate(leads, isCut: false);
-        await NodeFixture.UntilAsync(() => cluster.TryAt(leads) is { View.Failure: null } at && NodeFixture.Shows(at, "a", "c"));
+        await Eventually.TrueAsync(() => cluster.TryAt(leads) is { View.Failure: null } at && NodeFixture.Shows(at, "a", "c"));
         await cluster.AllShowAsync(["a", "c"]);
         return true;
     }

@@ -36,12 +36,12 @@ public sealed class ShutdownTransferTests
         Assert.All(groups, group => Assert.False(world.Leads(One, group)));
         // The stopping node can tell clients the new leader.
         Assert.All(led, group => Assert.NotEqual(One, world.LeaderAsSeenBy(One, group)));
-        await NodeFixture.UntilAsync(() => world.Cluster[Two].Hub.IsStopping(One) && world.Cluster[Three].Hub.IsStopping(One));
+        await Eventually.TrueAsync(() => world.Cluster[Two].Hub.IsStopping(One) && world.Cluster[Three].Hub.IsStopping(One));
         Assert.Equal(report, await world.TransferAllAsync(One));
 
         await world.Cluster.KillAsync(One);
-        await NodeFixture.UntilAsync(() => !world.Cluster[Two].Hub.IsStopping(One));
-        await NodeFixture.UntilAsync(() => led.TrueForAll(group => world.Leads(Two, group) || world.Leads(Three, group)));
+        await Eventually.TrueAsync(() => !world.Cluster[Two].Hub.IsStopping(One));
+        await Eventually.TrueAsync(() => led.TrueForAll(group => world.Leads(Two, group) || world.Leads(Three, group)));
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class ShutdownTransferTests
                 await Task.Yield();
             }
 
-            AppendResult[] results = await Task.WhenAll(answers).WaitAsync(NodeFixture.Patience);
+            AppendResult[] results = await Task.WhenAll(answers).WaitAsync(Eventually.Timeout);
             foreach (AppendResult result in results)
             {
                 if (result.Error == KafkaError.None) appended++;
@@ -73,10 +73,10 @@ public sealed class ShutdownTransferTests
             NodeId leader = old.View.Leader;
             if (Array.Exists(results, result => result.Error != KafkaError.None))
                 Assert.True(leader.IsSome && leader != cluster.NodeOf(old));
-            await NodeFixture.UntilAsync(() => !old.Published.IsLeader);
+            await Eventually.TrueAsync(() => !old.Published.IsLeader);
         }
 
-        foreach (NodeId id in cluster.Ids) await NodeFixture.UntilAsync(() => cluster.At(id).View.HighWatermark.Value == appended);
+        foreach (NodeId id in cluster.Ids) await Eventually.TrueAsync(() => cluster.At(id).View.HighWatermark.Value == appended);
     }
 
     [Fact]
@@ -134,23 +134,23 @@ public sealed class ShutdownTransferTests
         await cluster.KillAsync(others[0]);
         cluster.Link(leads, others[1]).Hold();
         Task<AppendResult> append = cluster.Begin(leader, ReplicaCluster.Idempotent(5, "late").Build());
-        await NodeFixture.UntilAsync(() => leader.View.LogEndOffset.Value == 6 || append.IsCompleted);
+        await Eventually.TrueAsync(() => leader.View.LogEndOffset.Value == 6 || append.IsCompleted);
 
         Task<TransferReport> stop = world.TransferAllAsync(leads);
-        await NodeFixture.UntilAsync(() => cluster.Link(leads, others[1]).Frames > 0);
+        await Eventually.TrueAsync(() => cluster.Link(leads, others[1]).Frames > 0);
         cluster.Link(leads, others[1]).LetGo();
         TransferReport report = await stop;
-        AppendResult result = await append.WaitAsync(NodeFixture.Patience);
+        AppendResult result = await append.WaitAsync(Eventually.Timeout);
         if (report.Moved == 1) Assert.Equal(KafkaError.None, result.Error); // The old leader has acknowledged its earlier records itself.
         else if (result.Error != KafkaError.None) await cluster.ProduceAsync(ReplicaCluster.Idempotent(5, "late"));
-        await NodeFixture.UntilAsync(() => cluster.At(others[1]).View.HighWatermark.Value == 6);
+        await Eventually.TrueAsync(() => cluster.At(others[1]).View.HighWatermark.Value == 6);
     }
 
     [Fact]
     public async Task Partitions_that_no_other_node_can_lead_are_reported()
     {
         await using World world = await World.StartAsync(
-            setup => setup with { TransferTime = NodeFixture.Patience * 2 }, options: Slow);
+            setup => setup with { TransferTime = Eventually.Timeout * 2 }, options: Slow);
         ReplicaCluster cluster = world.Cluster;
         await cluster.ProduceAsync("a");
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
@@ -175,7 +175,7 @@ public sealed class ShutdownTransferTests
     public async Task Two_of_three_nodes_may_stop_at_the_same_time()
     {
         // Neither node waits for the other until its time limit.
-        await using World world = await World.StartAsync(setup => setup with { TransferTime = NodeFixture.Patience * 2 });
+        await using World world = await World.StartAsync(setup => setup with { TransferTime = Eventually.Timeout * 2 });
         ReplicaCluster cluster = world.Cluster;
         List<PartitionId> groups = [cluster.Group];
         for (int i = 1; i <= 9; i++) groups.Add(await cluster.AddPartitionAsync(i, cluster.Ids[i % 3]));
@@ -207,7 +207,7 @@ public sealed class ShutdownTransferTests
         await cluster.ProduceAllAsync(values, 60, bytes: 30_000);
         await cluster.CheckpointAsync();
         Partition filled = await cluster.RestartAsync(behind);
-        await NodeFixture.UntilAsync(() => filled.View.HighWatermark.Value > 0);
+        await Eventually.TrueAsync(() => filled.View.HighWatermark.Value > 0);
         TransferReport report = await world.TransferAllAsync(leads);
         Assert.Equal((1, 0), (report.Moved, report.Kept.Count));
         await cluster.KillAsync(leads);
@@ -224,10 +224,10 @@ public sealed class ShutdownTransferTests
         for (int i = 1; i <= 9; i++) groups.Add(await cluster.AddPartitionAsync(i, cluster.Ids[i % 3]));
         await world.LedAsync(groups);
         world.Publish(groups.Count, i => cluster.Ids[i % 3]);
-        await NodeFixture.UntilAsync(() => Enumerable.Range(0, groups.Count).All(i => world.Leads(cluster.Ids[i % 3], groups[i])));
+        await Eventually.TrueAsync(() => Enumerable.Range(0, groups.Count).All(i => world.Leads(cluster.Ids[i % 3], groups[i])));
 
         await world.MoveAsync(One, Two);
-        await NodeFixture.UntilAsync(() => world.Leads(One, cluster.Group));
+        await Eventually.TrueAsync(() => world.Leads(One, cluster.Group));
     }
 
     [Fact]
@@ -244,12 +244,12 @@ public sealed class ShutdownTransferTests
         if (!world.Leads(leads, cluster.Group)) await world.MoveAsync(cluster.NodeOf(await cluster.LeaderAsync()), leads);
         NodeId preferred = cluster.Ids.First(id => id != leads);
         cluster[preferred].Tell(new UnassignReplicas([cluster.Group], AreElsewhere: true));
-        await NodeFixture.UntilAsync(() => cluster[preferred].Find(cluster.Group) is null);
+        await Eventually.TrueAsync(() => cluster[preferred].Find(cluster.Group) is null);
         await cluster.ProduceAsync("b");
-        await NodeFixture.UntilAsync(() => !cluster.At(leads).Published.Isr.Contains(preferred));
+        await Eventually.TrueAsync(() => !cluster.At(leads).Published.Isr.Contains(preferred));
 
         world.Publish(2, _ => preferred);
-        await NodeFixture.UntilAsync(() => world.Leads(preferred, other));
+        await Eventually.TrueAsync(() => world.Leads(preferred, other));
         Assert.True(world.Leads(leads, cluster.Group));
     }
 
@@ -270,7 +270,7 @@ public sealed class ShutdownTransferTests
         cluster.At(leads).ReportDamage("by a test");
 
         // Logged after another replica has led for a while.
-        await NodeFixture.UntilAsync(() => cluster[leads].Lines.Any(line => line.Contains("so it stays", StringComparison.Ordinal)));
+        await Eventually.TrueAsync(() => cluster[leads].Lines.Any(line => line.Contains("so it stays", StringComparison.Ordinal)));
         Assert.False(world.Leads(leads, cluster.Group));
     }
 
@@ -290,14 +290,14 @@ public sealed class ShutdownTransferTests
         Assert.Equal(KafkaError.PreferredLeaderNotAvailable, refused.Error);
         Assert.Equal($"node {others[0]} is not in sync, or about to stop", refused.Message);
         await world.MoveAsync(leads, NodeId.None);
-        await NodeFixture.UntilAsync(() => world.Leads(others[1], cluster.Group));
+        await Eventually.TrueAsync(() => world.Leads(others[1], cluster.Group));
     }
 
     /// <summary>Time limits for slow ticks on a busy machine.</summary>
     private static LeadershipsSetup Patient(LeadershipsSetup setup) => setup with
     {
         Patience = Slow.TickInterval * 10,
-        TransferTime = NodeFixture.Patience / 2,
+        TransferTime = Eventually.Timeout / 2,
     };
 
     private static LeadershipsSetup Quick(LeadershipsSetup setup) => setup with
@@ -324,7 +324,7 @@ public sealed class ShutdownTransferTests
                     world._nodes[id].Setup.Others.Set(
                         new PeerEntry(other, world.Cluster[other].Directory, new Address("akka", "test"), world._nodes[other].Rpc));
             await world.Cluster.LeaderAsync();
-            await NodeFixture.UntilAsync(() => world.Cluster.Ids.All(id => world.Cluster.Ids.All(world.Cluster[id].Hub.IsAlive)));
+            await Eventually.TrueAsync(() => world.Cluster.Ids.All(id => world.Cluster.Ids.All(world.Cluster[id].Hub.IsAlive)));
             return world;
         }
 
@@ -335,27 +335,20 @@ public sealed class ShutdownTransferTests
         public NodeId LeaderAsSeenBy(NodeId node, PartitionId group) => _nodes[node].Setup.Locator.LeaderOf(group);
 
         public Task LedAsync(List<PartitionId> groups) =>
-            NodeFixture.UntilAsync(() => groups.TrueForAll(group => cluster.Ids.Any(id => Leads(id, group))));
+            Eventually.TrueAsync(() => groups.TrueForAll(group => cluster.Ids.Any(id => Leads(id, group))));
 
         public Task<TransferReport> TransferAllAsync(NodeId node) =>
-            _nodes[node].Leaderships.Ask<TransferReport>(new TransferAll((_, _) => { }), NodeFixture.Patience);
+            _nodes[node].Leaderships.Ask<TransferReport>(new TransferAll((_, _) => { }), Eventually.Timeout);
 
         public async Task<ItemResult> TryMoveAsync(NodeId from, NodeId to)
         {
-            MoveLeaders request = new([new LeaderMove(cluster.Group.Topic, 0, to)], NodeFixture.Patience);
-            return (await _nodes[from].Rpc.Ask<LeadersMoved>(request, NodeFixture.Patience)).Results.Single();
+            MoveLeaders request = new([new LeaderMove(cluster.Group.Topic, 0, to)], Eventually.Timeout);
+            return (await _nodes[from].Rpc.Ask<LeadersMoved>(request, Eventually.Timeout)).Results.Single();
         }
 
         /// <summary>Moves the first partition's leadership, and retries until that succeeds.</summary>
-        public async Task MoveAsync(NodeId from, NodeId to)
-        {
-            for (long started = TimeProvider.System.GetTimestamp(); ;)
-            {
-                ItemResult result = await TryMoveAsync(from, to);
-                if (result.Error == KafkaError.None || !Leads(from, cluster.Group)) return;
-                if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience) throw new TimeoutException(result.Message);
-            }
-        }
+        public Task MoveAsync(NodeId from, NodeId to) =>
+            Eventually.GetAsync(() => TryMoveAsync(from, to), result => result.Error == KafkaError.None || !Leads(from, cluster.Group));
 
         /// <summary>Sets the preferred leader of each partition in every node's metadata.</summary>
         public void Publish(int partitions, Func<int, NodeId> preferred)

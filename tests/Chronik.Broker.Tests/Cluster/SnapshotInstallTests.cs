@@ -36,13 +36,13 @@ public sealed class SnapshotInstallTests
             ? new StorageException("No space left on device") { IsShortage = true } : null;
         Append(node, partition, [.. Enumerable.Range(0, Entries)], commit: 0);
         SendSnapshot(node, partition, Entries - 1);
-        await NodeFixture.UntilAsync(() => partition.View.HighWatermark.Value == Entries - 1);
+        await Eventually.TrueAsync(() => partition.View.HighWatermark.Value == Entries - 1);
         // The snapshot actor has sent everything.
-        await new ActorSelection(partition.Replica, "snapshot-1").ResolveOne(NodeFixture.Patience);
+        await new ActorSelection(partition.Replica, "snapshot-1").ResolveOne(Eventually.Timeout);
         Heartbeat(partition, commit: Entries);
-        await NodeFixture.UntilAsync(() => partition.View.HighWatermark.Value == Entries);
+        await Eventually.TrueAsync(() => partition.View.HighWatermark.Value == Entries);
         disk.Fault = null;
-        await NodeFixture.UntilAsync(() => node.Snapshots.All.Count == 0);
+        await Eventually.TrueAsync(() => node.Snapshots.All.Count == 0);
         Assert.Equal(Entries - 1, Assert.Single(await partition.DescribeProducersAsync()).LastSequence);
 
         disk = disk.Crash(losesAll: true);
@@ -50,7 +50,7 @@ public sealed class SnapshotInstallTests
         node = new ClusterNode(Self, directory, disk, _options);
         partition = await StartAsync(node, directory);
         Append(node, partition, [], commit: Entries);
-        await NodeFixture.UntilAsync(() => partition.View.HighWatermark.Value == Entries);
+        await Eventually.TrueAsync(() => partition.View.HighWatermark.Value == Entries);
         Assert.Equal(Entries - 1, Assert.Single(await partition.DescribeProducersAsync()).LastSequence);
         await node.DisposeAsync();
     }

@@ -49,7 +49,7 @@ public sealed class SnapshotTests
         await cluster.ProduceAllAsync(values, 60, bytes: 30_000);
         await cluster.CheckpointAsync();
         Partition third = await cluster.RestartAsync(Third);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value > 1);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value > 1);
         await cluster.KillAsync(cluster.NodeOf(await cluster.LeaderAsync()));
         await cluster.AllShowAsync(values);
         await cluster.ProduceAllAsync(values, 1);
@@ -68,7 +68,7 @@ public sealed class SnapshotTests
         await cluster.CheckpointAsync();
         Partition third = await cluster.RestartAsync(Third);
         await cluster.ProduceAllAsync(values, 1);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == 21);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == 21);
         Assert.Equal(values[20..], NodeFixture.Values(third));
         Assert.Equal(new KafkaOffset(20), third.View.LogStartOffset);
     }
@@ -82,7 +82,7 @@ public sealed class SnapshotTests
         await cluster.CheckpointAsync();
         Partition third = await cluster.WipeAsync(Third);
         await cluster.ProduceAllAsync(values, 1);
-        await NodeFixture.UntilAsync(() => !third.View.IsRecovering);
+        await Eventually.TrueAsync(() => !third.View.IsRecovering);
         await cluster.AllShowAsync(values);
 
         await cluster.KillAsync(new NodeId(1));
@@ -102,12 +102,12 @@ public sealed class SnapshotTests
         cluster.Tamper(Third, disk => CutSegment(disk, cluster.Group));
         cluster.Revive(Third);
         cluster.Inform(Third);
-        await NodeFixture.UntilAsync(() => cluster.TryAt(Third) is { View: { Failure: null, IsRecovering: false } });
+        await Eventually.TrueAsync(() => cluster.TryAt(Third) is { View: { Failure: null, IsRecovering: false } });
         await cluster.AllShowAsync(values);
 
         await cluster.KillAsync(Third);
         await cluster.RestartAsync(Third);
-        await NodeFixture.UntilAsync(() => cluster.TryAt(Third) is { View.IsRecovering: false });
+        await Eventually.TrueAsync(() => cluster.TryAt(Third) is { View.IsRecovering: false });
         await cluster.KillAsync(new NodeId(1));
         await cluster.ProduceAllAsync(values, 1);
         await cluster.AllShowAsync(values);
@@ -123,7 +123,7 @@ public sealed class SnapshotTests
         await cluster.KillAsync(Third);
         cluster.Tamper(Third, disk => CutSegment(disk, cluster.Group));
         cluster.Revive(Third);
-        await NodeFixture.UntilAsync(() => cluster[Third].Replicas.HasFailed(cluster.Group));
+        await Eventually.TrueAsync(() => cluster[Third].Replicas.HasFailed(cluster.Group));
         Assert.True(HasFiles());
 
         // The others had a replica once, and it was moved away.
@@ -143,12 +143,12 @@ public sealed class SnapshotTests
         PartitionId group = new(new TopicId(Guid.NewGuid()), 0);
         ReplicaAssigned lost = new(group, new TopicPartition("u", 0), [one]) { Directories = [Guid.NewGuid()] };
         cluster[one].Tell(new AssignReplicas([lost]));
-        await NodeFixture.UntilAsync(() => cluster[one].Replicas.HasFailed(group));
+        await Eventually.TrueAsync(() => cluster[one].Replicas.HasFailed(group));
         PartitionImage known = new([one, new NodeId(2)]);
         cluster[one].Metadata.Set(ReplicaCluster.Saying(group, known), new KafkaOffset(1));
         cluster[one].Tell(new ReplicasAre(
             [lost], [KeyValuePair.Create(group.Topic, ReplicaCluster.Config(1))], [KeyValuePair.Create(group, known)]));
-        await NodeFixture.UntilAsync(() => cluster[one].Find(group) is { View.IsRecovering: true });
+        await Eventually.TrueAsync(() => cluster[one].Find(group) is { View.IsRecovering: true });
         Assert.False(cluster[one].Replicas.HasFailed(group));
     }
 
@@ -160,13 +160,13 @@ public sealed class SnapshotTests
         await cluster.ProduceAllAsync(values, 20);
         WantMembers one = new([Third], []);
         foreach (NodeId id in cluster.Ids) cluster.At(id).Replica.Tell(one, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => cluster.At(Third).View is { IsLeader: true, AreReplicasSettled: true, Replicas.Count: 1 });
+        await Eventually.TrueAsync(() => cluster.At(Third).View is { IsLeader: true, AreReplicasSettled: true, Replicas.Count: 1 });
         await cluster.ProduceAllAsync(values, 1);
         await cluster.CheckpointAsync(Third);
         await cluster.KillAsync(Third);
         cluster.Tamper(Third, disk => CutSegment(disk, cluster.Group));
         cluster.Revive(Third);
-        await NodeFixture.UntilAsync(() => cluster[Third].Replicas.HasFailed(cluster.Group));
+        await Eventually.TrueAsync(() => cluster[Third].Replicas.HasFailed(cluster.Group));
         await cluster[Third].BarrierAsync();
         Assert.True(cluster[Third].Replicas.HasFailed(cluster.Group));
         Assert.True(cluster[Third].Disk.FileExists(SegmentOf(cluster.Group)));
@@ -188,7 +188,7 @@ public sealed class SnapshotTests
         cluster[Third].Metadata.Set(image, new KafkaOffset(2));
         Partition third = cluster.At(Third);
         third.ReportDamage("by a test");
-        await NodeFixture.UntilAsync(() => cluster[Third].Lines.Any(line => line.Contains("so it stays", StringComparison.Ordinal)));
+        await Eventually.TrueAsync(() => cluster[Third].Lines.Any(line => line.Contains("so it stays", StringComparison.Ordinal)));
         await cluster[Third].BarrierAsync();
         Assert.Same(third, cluster.At(Third));
         await cluster.ProduceAllAsync(values, 1);
@@ -208,11 +208,11 @@ public sealed class SnapshotTests
         await cluster.KillAsync(leads);
         Partition wiped = await cluster.WipeAsync(others[1]);
         cluster.Isolate(others[0], isCut: false);
-        await NodeFixture.UntilAsync(() => cluster[others[0]].Hub.IsAlive(others[1]) && cluster[others[1]].Hub.IsAlive(others[0]));
+        await Eventually.TrueAsync(() => cluster[others[0]].Hub.IsAlive(others[1]) && cluster[others[1]].Hub.IsAlive(others[0]));
         await cluster.RestartAsync(leads);
         await cluster.ProduceAllAsync(values, 1);
         await cluster.AllShowAsync(values);
-        await NodeFixture.UntilAsync(() => !wiped.View.IsRecovering);
+        await Eventually.TrueAsync(() => !wiped.View.IsRecovering);
     }
 
     [Fact]

@@ -74,10 +74,10 @@ public sealed class SnapshotTransferTests
             if (isLost) frame[0] ^= 1;
         };
         Partition third = await cluster.RestartAsync(Third);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value > 20);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value > 20);
         using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
         third.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => durable.LogEnd > 20);
+        await Eventually.TrueAsync(() => durable.LogEnd > 20);
         await cluster.KillAsync(Third);
         if (isCaughtUpByEntries) await cluster.KillAsync(leads); // The other node has all records.
         cluster.Isolate(Third);
@@ -89,7 +89,7 @@ public sealed class SnapshotTransferTests
         cluster.Link(leads, Third).Damage = null;
         cluster.Isolate(Third, isCut: false);
         await ProduceAsync(1);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == values.Count);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == values.Count);
         await KnowsAsync(values.Count);
         await cluster.LeadAsync(Third);
         int end = values.Count;
@@ -125,7 +125,7 @@ public sealed class SnapshotTransferTests
         async Task KnowsAsync(long records)
         {
             IReadOnlyList<ProducerSummary> known =
-                await third.Replica.Ask<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance, NodeFixture.Patience);
+                await third.Replica.Ask<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance, Eventually.Timeout);
             Assert.Equal(
                 Enumerable.Range(0, Producers).Select(i => ((long)i + 1, (int)((records - 1 - i) / Producers))),
                 known.OrderBy(producer => producer.ProducerId).Select(producer => (producer.ProducerId, producer.LastSequence)));
@@ -156,7 +156,7 @@ public sealed class SnapshotTransferTests
         Assert.InRange(status.BytesDone, 1, allowed * 2); // Chunks are compressed to half of their size at best.
         // After a pause, the receiver asks again, but only for data that it has not received.
         Assert.InRange(status.BytesTotal, values.Skip(Volatile.Read(ref asked)).Sum(value => value.Length), Lacking * ValueBytes * 2);
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster[Third].Snapshots.All.Any(transfer => !transfer.IsSending && transfer.Peer == leads));
         await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
         await AdvanceUntilAsync(time, () => cluster[leads].Snapshots.All.Count == 0 && cluster[Third].Snapshots.All.Count == 0);
@@ -182,7 +182,7 @@ public sealed class SnapshotTransferTests
         cluster.Isolate(Third, isCut: false);
 
         // Time stands still, so the throttle lets nothing pass.
-        await NodeFixture.UntilAsync(() => cluster.Ids.Any(id => IsInDebt(cluster[id])));
+        await Eventually.TrueAsync(() => cluster.Ids.Any(id => IsInDebt(cluster[id])));
         await cluster.ProduceAllAsync(values, 1);
         Assert.True(third.View.HighWatermark.Value < Lacking);
 
@@ -216,7 +216,7 @@ public sealed class SnapshotTransferTests
             if (step.Part == SnapshotPart.Batches) Interlocked.Increment(ref chunks);
         });
         Partition third = await cluster.RestartAsync(Third);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value >= values.Count);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value >= values.Count);
         Assert.True(chunks > 5 && asked < chunks, $"{asked} questions, {chunks} chunks");
         cluster.Link(Third, leads).Damage = null;
         await cluster.AllShowAsync(values);
@@ -278,8 +278,8 @@ public sealed class SnapshotTransferTests
         Steps steps = new(cluster, follower, leads, point, 1);
         steps.Tell(SnapshotPart.Offer, 0, []);
         steps.Tell(SnapshotPart.Manifest, 5, new SnapshotManifest("another", new KafkaOffset(5), []).Write());
-        await refused.Task.WaitAsync(NodeFixture.Patience);
-        await NodeFixture.UntilAsync(() => cluster[follower].Snapshots.All.Count == 0);
+        await refused.Task.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => cluster[follower].Snapshots.All.Count == 0);
         await cluster.ProduceAllAsync(values, 1);
         await cluster.AllShowAsync(values);
     }
@@ -308,7 +308,7 @@ public sealed class SnapshotTransferTests
         dead.Tell(SnapshotPart.Offer, 0, []);
         dead.Tell(SnapshotPart.Manifest, 5, new SnapshotManifest(ReplicaCluster.ClusterId, new KafkaOffset(5), []).Write());
         dead.Tell(SnapshotPart.Batches, 5, batches);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == 20);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == 20);
 
         // The next leader has the same records, but needs this replica to learn that they are committed.
         SnapshotPoint second = new(tenth.Index, tenth.Term, new KafkaOffset(10), KafkaOffset.Zero);
@@ -317,7 +317,7 @@ public sealed class SnapshotTransferTests
         next.Tell(SnapshotPart.Manifest, 20, new SnapshotManifest(ReplicaCluster.ClusterId, new KafkaOffset(20), []).Write());
         using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
         next.Tell(SnapshotPart.State, 20, state);
-        await NodeFixture.UntilAsync(() => durable.LogEnd == 20);
+        await Eventually.TrueAsync(() => durable.LogEnd == 20);
 
         await cluster.KillAsync(Third);
         third = await cluster.RestartAsync(Third);
@@ -374,7 +374,7 @@ public sealed class SnapshotTransferTests
         return values;
     }
 
-    private static Task AdvanceUntilAsync(HandTime time, Func<bool> condition) => NodeFixture.UntilAsync(() =>
+    private static Task AdvanceUntilAsync(HandTime time, Func<bool> condition) => Eventually.TrueAsync(() =>
     {
         if (condition()) return true;
         time.Advance(TimeSpan.FromMilliseconds(10));
@@ -389,7 +389,7 @@ public sealed class SnapshotTransferTests
     {
         long began = TimeProvider.System.GetTimestamp();
         TimeSpan passed = TimeSpan.Zero;
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             if (condition()) return true;
             TimeSpan more = (TimeProvider.System.GetElapsedTime(began) / 10) - passed;

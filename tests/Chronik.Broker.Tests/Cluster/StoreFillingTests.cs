@@ -41,11 +41,11 @@ public sealed class StoreFillingTests
         Partition leader = await cluster.LeaderAsync();
         await CopiedAsync(leader, 4);
         leader.Replica.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => cluster.Ids.All(id => cluster.At(id).View.Log.LogStartOffset > KafkaOffset.Zero));
+        await Eventually.TrueAsync(() => cluster.Ids.All(id => cluster.At(id).View.Log.LogStartOffset > KafkaOffset.Zero));
         await cluster.CheckpointAsync();
         Partition third = await cluster.WipeAsync(Third);
         await cluster.ProduceAllAsync(values, 1);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == values.Count && !third.View.IsRecovering);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == values.Count && !third.View.IsRecovering);
         Assert.Equal(KafkaOffset.Zero, third.View.LogStartOffset);
         Assert.Equal(leader.View.Log.LogStartOffset, third.View.Log.LogStartOffset);
         Assert.Equal(leader.View.Remote.Ranges, third.View.Remote.Ranges);
@@ -71,12 +71,12 @@ public sealed class StoreFillingTests
         cluster.Isolate(Third, isCut: false);
 
         TokenBucket bucket = cluster[Third].Context.Throttle.Receiving(throttled, Third, third.Name)!;
-        await NodeFixture.UntilAsync(() => bucket.Take(0) > TimeSpan.Zero);
+        await Eventually.TrueAsync(() => bucket.Take(0) > TimeSpan.Zero);
         await cluster.ProduceAllAsync(values, 1);
         Assert.InRange(_store.Calls - before, 1, 2); // The next object is read while the first one waits.
 
         cluster[Third].Metadata.Set(free, new KafkaOffset(2));
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             time.Advance(TimeSpan.FromMilliseconds(10));
             return third.View.HighWatermark.Value == values.Count;
@@ -86,7 +86,7 @@ public sealed class StoreFillingTests
     }
 
     private static Task CopiedAsync(Partition partition, int ranges) =>
-        NodeFixture.UntilAsync(() => partition.View.Remote.Ranges.Count == ranges);
+        Eventually.TrueAsync(() => partition.View.Remote.Ranges.Count == ranges);
 
     private Task<ReplicaCluster> StartAsync(long localRetentionMs, TimeProvider? time = null)
     {

@@ -133,7 +133,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
         from.Send(1);
         await _one.Transport.Shutdown();
         for (int i = 0; i < 51; i++) await to.NextAsync();
-        await to.Received.Completion.WaitAsync(TimeSpan.FromSeconds(30));
+        await to.Received.Completion.WaitAsync(Eventually.Timeout);
         Assert.False(from.Send(2));
     }
 
@@ -143,7 +143,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
         (TransportEnd.End from, _) = await _one.ConnectAsync(_two);
         int port = _two.Address.Port!.Value;
         await _two.DisposeAsync();
-        await from.Received.Completion.WaitAsync(TimeSpan.FromSeconds(30));
+        await from.Received.Completion.WaitAsync(Eventually.Timeout);
         await Assert.ThrowsAsync<InvalidAssociationException>(() => _one.Transport.Associate(_two.Address));
         _two = await TransportEnd.StartAsync($"port = {port}");
         (from, TransportEnd.End to) = await _one.ConnectAsync(_two);
@@ -265,7 +265,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
         Assert.Equal(new NodeDisconnected(closed), await NextAsync());
         Assert.Equal(new NodeEnded(closed), await NextAsync());
 
-        Task<object> NextAsync() => heard.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        Task<object> NextAsync() => heard.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
     }
 
     private const string TooOld =
@@ -316,7 +316,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
         byte[] rest = new byte[1_000];
         try
         {
-            while (await client.Client.ReceiveAsync(rest).WaitAsync(TimeSpan.FromSeconds(30)) > 0) { }
+            while (await client.Client.ReceiveAsync(rest).WaitAsync(Eventually.Timeout) > 0) { }
         }
         catch (SocketException)
         {
@@ -325,7 +325,7 @@ public sealed class PeerTransportTests : IAsyncLifetime
     }
 
     private static Task<string> SaidAsync(TransportEnd end) =>
-        end.Said.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        end.Said.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private sealed class Listener : ReceiveActor
     {

@@ -25,11 +25,11 @@ public sealed class PingTimerTests
         using PingTimer timer = new(() => Interlocked.Increment(ref rounds), () => (0, 0));
         timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
         timer.RunAfter(TimeSpan.FromMilliseconds(1), () => Interlocked.Increment(ref steps));
-        await NodeFixture.UntilAsync(() => Volatile.Read(ref steps) > 0);
+        await Eventually.TrueAsync(() => Volatile.Read(ref steps) > 0);
         Assert.Equal(0, Volatile.Read(ref rounds));
 
         timer.Change(TimeSpan.Zero, TimeSpan.FromMilliseconds(1));
-        await NodeFixture.UntilAsync(() => Volatile.Read(ref rounds) > 5);
+        await Eventually.TrueAsync(() => Volatile.Read(ref rounds) > 5);
         Assert.Equal(1, Volatile.Read(ref steps));
     }
 
@@ -43,7 +43,7 @@ public sealed class PingTimerTests
         TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using PingTimer timer = new(Round, () => pool[Math.Min(looks++, pool.Length - 1)]);
         timer.Change(TimeSpan.Zero, TimeSpan.FromMilliseconds(1));
-        await ended.Task.WaitAsync(NodeFixture.Patience);
+        await ended.Task.WaitAsync(Eventually.Timeout);
         Assert.Equal([1, 2, 3, 4, 5, 6, 7, 10], rounds);
 
         void Round()

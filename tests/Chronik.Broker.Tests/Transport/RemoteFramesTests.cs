@@ -34,7 +34,7 @@ public sealed class RemoteFramesTests : IAsyncLifetime
 
         for (int i = 0; i < Frames; i++)
         {
-            PeerFrame frame = await received.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+            PeerFrame frame = await received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
             Assert.True(FrameFormat.TryOpen(frame.Bytes, out FrameHeader header));
             Assert.Equal(i, header.Sender);
         }
@@ -49,9 +49,9 @@ public sealed class RemoteFramesTests : IAsyncLifetime
         _two.EventStream.Subscribe(_two.ActorOf(Props.Create(() => new Listener(opened))), typeof(AssociatedEvent));
         _two.ActorOf(Props.Create(() => new Echo()), "echo");
         Address there = ((ExtendedActorSystem)_two).Provider.DefaultAddress;
-        object answer = await _one.ActorSelection($"{there}/user/echo").Ask<object>(new Identify("you"), TimeSpan.FromSeconds(30));
+        object answer = await _one.ActorSelection($"{there}/user/echo").Ask<object>(new Identify("you"), Eventually.Timeout);
         Assert.IsType<ActorIdentity>(answer);
-        await opened.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await opened.Task.WaitAsync(Eventually.Timeout);
     }
 
     private static ActorSystem Start() => ActorSystem.Create("chronik", ConfigurationFactory.ParseString("""

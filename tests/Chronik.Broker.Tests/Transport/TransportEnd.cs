@@ -50,7 +50,7 @@ internal sealed class TransportEnd : IAssociationEventListener, IAsyncDisposable
 
     public async Task<End> AcceptedAsync(bool reads = true)
     {
-        End end = await _accepted.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        End end = await _accepted.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
         if (reads) end.Read();
         return end;
     }
@@ -86,7 +86,7 @@ internal sealed class TransportEnd : IAssociationEventListener, IAsyncDisposable
         public bool SendFrame(ActorSystem system, byte[] frame) =>
             Handle.Write(ByteString.CopyFrom([0xE0, .. SideFrames.Offer(system, frame), 0x0E]));
 
-        public async Task<byte[]> NextAsync() => await _received.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+        public async Task<byte[]> NextAsync() => await _received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
         public void Notify(IHandleEvent ev)
         {

@@ -41,13 +41,12 @@ public sealed class ConfluentTests
         second.Subscribe(_topic);
 
         // Members take part in a rebalance only while they poll.
-        using CancellationTokenSource patience = new(Patience);
-        while (first.Assignment.Count != 2 || second.Assignment.Count != 2)
+        await Eventually.TrueAsync(() =>
         {
-            patience.Token.ThrowIfCancellationRequested();
             first.Consume(50);
             second.Consume(50);
-        }
+            return first.Assignment.Count == 2 && second.Assignment.Count == 2;
+        });
 
         Assert.Equal([0, 1, 2, 3], first.Assignment.Concat(second.Assignment).Select(p => p.Partition.Value).Order());
         first.Close();
@@ -61,21 +60,21 @@ public sealed class ConfluentTests
         await admin.CreateTopicsAsync([new TopicSpecification { Name = _topic, NumPartitions = 4 }]);
         await ProduceAsync(20);
         string group = BrokerFixture.NewName("group");
-        using CancellationTokenSource patience = new(Patience);
         List<string> read = [];
         using (IConsumer<string, string> first = Member(group))
         using (IConsumer<string, string> second = Member(group))
         {
-            while (first.Assignment.Count != 2 || second.Assignment.Count != 2 || read.Count < 20)
+            await Eventually.TrueAsync(() =>
             {
-                patience.Token.ThrowIfCancellationRequested();
                 foreach (IConsumer<string, string> member in (IConsumer<string, string>[])[first, second])
                 {
                     if (member.Consume(50) is not { } record) continue;
                     read.Add(record.Message.Value);
                     member.Commit(record);
                 }
-            }
+
+                return first.Assignment.Count == 2 && second.Assignment.Count == 2 && read.Count >= 20;
+            });
 
             Assert.Equal([0, 1, 2, 3], first.Assignment.Concat(second.Assignment).Select(p => p.Partition.Value).Order());
             ConsumerGroupDescription described =
@@ -88,7 +87,7 @@ public sealed class ConfluentTests
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"v{i}").Order(), read.Order());
         await ProduceAsync(1);
         using IConsumer<string, string> third = Member(group);
-        Assert.Equal("v0", third.Consume(patience.Token).Message.Value);
+        Assert.Equal("v0", third.Consume(Patience).Message.Value);
         third.Close();
     }
 

@@ -70,13 +70,13 @@ public sealed class BadInputTests(ITestOutputHelper output)
             4, null, "", ["--seed", "no-such-host.invalid:9192", "--seed", cluster.Nodes[0].Akka, "--bootstrap-expect", "3"]);
         fourth.Start();
         await fourth.ReadyAsync();
-        await Wire.Wait.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await cluster.Client.MetadataAsync()).Brokers.Count == 4, "four brokers are there");
 
         NodeProcess lost = cluster.Add(5, null, "", ["--seed", "no-such-host.invalid:9192", "--bootstrap-expect", "3"]);
         lost.Start();
         const string Said = "nothing is heard of no-such-host.invalid:9192 (";
-        await Wire.Wait.UntilAsync(
+        await Eventually.TrueAsync(
             () => Task.FromResult(lost.Lines.Any(line => line.Contains(Said, StringComparison.Ordinal))),
             "the node says which seed it looks for");
     }
@@ -89,7 +89,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
         NodeProcess fourth = cluster.Add(4, null, "", ["--seed", cluster.Nodes[2].Akka, "--bootstrap-expect", "3"]);
         fourth.Start();
         await fourth.ReadyAsync();
-        await Wire.Wait.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await cluster.Client.MetadataAsync()).Brokers.Count == 4, "four brokers are there");
         foreach (NodeProcess node in cluster.Nodes) node.Kill();
         foreach (NodeProcess node in cluster.Nodes.Reverse())
@@ -100,7 +100,7 @@ public sealed class BadInputTests(ITestOutputHelper output)
 
         foreach (NodeProcess node in cluster.Nodes) await node.ReadyAsync();
         await cluster.Client.CreateTopicAsync("wide", 8, 3);
-        await Wire.Wait.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await cluster.Client.LeadersAsync("wide")).Distinct().Count() == 4, "each node leads");
         Assert.Equal(before, (await cluster.Client.MetadataAsync()).ClusterId);
     }

@@ -1,5 +1,4 @@
 using Chronik.EndToEnd.Tests.Clusters.Processes;
-using Chronik.EndToEnd.Tests.Clusters.Wire;
 
 namespace Chronik.EndToEnd.Tests.Clusters;
 
@@ -14,19 +13,19 @@ public sealed class BootstrapTests
         NodeProcess first = cluster.Nodes[0], second = cluster.Nodes[1], third = cluster.Nodes[2], fourth = cluster.Add(4);
         first.Start();
         second.Start();
-        await Wait.UntilAsync(
+        await Eventually.TrueAsync(
             () => Task.FromResult(second.Lines.Any(line => line.Contains("met 1 at", StringComparison.Ordinal))), "the first two have met");
         first.Kill();
         third.Start();
         fourth.Start();
         foreach (NodeProcess node in (NodeProcess[])[second, third, fourth]) await node.ReadyAsync();
-        await Wait.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await cluster.Client.MetadataAsync()).Brokers.Select(broker => broker.NodeId).Order().SequenceEqual([2, 3, 4]),
             "the three are a cluster");
 
         first.Start();
         await first.ReadyAsync();
-        await Wait.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await cluster.Client.MetadataAsync()).Brokers.Exists(broker => broker.NodeId == 1), "the first has joined it");
     }
 }

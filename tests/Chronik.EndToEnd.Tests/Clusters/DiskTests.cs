@@ -69,7 +69,7 @@ public sealed class DiskTests(ITestOutputHelper output)
                 await Task.Delay(Requirements.Outage); // How long the disk stays full.
                 node.Kill();
                 node.Start(); // The start needs disk space, too.
-                await Wire.Wait.UntilAsync(
+                await Eventually.TrueAsync(
                     () => Task.FromResult(node.Lines.Count(IsReady) == 2), "the node serves although its disk is full");
                 File.Delete(filler);
             });

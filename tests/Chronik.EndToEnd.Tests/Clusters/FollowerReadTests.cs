@@ -133,16 +133,16 @@ public sealed class FollowerReadTests
             Assert.Equal("open", consumer.Consume(patience)?.Message.Value);
 
             // The consumer is sent there when the replica is in sync.
-            Stopwatch waited = Stopwatch.StartNew();
-            while (Metrics.Value(await follower.MetricsAsync(), "chronik_follower_reads_total") < 5)
+            await Eventually.TrueAsync(async () =>
             {
-                Assert.True(waited.Elapsed < patience, "the consumer never came");
+                if (Metrics.Value(await follower.MetricsAsync(), "chronik_follower_reads_total") >= 5) return true;
                 Write(producer, "aborted");
                 producer.AbortTransaction(patience);
                 Write(producer, "committed");
                 producer.CommitTransaction(patience);
                 Assert.Equal("committed", consumer.Consume(patience)?.Message.Value);
-            }
+                return false;
+            }, "the consumer reads from the follower");
         }
         catch (Exception e)
         {
@@ -174,7 +174,7 @@ public sealed class FollowerReadTests
             foreach (NodeProcess reader in readers)
             {
                 // A replica may return nothing while it cannot confirm reads. But any answer must contain all acknowledged values.
-                await Wait.UntilAsync(async () =>
+                await Eventually.TrueAsync(async () =>
                 {
                     (long watermark, bool hasRecords) = await FetchAsync(reader, offset);
                     if (watermark < 0) return false;
@@ -190,7 +190,7 @@ public sealed class FollowerReadTests
     {
         byte[] batch = new RecordBatchBuilder().Add(1_000, null, Encoding.UTF8.GetBytes(value)).Build();
         long offset = -1;
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             foreach (NodeProcess node in reachable)
             {
@@ -216,7 +216,7 @@ public sealed class FollowerReadTests
     private static async Task<(long HighWatermark, bool HasRecords)> AskAsync(NodeProcess node, long offset)
     {
         (long, bool) answer = default;
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             answer = await FetchAsync(node, offset);
             return true;

@@ -56,7 +56,7 @@ public sealed class GroupProtocolTests : IAsyncLifetime
             await WorksAsync(producer, isConsumerGroup: true);
 
             NodeId? coordinator = null;
-            await Wait.UntilAsync(
+            await Eventually.TrueAsync(
                 async () => (coordinator = (await _cluster.Client.CoordinatorAsync(Group))?.Node) is not null, "a coordinator");
             _cluster[coordinator!.Value].Kill();
             Start(GroupProtocol.Classic);
@@ -83,14 +83,14 @@ public sealed class GroupProtocolTests : IAsyncLifetime
     {
         List<DeliveryResult<Null, string>> written = [];
         Member[] running = [.. _members.Where(member => member.IsRunning)];
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             written.AddRange(await Task.WhenAll(Enumerable.Range(0, Partitions).Select(
                 i => producer.ProduceAsync(new Confluent.Kafka.TopicPartition(Topic, i), new Message<Null, string> { Value = "order" }))));
             return running.All(member => _owners.Values.Count(owner => owner == member) == Partitions / running.Length)
                 && await IsConsumerGroupAsync() == isConsumerGroup;
         }, $"{running.Length} members share the partitions");
-        await Wait.UntilAsync(
+        await Eventually.TrueAsync(
             () => Task.FromResult(written.TrueForAll(record => _read.ContainsKey((record.Partition, record.Offset)))),
             "all records are read");
     }

@@ -18,10 +18,10 @@ public sealed class MembersTests(ITestOutputHelper output)
         NodeProcess fourth = scenario.Cluster.Add(4);
         fourth.Start();
         await fourth.ReadyAsync();
-        await Wait.UntilAsync(
+        await Eventually.TrueAsync(
             async () => (await client.MetadataAsync()).Brokers.Exists(broker => broker.NodeId == 4), "the fourth node is registered");
         await AlterAsync(client, await PlanAsync(client, topic => topic == Workload.Topic, replicas => [4, .. replicas.Skip(1)]));
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             MetadataResponse shown = await client.MetadataAsync(Workload.Topic);
             return (await MovingAsync(client)).Topics.Count == 0
@@ -32,7 +32,7 @@ public sealed class MembersTests(ITestOutputHelper output)
         NodeProcess dead = scenario.Cluster.Nodes[2];
         dead.Kill();
         await scenario.ProgressAsync();
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             // Topics are created all the time. This node gets replicas, too, until it counts as down.
             await AlterAsync(client, await PlanAsync(
@@ -41,7 +41,7 @@ public sealed class MembersTests(ITestOutputHelper output)
             UnregisterBrokerResponse answer = await client.AskAnyAsync(new UnregisterBrokerRequest { BrokerId = 3 }, 0);
             return answer.ErrorCode == 0 ? true : throw new RetryException($"{(KafkaError)answer.ErrorCode}: {answer.ErrorMessage}");
         }, "the dead node is forgotten");
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             DescribeQuorumRequest request = new()
             {

@@ -61,7 +61,7 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
 
         Dictionary<int, long> positions = Enumerable.Range(0, Partitions).ToDictionary(i => i, _ => 0L);
         using Reader reader = new(fresh.Client, Topic, i => ends[i], findings);
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             await reader.ReadAsync(positions, 100);
             return positions.All(position => position.Value >= ends[position.Key]);
@@ -70,7 +70,7 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
         findings.AssertNone();
     }
 
-    private static Task UploadedAsync(TestCluster cluster) => Wait.UntilAsync(async () =>
+    private static Task UploadedAsync(TestCluster cluster) => Eventually.TrueAsync(async () =>
     {
         foreach (NodeProcess node in cluster.Nodes)
         {
@@ -83,7 +83,7 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
         return true;
     }, "everything is uploaded");
 
-    private static Task CommitAsync(ClusterClient client, long[] offsets) => Wait.UntilAsync(async () =>
+    private static Task CommitAsync(ClusterClient client, long[] offsets) => Eventually.TrueAsync(async () =>
     {
         if (await client.CoordinatorAsync(Group) is not { } coordinator) return false;
         using Connection connection = await Connection.OpenAsync(coordinator.Address);
@@ -113,7 +113,7 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
     private static async Task<long[]> CommittedAsync(ClusterClient client)
     {
         long[] offsets = [];
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             if (await client.CoordinatorAsync(Group) is not { } coordinator) return false;
             using Connection connection = await Connection.OpenAsync(coordinator.Address);

@@ -27,7 +27,7 @@ public sealed class OperationTests(ITestOutputHelper output)
             NodeProcess fourth = cluster.Add(4);
             fourth.Start();
             await fourth.ReadyAsync();
-            await Wait.UntilAsync(async () =>
+            await Eventually.TrueAsync(async () =>
             {
                 List<MetadataResponse.MetadataResponsePartition> all = await PartitionsAsync(cluster);
                 return all.All(partition => partition.ReplicaNodes.Count == Factor && partition.IsrNodes.Count == Factor)
@@ -38,7 +38,7 @@ public sealed class OperationTests(ITestOutputHelper output)
             output.WriteLine(await ChronikAsync(cluster, "status"));
 
             output.WriteLine(await ChronikAsync(cluster, "drain", "4", "--timeout", "60"));
-            await Wait.UntilAsync(
+            await Eventually.TrueAsync(
                 async () => (await PartitionsAsync(cluster)).TrueForAll(partition => !partition.ReplicaNodes.Contains(4)),
                 "whichever broker is asked knows that node 4 is empty");
             await workload.ProgressAsync();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Chronik.EndToEnd.Tests.Clusters.Processes;
-using Chronik.EndToEnd.Tests.Clusters.Wire;
 using Chronik.EndToEnd.Tests.Clusters.Work;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
@@ -84,7 +83,7 @@ internal sealed class Scenario(TestCluster cluster, Workload workload, ITestOutp
     /// Waits until a node that lost its disk has restored all its replicas, and every leader counts them as in sync. The ISR alone would
     /// not suffice: it may still be from before the loss.
     /// </summary>
-    public Task RecoveredAsync(NodeId node) => Wait.UntilAsync(async () =>
+    public Task RecoveredAsync(NodeId node) => Eventually.TrueAsync(async () =>
     {
         MetadataResponse all = await cluster.Client.AskAnyAsync(new MetadataRequest { Topics = null }, 12);
         List<MetadataResponse.MetadataResponsePartition> here =
@@ -117,7 +116,7 @@ internal sealed class Scenario(TestCluster cluster, Workload workload, ITestOutp
     public async Task<NodeId> CoordinatorAsync()
     {
         NodeId node = NodeId.None;
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             node = (await cluster.Client.CoordinatorAsync(Workload.Group))?.Node ?? NodeId.None;
             return node.IsSome;

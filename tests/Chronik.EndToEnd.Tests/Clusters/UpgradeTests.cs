@@ -48,7 +48,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
             ["cluster", "remove", "3", "--timeout", "60", "--http", cluster.Nodes[0].HttpAddress]);
         output.WriteLine(said);
         Assert.Equal(0, await other.EndedAsync());
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             MetadataResponse all = await cluster.Client.MetadataAsync(Topic);
             return all.Brokers.Select(broker => broker.NodeId).Order().SequenceEqual([1, 2, 4])
@@ -62,7 +62,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         UpdateFeaturesResponse? last = null;
         try
         {
-            await Wait.UntilAsync(async () =>
+            await Eventually.TrueAsync(async () =>
             {
                 last = await RaiseAsync(cluster.Client);
                 if (refusal is null) return last.ErrorCode == 0;
@@ -92,7 +92,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         await UntilRaisedAsync(scenario.Cluster, null);
         foreach (NodeProcess node in nodes)
-            await Wait.UntilAsync(
+            await Eventually.TrueAsync(
                 async () => (await LevelsAsync(new ClusterClient([node.Kafka]))).Finalized == FeatureLevel.Newest,
                 $"node {node.Id} is at the new level");
         await scenario.ProgressAsync();
@@ -115,7 +115,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         node.IsOld = isOld;
         node.Start();
         await node.ReadyAsync();
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             MetadataResponse all = await scenario.Cluster.Client.AskAnyAsync(new MetadataRequest { Topics = null }, 12);
             return all.Topics.SelectMany(topic => topic.Partitions)

@@ -81,14 +81,14 @@ public sealed class KillTests
     private static async Task<bool> HasWrittenDirectlyAsync(BrokerProcess broker)
     {
         using HttpClient http = new();
-        for (int attempt = 0; ; attempt++, await Task.Delay(100))
+        string metrics = await Eventually.SucceedsAsync(async () =>
         {
             // A node builds its metrics a moment after it is ready.
             using HttpResponseMessage answer = await http.GetAsync($"http://127.0.0.1:{broker.HttpPort}/metrics");
-            if (!answer.IsSuccessStatusCode && attempt < 300) continue;
-            string metrics = await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
-            return Regex.IsMatch(metrics, @"^chronik_wal_referenced_bytes_total\S* [1-9]", RegexOptions.Multiline);
-        }
+            if (!answer.IsSuccessStatusCode) throw new RetryException($"/metrics answers {answer.StatusCode}");
+            return await answer.Content.ReadAsStringAsync();
+        });
+        return Regex.IsMatch(metrics, @"^chronik_wal_referenced_bytes_total\S* [1-9]", RegexOptions.Multiline);
     }
 
     /// <summary>The number in each value of a partition, by offset.</summary>

@@ -10,8 +10,6 @@ namespace Chronik.Aspire.Tests;
 
 public sealed class AppHostTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
-
     [Fact]
     public async Task An_application_has_a_working_broker_or_says_how_to_install_its_tool()
     {
@@ -24,14 +22,14 @@ public sealed class AppHostTests
         builder.AddChronik("others").WithCommand("no-chronik");
         builder.Services.AddLogging(logging => logging.AddProvider(log));
         await using DistributedApplication app = builder.Build();
-        using CancellationTokenSource patience = new(Patience);
-        await app.StartAsync(patience.Token);
-        await app.Services.GetRequiredService<ResourceNotificationService>().WaitForResourceHealthyAsync("events", patience.Token);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        await app.StartAsync(timeout.Token);
+        await app.Services.GetRequiredService<ResourceNotificationService>().WaitForResourceHealthyAsync("events", timeout.Token);
 
-        string? servers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(patience.Token);
+        string? servers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(timeout.Token);
         ProducerConfig config = new() { BootstrapServers = servers };
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
-        DeliveryResult<Null, string> written = await producer.ProduceAsync("orders", new() { Value = "tea" }, patience.Token);
+        DeliveryResult<Null, string> written = await producer.ProduceAsync("orders", new() { Value = "tea" }, timeout.Token);
         Assert.Equal(0, written.Offset.Value);
         await log.WaitForAsync("others cannot start: the tool no-chronik is not on the PATH. Install it");
     }

@@ -29,7 +29,7 @@ public sealed class CommandConfigTests : IDisposable
                 ("chronik.admin-password-file", Write("password", "first")),
                 ("chronik.broker.ssl.keystore.location", Write("broker.pem", _authority.Pem(own)))),
             TextWriter.Null);
-        await host.Ready.WaitAsync(TimeSpan.FromSeconds(60));
+        await host.Ready.WaitAsync(Eventually.Timeout);
         string config = Config("first");
         Assert.Equal((0, ""), await RunAsync("topic create orders", config));
         Assert.Equal((0, ""), await RunAsync("group list", config));

@@ -75,11 +75,11 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         using CancellationTokenSource stop = new();
         Task<Answer>[] members =
             [.. Enumerable.Range(0, 2).Select(_ => chronik.RunAsync("consume shared -g pair --follow", stop: stop.Token))];
-        while (!Regex.IsMatch(await chronik.OutputAsync("group describe pair --json"), "\"Stable\".*\"members\":\\[{.*},{"))
-            await Task.Delay(100);
+        await Eventually.GetAsync(
+            () => chronik.OutputAsync("group describe pair --json"), json => Regex.IsMatch(json, "\"Stable\".*\"members\":\\[{.*},{"));
         await chronik.OutputAsync("produce shared -p 0", "left\n");
         await chronik.OutputAsync("produce shared -p 1", "right\n");
-        while ((await chronik.OutputAsync("group describe pair")).Split("\t1\t1\t0\t").Length < 3) await Task.Delay(100);
+        await Eventually.GetAsync(() => chronik.OutputAsync("group describe pair"), rows => rows.Split("\t1\t1\t0\t").Length >= 3);
         await stop.CancelAsync();
         Answer[] answers = await Task.WhenAll(members);
         Assert.Equal(["left\n", "right\n"], answers.Select(answer => answer.Output).Order());
@@ -94,9 +94,9 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         using CancellationTokenSource stop = new();
         Task<Answer>[] members =
             [.. Enumerable.Range(0, 2).Select(_ => chronik.RunAsync("consume narrow -g crowd --follow", stop: stop.Token))];
-        string shown;
-        do shown = (await chronik.RunAsync("group describe crowd", isPerson: true)).Output; // Fails until the first member has joined.
-        while (!shown.Contains("narrow-0", StringComparison.Ordinal) || !shown.Contains("no partition", StringComparison.Ordinal));
+        string shown = await Eventually.GetAsync(
+            async () => (await chronik.RunAsync("group describe crowd", isPerson: true)).Output, // Fails until the first member has joined.
+            text => text.Contains("narrow-0", StringComparison.Ordinal) && text.Contains("no partition", StringComparison.Ordinal));
         Assert.Matches(@"(?m)^MEMBER +READS$", shown);
         Assert.Contains(
             "\"partitions\":[{\"topic\":\"narrow\",\"partition\":0}]", await chronik.OutputAsync("group describe crowd --json"));
@@ -243,15 +243,16 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         await chronik.OutputAsync($"topic create alone -p 3 -r 1 -b {cluster.BootstrapServers}");
         int leader = await cluster.LeaderOfAsync("moved");
         Task<Answer> reading = chronik.RunAsync($"consume moved -f -n 2 -b {cluster.BootstrapServers}");
-        while (cluster.RequestsOf(leader).All(request => request.Api != "Fetch" || request.ClientId != "chronik-cli")) await Task.Delay(10);
+        await Eventually.TrueAsync(() => cluster.RequestsOf(leader).Any(request => request is { Api: "Fetch", ClientId: "chronik-cli" }));
         await cluster.LoseNodeAsync(leader);
         await chronik.OutputAsync($"produce moved -b {cluster.BootstrapServers}", "after\n");
         Assert.Equal(new Answer(0, "before\nafter\n", ""), await reading);
 
         // A partition without a leader does not affect the others.
-        string[] rows;
-        do rows = (await chronik.RunAsync($"topic describe alone --timeout 1 -b {cluster.BootstrapServers}")).Output.Split('\n');
-        while (!rows.Any(row => row.EndsWith("\t-\t-", StringComparison.Ordinal)));
+        Answer described = await Eventually.GetAsync(
+            () => chronik.RunAsync($"topic describe alone --timeout 1 -b {cluster.BootstrapServers}"),
+            answer => answer.Output.Contains("\t-\t-\n", StringComparison.Ordinal));
+        string[] rows = described.Output.Split('\n');
         int led = Array.FindIndex(rows, row => !row.Contains("\t-", StringComparison.Ordinal));
         Assert.Equal(string.Empty, await chronik.OutputAsync($"consume alone -p {led} -b {cluster.BootstrapServers}"));
     }

@@ -14,8 +14,6 @@ public sealed class FailureTests : IDisposable
 {
     private const string Scheduler = """akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly string _data = Directory.CreateTempSubdirectory("shop-").FullName;
     private readonly Channel<int> _tried = Channel.CreateUnbounded<int>();
 
@@ -42,7 +40,7 @@ public sealed class FailureTests : IDisposable
         using IConsumer<string, string> client = new ConsumerBuilder<string, string>(
             new ConsumerConfig { BootstrapServers = shop.Servers, GroupId = "unused" }).Build();
         client.Assign(new TopicPartitionOffset("orders-failed", 0, Offset.Beginning));
-        Message<string, string> failed = client.Consume(Patience).Message;
+        Message<string, string> failed = client.Consume(Eventually.Timeout).Message;
         Assert.Equal(("anna", $$"""{"goods":"tea","count":{{Shipping.Bad}}}"""), (failed.Key, failed.Value));
         Assert.Equal(
             ["chronik.topic=orders", $"chronik.partition={bad.Partition}", $"chronik.offset={bad.Offset}"],
@@ -70,7 +68,7 @@ public sealed class FailureTests : IDisposable
         shop.Services.GetRequiredService<IRequiredActor<ChronikProducer<Order>>>().ActorRef.Tell(
             new Produce<Order>("anna", new Order("tea", 1)), ActorRefs.NoSender);
         Assert.Equal(1, (await shop.OrderAsync("anna", new Order("tea", 2))).Offset); // The answer to the first order would arrive earlier.
-        Assert.Equal(0, await deadLetters.Ask<int>(Counter.Get, Patience));
+        Assert.Equal(0, await deadLetters.Ask<int>(Counter.Get, Eventually.Timeout));
     }
 
     private Task<Shop> OpenAsync(Props orders) => Shop.OpenAsync(_data, o => o.Topics["orders-failed"] = 1, akka => akka
@@ -82,7 +80,7 @@ public sealed class FailureTests : IDisposable
         })
         .WithActors((system, _) => system.ActorOf(Props.Create(() => new Shipping(orders, _tried.Writer)), "shipping")));
 
-    private async Task<int> NextTryAsync() => await _tried.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    private async Task<int> NextTryAsync() => await _tried.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private sealed class Shipping : ReceiveActor
     {

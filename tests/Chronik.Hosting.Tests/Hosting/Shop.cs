@@ -11,8 +11,6 @@ public sealed record Order(string Goods, int Count);
 /// <summary>An application with a broker beside its actors. One actor passes on the records that it gets.</summary>
 internal sealed class Shop : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly IHost _host;
     private readonly Orders _orders = new();
 
@@ -63,7 +61,7 @@ internal sealed class Shop : IAsyncDisposable
 
     public Task<Produced> OrderAsync(string? customer, Order? order) =>
         Services.GetRequiredService<IRequiredActor<ChronikProducer<Order>>>().ActorRef
-            .Ask<Produced>(new Produce<Order>(customer, order), Patience);
+            .Ask<Produced>(new Produce<Order>(customer, order), Eventually.Timeout);
 
     public void Subscribe(string group) =>
         Services.GetRequiredService<ActorSystem>().ActorOf(Props.Create(() => new Taker(_orders, group)), group);
@@ -71,15 +69,15 @@ internal sealed class Shop : IAsyncDisposable
     /// <summary>The next record of the application's actor.</summary>
     public async Task<object> NextAsync()
     {
-        using CancellationTokenSource patience = new(Patience);
-        return await _orders.Reader.ReadAsync(patience.Token);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        return await _orders.Reader.ReadAsync(timeout.Token);
     }
 
     /// <summary>Waits for the next record without taking it.</summary>
     public async Task<Shop> PeekAsync()
     {
-        using CancellationTokenSource patience = new(Patience);
-        await _orders.Reader.WaitToReadAsync(patience.Token);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        await _orders.Reader.WaitToReadAsync(timeout.Token);
         return this;
     }
 
@@ -127,8 +125,8 @@ internal sealed class KeptLog : ILoggerProvider, ILogger
     /// <summary>Waits for a log line with this text, after the previous awaited line.</summary>
     public async Task WaitForAsync(string text)
     {
-        using CancellationTokenSource patience = new(TimeSpan.FromSeconds(30));
-        while (!(await _new.Reader.ReadAsync(patience.Token)).Contains(text, StringComparison.Ordinal)) ;
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        while (!(await _new.Reader.ReadAsync(timeout.Token)).Contains(text, StringComparison.Ordinal)) ;
     }
 
     public ILogger CreateLogger(string categoryName) => this;

@@ -46,12 +46,12 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
         using (IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = shop.Servers, TransactionalId = "shop" }).Build())
         {
-            producer.InitTransactions(TimeSpan.FromSeconds(30));
+            producer.InitTransactions(Eventually.Timeout);
             foreach (string goods in (string[])["nothing", "cups", "nothing", "milk"])
             {
                 producer.BeginTransaction();
                 producer.Produce(new TopicPartition("orders", 0), new Message<Null, string> { Value = $$"""{"goods":"{{goods}}"}""" });
-                producer.Flush(TimeSpan.FromSeconds(30));
+                producer.Flush(Eventually.Timeout);
                 if (goods == "nothing") producer.AbortTransaction();
                 else producer.CommitTransaction();
             }
@@ -96,14 +96,17 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
             AutoOffsetReset = AutoOffsetReset.Earliest,
         }).Build();
         client.Subscribe("orders");
-        while (client.Assignment.Count == 0) client.Consume(TimeSpan.FromMilliseconds(100));
+        await Eventually.TrueAsync(() =>
+        {
+            client.Consume(TimeSpan.Zero); // The client joins only while it polls.
+            return client.Assignment.Count > 0;
+        });
         for (int n = 0; n < 20; n++) await shop.OrderAsync($"customer {n}", new Order("tea", n));
-        TimeSpan patience = TimeSpan.FromSeconds(30);
-        long own = client.Assignment.Sum(partition => client.QueryWatermarkOffsets(partition, patience).High.Value);
+        long own = client.Assignment.Sum(partition => client.QueryWatermarkOffsets(partition, Eventually.Timeout).High.Value);
         Assert.InRange(own, 1, 19);
         List<int> got = [];
         while (got.Count < own)
-            got.Add(JsonDocument.Parse(client.Consume(patience).Message.Value).RootElement.GetProperty("count").GetInt32());
+            got.Add(JsonDocument.Parse(client.Consume(Eventually.Timeout).Message.Value).RootElement.GetProperty("count").GetInt32());
         while (got.Count < 20) got.Add(Assert.IsType<Received<Order>>(await shop.NextAsync()).Value!.Count);
         Assert.Equal(Enumerable.Range(0, 20), got.Order());
         client.Close();
@@ -155,13 +158,13 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
             await connection.AskAsync(new ApiVersionsRequest(), version: 0);
             waiting = connection.AskAsync(new FetchRequest
             {
-                MaxWaitMs = 60_000,
+                MaxWaitMs = 600_000,
                 MinBytes = 1,
                 Topics = [new() { Topic = "orders", Partitions = [new() { Partition = 0, PartitionMaxBytes = 1000 }] }],
             }, version: 12);
         }
 
-        await Assert.ThrowsAnyAsync<IOException>(() => waiting.WaitAsync(TimeSpan.FromSeconds(30)));
+        await Assert.ThrowsAnyAsync<IOException>(() => waiting.WaitAsync(Eventually.Timeout));
     }
 
     [Fact]

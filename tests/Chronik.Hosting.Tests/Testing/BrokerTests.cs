@@ -8,8 +8,6 @@ namespace Chronik.Testing.Tests;
 
 public sealed class BrokerTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task A_client_writes_and_reads_and_the_broker_lists_its_requests()
     {
@@ -33,8 +31,8 @@ public sealed class BrokerTests(ITestOutputHelper output)
         }).Build())
         {
             consumer.Subscribe("orders");
-            Assert.Equal("tea", consumer.Consume(Patience).Message.Value);
-            Assert.Equal("cups", consumer.Consume(Patience).Message.Value);
+            Assert.Equal("tea", consumer.Consume(Eventually.Timeout).Message.Value);
+            Assert.Equal("cups", consumer.Consume(Eventually.Timeout).Message.Value);
             consumer.Close();
         }
 
@@ -99,9 +97,9 @@ public sealed class BrokerTests(ITestOutputHelper output)
         {
             while (true) await broker.ProduceAsync("orders", null, "x");
         });
-        while (broker.Requests.Count < 3) await Task.Delay(1);
+        await Eventually.TrueAsync(() => broker.Requests.Count >= 3);
         await broker.DisposeAsync();
-        ObjectDisposedException lost = await Assert.ThrowsAsync<ObjectDisposedException>(() => sends.WaitAsync(Patience));
+        ObjectDisposedException lost = await Assert.ThrowsAsync<ObjectDisposedException>(() => sends.WaitAsync(Eventually.Timeout));
         Assert.Contains("await every send", lost.Message, StringComparison.Ordinal);
     }
 

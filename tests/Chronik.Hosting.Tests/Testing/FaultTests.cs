@@ -48,8 +48,7 @@ public sealed class FaultTests(ITestOutputHelper output)
         int old = await cluster.LeaderOfAsync("orders");
         int[] others = [.. Enumerable.Range(1, 3).Where(node => node != old)];
         foreach (int other in others) cluster.CutLink(old, other);
-        int leader;
-        while ((leader = await cluster.LeaderOfAsync("orders")) == old) await Task.Delay(10);
+        int leader = await Eventually.GetAsync(() => cluster.LeaderOfAsync("orders"), node => node != old);
         Assert.Equal(1, await cluster.ProduceAsync("orders", null, "meanwhile"));
 
         foreach (int other in others) cluster.MendLink(old, other);

@@ -20,7 +20,7 @@ public sealed class FixtureTests(LoggedFixture fixture, ITestOutputHelper output
 
         // The broker writes its log a moment later.
         string created = $"topic {topic} was created with 1 partitions";
-        while (!fixture.Lines.Any(line => line.EndsWith(created, StringComparison.Ordinal))) await Task.Yield();
+        await Eventually.TrueAsync(() => fixture.Lines.Any(line => line.EndsWith(created, StringComparison.Ordinal)));
         Dispose(true); // As xunit does after the test.
         string[] lines = Output().Split('\n', StringSplitOptions.TrimEntries);
         Assert.Single(lines, line => line.EndsWith(created, StringComparison.Ordinal));

@@ -7,8 +7,6 @@ namespace Chronik.Testing.Tests;
 /// <summary>Brokers of tests check passwords, certificates and rights.</summary>
 public sealed class SecurityTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Theory]
     [InlineData(SaslMechanism.ScramSha512, false)]
     [InlineData(SaslMechanism.ScramSha256, true)]
@@ -161,11 +159,12 @@ public sealed class SecurityTests(ITestOutputHelper output)
         using IAdminClient client = new AdminClientBuilder(config).SetErrorHandler((_, error) => result.TrySetResult(error)).Build();
         Task asked = Task.Run(async () =>
         {
-            DescribeClusterResult cluster = await client.DescribeClusterAsync(new DescribeClusterOptions { RequestTimeout = Patience });
+            DescribeClusterOptions options = new() { RequestTimeout = Eventually.Timeout };
+            DescribeClusterResult cluster = await client.DescribeClusterAsync(options);
             if (cluster.Nodes.Count > 0) result.TrySetResult(null);
         });
         _ = asked.ContinueWith(failed => result.TrySetException(failed.Exception!), TaskContinuationOptions.OnlyOnFaulted);
-        return await result.Task.WaitAsync(Patience);
+        return await result.Task.WaitAsync(Eventually.Timeout);
     }
 
     private Task<ChronikBroker> StartAsync(Action<ChronikBrokerOptions> configure) => ChronikBroker.StartAsync(o =>

@@ -4,8 +4,6 @@ namespace Chronik.Testing.Tests;
 
 public sealed class TimeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task Records_are_deleted_when_their_retention_is_over()
     {
@@ -17,9 +15,9 @@ public sealed class TimeTests
         TopicPartition partition = new("orders", 0);
         broker.AdvanceTime(TimeSpan.FromHours(23));
         await Task.Delay(200);
-        Assert.Equal(0, consumer.QueryWatermarkOffsets(partition, Patience).Low.Value);
+        Assert.Equal(0, consumer.QueryWatermarkOffsets(partition, Eventually.Timeout).Low.Value);
         broker.AdvanceTime(TimeSpan.FromHours(2));
-        await UntilAsync(() => consumer.QueryWatermarkOffsets(partition, Patience).Low.Value == 3);
+        await Eventually.TrueAsync(() => consumer.QueryWatermarkOffsets(partition, Eventually.Timeout).Low.Value == 3);
     }
 
     [Fact]
@@ -30,14 +28,14 @@ public sealed class TimeTests
         await broker.ProduceAsync("orders", null, "tea");
         IConsumer<Ignore, string> lost = new ConsumerBuilder<Ignore, string>(Config(broker, "lost")).Build();
         lost.Subscribe("orders");
-        Assert.Equal("tea", lost.Consume(Patience).Message.Value);
+        Assert.Equal("tea", lost.Consume(Eventually.Timeout).Message.Value);
 
         // It does not commit, and its next heartbeat is an hour away.
         using IConsumer<Ignore, string> next = new ConsumerBuilder<Ignore, string>(Config(broker, "next")).Build();
         next.Subscribe("orders");
         Assert.Null(next.Consume(TimeSpan.FromSeconds(2)));
         broker.AdvanceTime(TimeSpan.FromMinutes(31));
-        Assert.Equal("tea", next.Consume(Patience).Message.Value);
+        Assert.Equal("tea", next.Consume(Eventually.Timeout).Message.Value);
         lost.Dispose();
     }
 
@@ -52,7 +50,7 @@ public sealed class TimeTests
             TransactionalId = "shop",
             TransactionTimeoutMs = 600_000,
         }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(Eventually.Timeout);
         producer.BeginTransaction();
         await producer.ProduceAsync("orders", new Message<Null, string> { Value = "tea" });
         await broker.ProduceAsync("orders", null, "cups");
@@ -62,8 +60,8 @@ public sealed class TimeTests
         consumer.Assign(new TopicPartitionOffset("orders", 0, Offset.Beginning));
         Assert.Null(consumer.Consume(TimeSpan.FromSeconds(1)));
         broker.AdvanceTime(TimeSpan.FromMinutes(11));
-        Assert.Equal("cups", consumer.Consume(Patience).Message.Value);
-        Assert.Throws<KafkaException>(() => producer.CommitTransaction(Patience));
+        Assert.Equal("cups", consumer.Consume(Eventually.Timeout).Message.Value);
+        Assert.Throws<KafkaException>(() => producer.CommitTransaction(Eventually.Timeout));
     }
 
     private static ConsumerConfig Config(ChronikBroker broker, string client) => new()
@@ -77,10 +75,4 @@ public sealed class TimeTests
         HeartbeatIntervalMs = 1_700_000,
         MaxPollIntervalMs = 1_800_000,
     };
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        for (long began = TimeProvider.System.GetTimestamp(); !condition(); await Task.Delay(20))
-            if (TimeProvider.System.GetElapsedTime(began) > Patience) throw new TimeoutException("what was waited for did not come");
-    }
 }

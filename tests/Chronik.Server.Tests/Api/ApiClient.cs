@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 
@@ -34,12 +35,9 @@ internal sealed class ApiClient : IDisposable
     public Task<JsonElement> GetAsync(string path) => CallAsync("GET", path);
 
     /// <summary>Asks until the answer meets a condition, and returns that answer.</summary>
-    public async Task<JsonElement> UntilAsync(string path, Func<JsonElement, bool> condition)
-    {
-        JsonElement answer = default;
-        await TestCluster.UntilAsync(async () => condition(answer = await GetAsync(path)));
-        return answer;
-    }
+    public Task<JsonElement> UntilAsync(
+        string path, Func<JsonElement, bool> condition, [CallerArgumentExpression(nameof(condition))] string source = "") =>
+        Eventually.GetAsync(() => GetAsync(path), condition, $"GET {path} meets {source}");
 
     /// <summary>Sends a request that must be refused. Returns the reason.</summary>
     public async Task<string> RefusedAsync(
@@ -64,32 +62,28 @@ internal sealed class ApiClient : IDisposable
     }
 
     /// <summary>Loads the console's page until it brings these answers along. A busy broker leaves out those that are late.</summary>
-    public async Task<JsonElement> FirstAnswersAsync(params string[] addresses)
+    public Task<JsonElement> FirstAnswersAsync(params string[] addresses)
     {
-        using CancellationTokenSource patience = new(TestCluster.Patience);
-        while (true)
+        return Eventually.GetAsync(AnswersAsync, answers => addresses.All(address => answers.TryGetProperty(address, out _)));
+
+        async Task<JsonElement> AnswersAsync()
         {
-            string page = await Http.GetStringAsync("/", patience.Token);
-            JsonElement answers = JsonElement.Parse(page.Split("type=\"application/json\">")[1].Split("</script>")[0]);
-            if (addresses.All(address => answers.TryGetProperty(address, out _))) return answers;
+            string page = await Http.GetStringAsync("/");
+            return JsonElement.Parse(page.Split("type=\"application/json\">")[1].Split("</script>")[0]);
         }
     }
 
     public void Dispose() => Http.Dispose();
 
-    private async Task<string> TextAsync(string method, string path, object? body)
+    private Task<string> TextAsync(string method, string path, object? body) => Eventually.SucceedsAsync(async () =>
     {
-        string text = "";
-        await TestCluster.UntilAsync(async () =>
-        {
-            using HttpResponseMessage response = await SendAsync(method, path, body);
-            text = await response.Content.ReadAsStringAsync();
-            if (method == "GET" && response.StatusCode == HttpStatusCode.ServiceUnavailable) return false;
-            Assert.True(response.IsSuccessStatusCode, $"{method} {path}: {response.StatusCode} {text}");
-            return true;
-        });
+        using HttpResponseMessage response = await SendAsync(method, path, body);
+        string text = await response.Content.ReadAsStringAsync();
+        string answer = $"{method} {path}: {response.StatusCode} {text}";
+        if (method == "GET" && response.StatusCode == HttpStatusCode.ServiceUnavailable) throw new RetryException(answer);
+        Assert.True(response.IsSuccessStatusCode, answer);
         return text;
-    }
+    });
 }
 
 /// <summary>Reads JSON by paths such as rows.0.name.</summary>

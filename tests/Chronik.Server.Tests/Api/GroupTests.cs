@@ -34,7 +34,7 @@ public sealed class GroupTests(ConsoleBroker broker)
         Assert.Contains(
             "has members", await Api.RefusedAsync(HttpStatusCode.Conflict, "POST", "groups/handover/reset", new { to = "end" }));
 
-        Task BeatAsync(string member, Func<JsonElement, bool> until) => TestCluster.UntilAsync(async () =>
+        Task BeatAsync(string member, Func<JsonElement, bool> until) => Eventually.TrueAsync(async () =>
         {
             ConsumerGroupHeartbeatRequest beat = new()
             {
@@ -75,7 +75,7 @@ public sealed class GroupTests(ConsoleBroker broker)
         await broker.CreateAsync("jobs");
         await broker.WriteAsync("jobs", Record(null, "old"));
         int epoch = 0;
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             epoch = (await BeatAsync(epoch)).MemberEpoch;
             return (await Api.GetAsync("groups/workers")).Texts("kind", "members.0.reads", "lag") == "share jobs 0 0";
@@ -108,7 +108,7 @@ public sealed class GroupTests(ConsoleBroker broker)
             StandbyTasks = [],
             WarmupTasks = [],
         };
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             beat.MemberEpoch = (await broker.AskAsync("counting", beat, 0, answer => answer.ErrorCode)).MemberEpoch;
             beat.Topology = null;

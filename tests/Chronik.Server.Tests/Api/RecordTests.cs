@@ -88,7 +88,7 @@ public sealed class RecordTests(ConsoleBroker broker)
         await broker.CreateAsync("ledger");
         ProducerConfig config = new() { BootstrapServers = $"{broker.Host.KafkaEndpoints[0]}", TransactionalId = "ledger" };
         using IProducer<string, string?> producer = new ProducerBuilder<string, string?>(config).SetLogHandler((_, _) => { }).Build();
-        producer.InitTransactions(TestCluster.Patience);
+        producer.InitTransactions(Eventually.Timeout);
         foreach ((string key, Action? end) in ((string, Action?)[])
             [("kept", producer.CommitTransaction), ("undone", producer.AbortTransaction), ("open", null)])
         {

@@ -48,7 +48,7 @@ public sealed class RightsTests(ConsoleBroker shared)
         [
             Rule(AclResourceType.Topic, "open", AclOperation.Read), Rule(AclResourceType.Topic, "seen", AclOperation.Describe),
             Rule(AclResourceType.Group, "hers", AclOperation.Read),
-        ]), TestCluster.Patience);
+        ]), Eventually.Timeout);
         Assert.Equal(["open -", "seen -"], (await alice.GetAsync("topics")).Items("rows").Select(row => row.Texts("name", "bytes")));
         Assert.Equal("-1 1", (await alice.GetAsync("topics/seen/partitions")).Texts("rows.0.led.size", "rows.0.led.end"));
         Assert.Single((await alice.SearchAsync("open")).Records);
@@ -68,7 +68,7 @@ public sealed class RightsTests(ConsoleBroker shared)
             "Read on topic seen", await alice.RefusedAsync(HttpStatusCode.Forbidden, "POST", "groups/hers/reset", new { to = "end" }));
         await alice.CallAsync("POST", "groups/hers/reset", new { to = "end", topic = "open" });
         await broker.Host.Node.SubmitAsync(
-            new AlterQuotas([new QuotaAlteration([new("user", "alice")], [new("producer_byte_rate", 2048)])]), TestCluster.Patience);
+            new AlterQuotas([new QuotaAlteration([new("user", "alice")], [new("producer_byte_rate", 2048)])]), Eventually.Timeout);
         Assert.Equal("on 3 User:admin", (await admin.GetAsync("rights")).Texts("mode", "total", "superUsers.0"));
         Assert.Equal("alice 2048", (await admin.GetAsync("quotas")).Texts("rows.0.user", "rows.0.limits.producer_byte_rate"));
         JsonElement first = await alice.FirstAnswersAsync(LargestTopics, "groups?order=lag&limit=5");
@@ -78,7 +78,7 @@ public sealed class RightsTests(ConsoleBroker shared)
 
         // Describe on the cluster opens the operators' lists, but not the topics in them.
         await broker.Host.Node.SubmitAsync(
-            new CreateAcls([Rule(AclResourceType.Cluster, AclRule.ClusterName, AclOperation.Describe)]), TestCluster.Patience);
+            new CreateAcls([Rule(AclResourceType.Cluster, AclRule.ClusterName, AclOperation.Describe)]), Eventually.Timeout);
         foreach (string path in (string[])["partitions?order=size", "/page/partitions", "/page/groups"])
             Assert.DoesNotMatch("secret|\"total\":0", (await alice.GetAsync(path)).GetRawText());
 

@@ -21,22 +21,22 @@ public sealed class DiscoveryTests
             [("chronik.discovery", KnotServer.Name), ("chronik.discovery-dns", $"{dns.Endpoint}")];
         for (int id = 1; id <= 3; id++)
             await cluster.BeginAsync(id, 3, id == 1 ? log : null, more: discovery);
-        await TestCluster.UntilAsync(() => Log().Contains("Non-Existent Domain", StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => Log().Contains("Non-Existent Domain", StringComparison.Ordinal));
         Assert.All(cluster.Hosts, host => Assert.False(host.Ready.IsCompleted));
 
         string[] nodes = [.. cluster.Hosts.Select(host => $"127.0.0.1:{host.AkkaPort}")];
         await dns.SetAsync(nodes[0], nodes[1]); // The third node finds the others.
-        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(TestCluster.Patience);
-        await TestCluster.UntilAsync(() => cluster[1].Node!.Metadata.LiveCount == 3);
+        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => cluster[1].Node!.Metadata.LiveCount == 3);
 
         // Another node knows only the third one. The others stay, although DNS no longer names them.
         await dns.SetAsync(nodes[2]);
         ChronikHost fourth = await cluster.BeginAsync(9, 3, more: discovery);
-        await fourth.Ready.WaitAsync(TestCluster.Patience);
-        await TestCluster.UntilAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 4));
-        await TestCluster.UntilAsync(() => Log().Contains($"DNS names {nodes[2]}", StringComparison.Ordinal));
+        await fourth.Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 4));
+        await Eventually.TrueAsync(() => Log().Contains($"DNS names {nodes[2]}", StringComparison.Ordinal));
         await dns.SetAsync();
-        await TestCluster.UntilAsync(() => Log().Contains($"the last answer, {nodes[2]}", StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => Log().Contains($"the last answer, {nodes[2]}", StringComparison.Ordinal));
         Assert.Equal(4, cluster[1].Node!.Metadata.LiveCount);
 
         string Log()

@@ -44,7 +44,7 @@ internal sealed class KnotServer : IDisposable
     public async Task SetAsync(params string[] nodes)
     {
         Write(nodes);
-        await TestCluster.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             if (_process.HasExited) throw new InvalidOperationException($"knotd at {Endpoint} has ended with code {_process.ExitCode}");
             using Process reload = Start("knotc", "-c", Configuration, "-b", "zone-reload", "c1.test");

@@ -48,7 +48,7 @@ public sealed class BearerTests : IDisposable
         };
         using IAdminClient admin = new AdminClientBuilder(config).SetOAuthBearerTokenRefreshHandler((client, _) =>
             client.OAuthBearerSetToken(token, DateTimeOffset.UtcNow.AddMinutes(5).ToUnixTimeMilliseconds(), "dave")).Build();
-        Assert.NotEmpty(admin.GetMetadata(TimeSpan.FromSeconds(60)).Brokers);
+        Assert.NotEmpty(admin.GetMetadata(Eventually.Timeout).Brokers);
         Assert.Contains("User:dave logged in from 127.0.0.1 with OAUTHBEARER", broker.Log, StringComparison.Ordinal);
         Assert.DoesNotContain(token[..20], broker.Log, StringComparison.Ordinal);
     }

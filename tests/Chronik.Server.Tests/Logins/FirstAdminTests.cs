@@ -34,7 +34,7 @@ public sealed class FirstAdminTests
                 SaslUsername = "admin",
                 SaslPassword = "first p4ssword",
             }).Build();
-            return admin.GetMetadata(TimeSpan.FromSeconds(60)).Brokers;
+            return admin.GetMetadata(Eventually.Timeout).Brokers;
         }
     }
 

@@ -20,7 +20,7 @@ public sealed class HttpLoginTests
             new CreateAcls([new AclRule(
                 AclResourceType.Cluster, AclRule.ClusterName, AclPatternType.Literal, "User:prometheus", AclRule.AnyName,
                 AclOperation.Describe, AclPermission.Allow)]),
-            TestCluster.Patience);
+            Eventually.Timeout);
         Assert.Equal(HttpStatusCode.OK, await AskAsync(HttpMethod.Get, "/health/ready", null));
         Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Get, "/cluster/status", null));
         Assert.Equal(HttpStatusCode.Unauthorized, await AskAsync(HttpMethod.Get, "/", "admin:wrong"));

@@ -9,8 +9,6 @@ namespace Chronik.Server.Tests.Logins;
 /// <summary>A broker where clients log in, and its folder.</summary>
 internal sealed class LoginHost : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-logins-").FullName;
     private readonly StringWriter _log = new();
     private ChronikHost? _host;
@@ -56,7 +54,7 @@ internal sealed class LoginHost : IAsyncDisposable
             .. more,
         ];
         _host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log));
-        await _host.Ready.WaitAsync(Patience);
+        await _host.Ready.WaitAsync(Eventually.Timeout);
     }
 
     /// <summary>Gives a user a password, as AlterUserScramCredentials does.</summary>
@@ -70,7 +68,7 @@ internal sealed class LoginHost : IAsyncDisposable
         {
             ScramCredential credential = Scram.CredentialOf(mechanism, password, RandomNumberGenerator.GetBytes(16));
             ItemResult result = Assert.Single(await host.Node!.SubmitAsync(
-                new AlterCredentials([new CredentialChange(new ScramUser(name, mechanism), credential)]), Patience));
+                new AlterCredentials([new CredentialChange(new ScramUser(name, mechanism), credential)]), Eventually.Timeout));
             Assert.Equal(KafkaError.None, result.Error);
         }
     }

@@ -32,7 +32,7 @@ public sealed class LoginTests
         ConsumerConfig consuming = new(config) { GroupId = "g", AutoOffsetReset = AutoOffsetReset.Earliest };
         using IConsumer<string, string> consumer = new ConsumerBuilder<string, string>(consuming).Build();
         consumer.Subscribe("t");
-        Assert.Equal("v", consumer.Consume(TimeSpan.FromSeconds(60)).Message.Value);
+        Assert.Equal("v", consumer.Consume(Eventually.Timeout).Message.Value);
         consumer.Close();
         Assert.Contains("User:alice logged in from 127.0.0.1 with ", broker.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("s3cr", broker.Log, StringComparison.Ordinal);
@@ -53,9 +53,9 @@ public sealed class LoginTests
             {
                 if (error.Code is ErrorCode.Local_Authentication or ErrorCode.Local_UnsupportedFeature) refused.TrySetResult(error);
             }).Build();
-        Error error = await refused.Task.WaitAsync(TimeSpan.FromSeconds(60));
+        Error error = await refused.Task.WaitAsync(Eventually.Timeout);
         Assert.DoesNotContain("unknown, or", error.Reason, StringComparison.Ordinal);
-        await TestCluster.UntilAsync(() => broker.Log.Contains(reason, StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => broker.Log.Contains(reason, StringComparison.Ordinal));
         Assert.DoesNotContain("right", broker.Log, StringComparison.Ordinal);
     }
 

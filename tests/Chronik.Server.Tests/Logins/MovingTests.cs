@@ -36,7 +36,7 @@ public sealed class MovingTests : IDisposable
         await RollAsync(Both);
         ScramCredential credential = Scram.CredentialOf(ScramMechanism.Sha512, "first", "a salt of this test"u8);
         await cluster[1].Node!.SubmitAsync(
-            new AlterCredentials([new CredentialChange(new ScramUser("admin", ScramMechanism.Sha512), credential)]), TestCluster.Patience);
+            new AlterCredentials([new CredentialChange(new ScramUser("admin", ScramMechanism.Sha512), credential)]), Eventually.Timeout);
         await RollAsync(Both, ("chronik.kafka.acls", "log"), Admin, ("chronik.cluster.tls", "accept"));
         foreach (ChronikHost host in cluster.Hosts)
         {
@@ -55,14 +55,14 @@ public sealed class MovingTests : IDisposable
             {
                 await cluster.StopAsync(id);
                 ChronikHost again = await cluster.BeginAsync(id, Nodes, more: [.. certificates, .. settings]);
-                await again.Ready.WaitAsync(TestCluster.Patience);
-                await TestCluster.UntilAsync(
+                await again.Ready.WaitAsync(Eventually.Timeout);
+                await Eventually.TrueAsync(
                     () => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == Nodes && host.Node.Controller.IsSome));
             }
         }
 
         // The client finds the leader at an address of its own listener.
-        async Task ProduceAsync(ChronikHost host, bool logsIn, int listener) => await TestCluster.UntilAsync(async () =>
+        async Task ProduceAsync(ChronikHost host, bool logsIn, int listener) => await Eventually.TrueAsync(async () =>
         {
             using KafkaClient client = await ConnectAsync(host.KafkaEndpoints[listener], logsIn);
             MetadataResponse metadata = await client.CallAsync(new MetadataRequest { Topics = [new() { Name = "t" }] }, 9);

@@ -29,7 +29,7 @@ public sealed class NodeLoginTests
         await LoginHost.AddUserAsync(cluster[1], "writer", "w");
         await LoginHost.AddUserAsync(cluster[1], "reader", "r");
         await cluster[1].Node!.SubmitAsync(
-            new CreateAcls([Rule("User:writer", AclOperation.Write), Rule("User:reader", AclOperation.Read)]), TestCluster.Patience);
+            new CreateAcls([Rule("User:writer", AclOperation.Write), Rule("User:reader", AclOperation.Read)]), Eventually.Timeout);
 
         // One of the partitions is on the other node, where the forwarding node is a super user.
         foreach ((string user, string key, KafkaError expected) in ((string, string, KafkaError)[])
@@ -40,7 +40,7 @@ public sealed class NodeLoginTests
             for (int partition = 0; partition < 2; partition++)
             {
                 KafkaError error = KafkaError.None;
-                await TestCluster.UntilAsync(async () =>
+                await Eventually.TrueAsync(async () =>
                 {
                     ProduceRequest produce = KafkaClient.Produce("t", KafkaClient.Batch("a"), partition: partition);
                     error = (KafkaError)(await client.CallAsync(produce, 9)).Responses[0].PartitionResponses[0].ErrorCode;

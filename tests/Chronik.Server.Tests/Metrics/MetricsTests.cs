@@ -19,7 +19,6 @@ public sealed class MetricsTests
 {
     internal const string Page = "docs/metrics.md";
     private const string Head = "| metric | kind | labels | unit | meaning |\n|---|---|---|---|---|\n";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <summary>Names that dashboards rely on; they must never change.</summary>
     private static readonly string[] Promised =
@@ -78,16 +77,16 @@ public sealed class MetricsTests
         await using (ChronikHost host = await ChronikHost.StartAsync(Alone(), TextWriter.Null, disk))
         {
             recorder.Observe();
-            await host.Ready.WaitAsync(Patience);
+            await host.Ready.WaitAsync(Eventually.Timeout);
             recorder.Observe();
             disk.Free = 1 << 20;
-            await TestCluster.UntilAsync(() => host.Remark is not null);
+            await Eventually.TrueAsync(() => host.Remark is not null);
             recorder.Observe();
             disk.Free = 1 << 30;
-            await TestCluster.UntilAsync(() => host.Remark is null);
+            await Eventually.TrueAsync(() => host.Remark is null);
             disk.SyncTime = TimeSpan.FromMilliseconds(100);
             Task created = CreateAsync(host, "alone", replicas: 1);
-            await TestCluster.UntilAsync(() =>
+            await Eventually.TrueAsync(() =>
             {
                 recorder.Observe(); // While a write is on its way to the disk.
                 return created.IsCompleted;
@@ -95,7 +94,7 @@ public sealed class MetricsTests
             await created;
             disk.SyncTime = TimeSpan.Zero;
             disk.Fault = (_, operation, _) => operation == DiskOperation.Sync ? new IOException("no luck") : null;
-            await TestCluster.UntilAsync(async () =>
+            await Eventually.TrueAsync(async () =>
             {
                 await Record.ExceptionAsync(() => CreateAsync(host, "another", replicas: 1));
                 recorder.Observe();
@@ -112,7 +111,7 @@ public sealed class MetricsTests
         await TestCluster.CreateTopicAsync(
             cluster[1].Node!, "strict", partitions: 1, replicas: 3, KeyValuePair.Create<string, string?>("min.insync.replicas", "3"));
         TopicId topic = cluster[1].Node!.Metadata.Topics["t"].Id;
-        await TestCluster.UntilAsync(() => cluster.Hosts.All(host => host.Node!.Locate(topic, 0)!.Leader.IsSome));
+        await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Locate(topic, 0)!.Leader.IsSome));
         ChronikHost leader = cluster[cluster[1].Node!.Locate(topic, 0)!.Leader.Value];
         await WorkAsync(leader, recorder);
         recorder.Observe();
@@ -132,15 +131,15 @@ public sealed class MetricsTests
         int victim = cluster.Hosts.First(host => host != leader).Node!.Id.Value;
         await cluster.StopAsync(victim);
         await WorkAsync(leader, recorder);
-        await TestCluster.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             recorder.Observe();
             return recorder.HasMoved("chronik.peer.losses") && recorder.HasMoved("chronik.under.min.isr.partitions");
         });
         Directory.Delete(cluster.FolderOf(victim), recursive: true);
         await cluster.BeginAsync(victim, 3);
-        await cluster[victim].Ready.WaitAsync(TestCluster.Patience);
-        await TestCluster.UntilAsync(() =>
+        await cluster[victim].Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() =>
         {
             recorder.Observe();
             return recorder.HasMoved("chronik.partition.recoveries");
@@ -150,9 +149,9 @@ public sealed class MetricsTests
         before += await ScrapeAsync(cluster);
         await cluster.StopAsync(victim);
         await cluster.BeginAsync(victim, 3);
-        await cluster[victim].Ready.WaitAsync(TestCluster.Patience);
+        await cluster[victim].Ready.WaitAsync(Eventually.Timeout);
         string text = "";
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             recorder.Observe();
             text = before + await ScrapeAsync(cluster);
@@ -195,7 +194,7 @@ public sealed class MetricsTests
         ChronikHost host, string topic, short replicas, params IReadOnlyList<KeyValuePair<string, string?>> configs)
     {
         NewTopic made = new() { Name = topic, PartitionCount = 1, ReplicationFactor = replicas, Configs = configs };
-        ItemResult created = Assert.Single(await host.Node!.SubmitAsync(new CreateTopics([made]), Patience));
+        ItemResult created = Assert.Single(await host.Node!.SubmitAsync(new CreateTopics([made]), Eventually.Timeout));
         Assert.Equal((KafkaError.None, null), (created.Error, created.Message));
     }
 

@@ -17,7 +17,7 @@ internal static class Scrape
         client.DefaultRequestHeaders.Add("Accept", Accept);
         client.DefaultRequestHeaders.Add("Accept-Encoding", "gzip");
         (string, HttpContentHeaders)? found = null;
-        await TestCluster.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             using HttpResponseMessage response = await client.GetAsync(new Uri("/metrics", UriKind.Relative));
             if (response.IsSuccessStatusCode) found = (await response.Content.ReadAsStringAsync(), response.Content.Headers);

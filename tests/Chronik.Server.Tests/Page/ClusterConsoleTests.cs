@@ -64,7 +64,7 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
             await tab.ClickAsync(button);
             await tab.ShowsAsync(plan);
             await tab.ClickAsync(verb);
-            await TestCluster.UntilAsync(() => cluster[1].Node!.Metadata.Brokers[new NodeId(2)].IsDraining == isDraining);
+            await Eventually.TrueAsync(() => cluster[1].Node!.Metadata.Brokers[new NodeId(2)].IsDraining == isDraining);
         }
     }
 

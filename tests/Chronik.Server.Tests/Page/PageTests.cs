@@ -68,7 +68,7 @@ public sealed class PageTests(ConsoleBroker broker)
         Assert.Equal((0, 0), (total, names.Count));
         (total, names) = await PartitionsAsync("filter=many&order=lag&limit=20");
         Assert.Equal((300, 20), (total, names.Count));
-        await TestCluster.UntilAsync(async () => (await PartitionsAsync("only=problems")).Total == 0);
+        await Eventually.TrueAsync(async () => (await PartitionsAsync("only=problems")).Total == 0);
 
         async Task<(int Total, List<string> Names)> PartitionsAsync(string query)
         {

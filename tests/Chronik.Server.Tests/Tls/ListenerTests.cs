@@ -26,7 +26,7 @@ public sealed class ListenerTests : IDisposable
             (Listeners, "[\"127.0.0.1:0\", \"inside://127.0.0.1:0\", \"OUTSIDE://127.0.0.1:0\"]"),
             (Map, "INSIDE:PLAINTEXT, outside:PLAINTEXT"), (Advertise, "[\"OUTSIDE://kafka1.example:9094\"]"));
         await using ChronikHost host = await ChronikHost.StartAsync(options, TextWriter.Null);
-        await host.Ready.WaitAsync(TimeSpan.FromSeconds(60));
+        await host.Ready.WaitAsync(Eventually.Timeout);
         IReadOnlyList<IPEndPoint> at = host.KafkaEndpoints;
         Assert.Equal(("127.0.0.1", at[0].Port), await AskAsync(at[0]));
         Assert.Equal(("127.0.0.1", at[1].Port), await AskAsync(at[1]));
@@ -71,7 +71,7 @@ public sealed class ListenerTests : IDisposable
         MetadataResponse metadata = await client.CallAsync(new MetadataRequest { Topics = [] }, 9);
         DescribeClusterResponse cluster = await client.CallAsync(new DescribeClusterRequest { EndpointType = 1 }, 1);
         FindCoordinatorResponse.Coordinator coordinator = new() { ErrorCode = -1 };
-        await TestCluster.UntilAsync(async () => (coordinator =
+        await Eventually.TrueAsync(async () => (coordinator =
             (await client.CallAsync(new FindCoordinatorRequest { CoordinatorKeys = ["g"] }, 4)).Coordinators[0]).ErrorCode == 0);
         return Assert.Single(new HashSet<(string, int)>
         {

@@ -28,7 +28,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using TestCluster cluster = _cluster;
         for (int id = 1; id <= Nodes; id++) await cluster.BeginAsync(id, Nodes, more: Settings(id, "off"));
-        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(TestCluster.Patience);
+        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         StringWriter log = new();
         foreach (string mode in (string[])["accept", "send", "require"])
         {
@@ -37,14 +37,14 @@ public sealed class PeerTlsTests : IDisposable
                 await cluster.StopAsync(id);
                 ChronikHost again = await cluster.BeginAsync(
                     id, Nodes, progress: id == 1 ? TextWriter.Synchronized(log) : null, more: Settings(id, mode));
-                await again.Ready.WaitAsync(TestCluster.Patience);
-                await TestCluster.UntilAsync(
+                await again.Ready.WaitAsync(Eventually.Timeout);
+                await Eventually.TrueAsync(
                     () => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == Nodes && host.Node.Controller.IsSome));
 
                 // All three nodes must hear of the topic, and each has a replica.
                 string topic = $"{mode}-{id}";
                 await TestCluster.CreateTopicAsync(again.Node!, topic, partitions: 1, replicas: Nodes);
-                await TestCluster.UntilAsync(() => cluster.Hosts.All(host =>
+                await Eventually.TrueAsync(() => cluster.Hosts.All(host =>
                     host.Node!.Metadata.Topics.TryGetValue(topic, out TopicImage? image)
                     && host.Node.Locate(image.Id, 0) is { Leader.IsSome: true, Isr.Count: Nodes }));
             }
@@ -59,7 +59,7 @@ public sealed class PeerTlsTests : IDisposable
         async Task RefusedAsync(string reason, (string, string) setting)
         {
             await cluster.BeginAsync(4, Nodes, folder: reason, more: [.. Settings(4, "require"), setting]);
-            await TestCluster.UntilAsync(() => Read(log).Contains(reason, StringComparison.Ordinal));
+            await Eventually.TrueAsync(() => Read(log).Contains(reason, StringComparison.Ordinal));
             await cluster.StopAsync(4);
         }
     }
@@ -74,8 +74,8 @@ public sealed class PeerTlsTests : IDisposable
             ("chronik.broker.inter.broker.listener.name", "SSL"), ("chronik.broker.ssl.client.auth", "required"),
         ];
         for (int id = 1; id <= 2; id++) await cluster.BeginAsync(id, 2, more: [.. Settings(id, "require"), .. more]);
-        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(TestCluster.Patience);
-        await TestCluster.UntilAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 2));
+        foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 2));
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "t", partitions: 2, replicas: 1);
         using X509Certificate2 own = _authority.Sign("CN=client", []);
         SslStreamCertificateContext shown = SslStreamCertificateContext.Create(own, _authority.Chain, offline: true);
@@ -94,7 +94,7 @@ public sealed class PeerTlsTests : IDisposable
         // One of the partitions is on the other node.
         for (int partition = 0; partition < 2; partition++)
         {
-            await TestCluster.UntilAsync(async () =>
+            await Eventually.TrueAsync(async () =>
             {
                 ProduceRequest produce = KafkaClient.Produce("t", KafkaClient.Batch("a"), partition: partition);
                 return (await client.CallAsync(produce, 9)).Responses[0].PartitionResponses[0].ErrorCode == 0;

@@ -14,7 +14,6 @@ public sealed class TlsTests : IDisposable
 {
     private const string KeyStore = "chronik.broker.ssl.keystore.location";
     private const string TrustStore = "chronik.broker.ssl.truststore.location";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-tls-").FullName;
     private readonly TestAuthority _authority = new("trial");
@@ -88,7 +87,7 @@ public sealed class TlsTests : IDisposable
                 using KafkaClient client = await ConnectAsync(host, shown);
                 await client.CallAsync(new ApiVersionsRequest(), 0);
             });
-            await TestCluster.UntilAsync(() => Log.Contains(refusal, StringComparison.Ordinal));
+            await Eventually.TrueAsync(() => Log.Contains(refusal, StringComparison.Ordinal));
         }
     }
 
@@ -104,9 +103,9 @@ public sealed class TlsTests : IDisposable
             await plain.AssertClosedAsync();
         }
 
-        await TestCluster.UntilAsync(() => Log.Contains("set security.protocol=SSL in the client", StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => Log.Contains("set security.protocol=SSL in the client", StringComparison.Ordinal));
         await Assert.ThrowsAnyAsync<Exception>(() => ConnectAsync(host, to: host.KafkaEndpoints[1]));
-        await TestCluster.UntilAsync(() => Log.Contains("set security.protocol=PLAINTEXT in the client", StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => Log.Contains("set security.protocol=PLAINTEXT in the client", StringComparison.Ordinal));
 
         await Assert.ThrowsAsync<AuthenticationException>(() => ConnectAsync(host, trusted: _foreign));
 
@@ -115,7 +114,7 @@ public sealed class TlsTests : IDisposable
         Assert.Equal("ready\n", await http.GetStringAsync(new Uri(host.HttpAddress, "/health/ready")));
         Uri unprotected = new($"http://{host.HttpAddress.Authority}/health/ready");
         await Assert.ThrowsAsync<HttpRequestException>(() => http.GetStringAsync(unprotected));
-        await TestCluster.UntilAsync(() => Log.Contains("this port needs https://", StringComparison.Ordinal));
+        await Eventually.TrueAsync(() => Log.Contains("this port needs https://", StringComparison.Ordinal));
     }
 
     [KcatFact]
@@ -151,7 +150,7 @@ public sealed class TlsTests : IDisposable
         Assert.Contains("expires in 20 days", host.Remark, StringComparison.Ordinal);
         using HttpClient http = new();
         string metrics = "";
-        await TestCluster.UntilAsync(async () => (metrics = await ScrapeAsync(http, host)).Length > 0);
+        await Eventually.TrueAsync(async () => (metrics = await ScrapeAsync(http, host)).Length > 0);
         Assert.Matches(@"chronik_certificate_expiry_days{[^}]*file=""[^""]+broker.pem""[^}]*} (19\.99|20)\n", metrics);
         string page = await http.GetStringAsync(new Uri(host.HttpAddress, "/page/cluster"));
         Assert.Contains("\"certificateDays\":19", page, StringComparison.Ordinal);
@@ -237,7 +236,7 @@ public sealed class TlsTests : IDisposable
             .. more,
         ];
         ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log));
-        await host.Ready.WaitAsync(Patience);
+        await host.Ready.WaitAsync(Eventually.Timeout);
         return host;
     }
 
@@ -246,7 +245,7 @@ public sealed class TlsTests : IDisposable
         await KafkaClient.ConnectAsync(to ?? host.KafkaEndpoints[0], async plain =>
         {
             SslStream tls = new(plain);
-            await tls.AuthenticateAsClientAsync(ClientOptions(trusted ?? _authority, shown)).WaitAsync(Patience);
+            await tls.AuthenticateAsClientAsync(ClientOptions(trusted ?? _authority, shown)).WaitAsync(Eventually.Timeout);
             return tls;
         });
 

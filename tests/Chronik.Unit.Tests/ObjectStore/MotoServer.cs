@@ -10,8 +10,6 @@ internal sealed class MotoServer : IDisposable
 {
     public const string Bucket = "bucket";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly Process _process;
 
     private MotoServer(int port)
@@ -30,8 +28,7 @@ internal sealed class MotoServer : IDisposable
         UseCredentials();
         MotoServer server = new(FreePort());
         using HttpClient http = new();
-        long began = Environment.TickCount64;
-        while (true)
+        return await Eventually.SucceedsAsync(async () =>
         {
             try
             {
@@ -39,11 +36,11 @@ internal sealed class MotoServer : IDisposable
                 made.EnsureSuccessStatusCode();
                 return server;
             }
-            catch (HttpRequestException) when (Environment.TickCount64 - began < Patience.TotalMilliseconds)
+            catch (HttpRequestException e)
             {
-                await Task.Delay(100);
+                throw new RetryException("moto does not answer", e);
             }
-        }
+        });
     }
 
     /// <summary>

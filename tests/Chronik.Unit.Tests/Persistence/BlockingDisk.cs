@@ -32,7 +32,7 @@ internal sealed class BlockingDisk : IDisk
         if (_suffix is not null && path.EndsWith(_suffix, StringComparison.Ordinal))
         {
             _blocked.TrySetResult();
-            _open.Wait(TimeSpan.FromSeconds(60));
+            _open.Wait(Eventually.Timeout);
         }
 
         return _disk.Open(path, mode);

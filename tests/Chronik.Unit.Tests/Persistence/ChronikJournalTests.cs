@@ -92,7 +92,7 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
             if (Interlocked.Increment(ref wanted) == 1) done.SetResult();
         };
         for (int number = 1; !done.Task.IsCompleted && number < 10_000; number++) await log.WriteAsync(number, [bytes]);
-        await done.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await done.Task.WaitAsync(Eventually.Timeout);
         long highest = await log.HighestAsync();
         await log.CheckpointAsync();
         Assert.Equal(highest, await CountAsync(log));
@@ -106,9 +106,9 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
         await WriteAsync("slow", 1, "a", "b");
         _disk.Block(".checkpoint.tmp");
         Task deletion = DeleteAsync("slow", 1);
-        await _disk.Blocked.WaitAsync(TimeSpan.FromSeconds(30));
-        await _node.Events.Of("fast").WriteAsync(1, [[1]]).WaitAsync(TimeSpan.FromSeconds(30));
-        await _node.Events.Of("slow").WriteAsync(3, [[1]]).WaitAsync(TimeSpan.FromSeconds(30));
+        await _disk.Blocked.WaitAsync(Eventually.Timeout);
+        await _node.Events.Of("fast").WriteAsync(1, [[1]]).WaitAsync(Eventually.Timeout);
+        await _node.Events.Of("slow").WriteAsync(3, [[1]]).WaitAsync(Eventually.Timeout);
         Assert.Equal(1, await CountAsync(_node.Events.Of("fast")));
         Assert.False(deletion.IsCompleted);
         _disk.Unblock();

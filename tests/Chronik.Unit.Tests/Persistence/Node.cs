@@ -77,7 +77,7 @@ internal sealed class Node : IAsyncDisposable
 
     private async Task StopAsync()
     {
-        await System.Terminate().WaitAsync(TimeSpan.FromSeconds(30));
+        await System.Terminate().WaitAsync(Eventually.Timeout);
         Storage.Dispose();
     }
 }

@@ -28,18 +28,18 @@ public sealed class PersistentActorTests
         using ManualResetEventSlim goesOn = new();
         await using Node node = new();
         IActorRef writer = node.System.ActorOf(Props.Create(() => new Writer()));
-        Assert.Equal("a", await writer.Ask<string>("a", TimeSpan.FromSeconds(30)));
+        Assert.Equal("a", await writer.Ask<string>("a", Eventually.Timeout));
         node.Fault = (_, _, _) =>
         {
             goesOn.Wait();
             return null;
         };
-        Task<string> answer = writer.Ask<string>("b", TimeSpan.FromSeconds(30));
+        Task<string> answer = writer.Ask<string>("b", Eventually.Timeout);
         await Task.Delay(TimeSpan.FromSeconds(1)); // Five times as long as Akka would wait, see Node.
         Assert.False(answer.IsCompleted);
         goesOn.Set();
         Assert.Equal("ab", await answer);
-        Assert.Equal("saved", await writer.Ask<string>("save", TimeSpan.FromSeconds(30)));
+        Assert.Equal("saved", await writer.Ask<string>("save", Eventually.Timeout));
     }
 
     private static Task<string> AskAsync(Node node, string message)
@@ -49,8 +49,8 @@ public sealed class PersistentActorTests
 
         async Task<string> ThenStop()
         {
-            string answer = await actor.Ask<string>(message, TimeSpan.FromSeconds(30));
-            await actor.GracefulStop(TimeSpan.FromSeconds(30));
+            string answer = await actor.Ask<string>(message, Eventually.Timeout);
+            await actor.GracefulStop(Eventually.Timeout);
             return answer;
         }
     }

@@ -6,8 +6,6 @@ namespace Chronik.Persistence.Tests;
 /// <summary>An actor that keeps its messages for a test.</summary>
 internal sealed class Probe
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly Channel<object> _messages = Channel.CreateUnbounded<object>();
 
     public Probe(ActorSystem system)
@@ -21,7 +19,7 @@ internal sealed class Probe
     /// <summary>The next message, which must have this type.</summary>
     public async Task<T> ExpectAsync<T>() => Assert.IsType<T>(await ExpectAnyAsync());
 
-    public Task<object> ExpectAnyAsync() => _messages.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+    public Task<object> ExpectAnyAsync() => _messages.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private sealed class Keeper(ChannelWriter<object> writer) : UntypedActor
     {

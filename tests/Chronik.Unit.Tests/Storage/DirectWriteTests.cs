@@ -58,10 +58,10 @@ public sealed class DirectWriteTests : IDisposable
         Outcome second = new(() => Assert.True(first.Done));
         _storage.Wal.Append(new WalWrite { Group = Make.GroupA, HardState = new HardState(new Term(2), NodeId.None), Completion = second });
         Outcome other = new GroupWriter(_storage, _pool, Make.GroupB).Append(1, [1]);
-        bool hasPassed = SpinWait.SpinUntil(() => other.Done, TimeSpan.FromSeconds(30)) && !first.Done && !second.Done;
+        bool hasPassed = SpinWait.SpinUntil(() => other.Done, Eventually.Timeout) && !first.Done && !second.Done;
         slow.Set();
         Assert.True(hasPassed);
-        Assert.True(SpinWait.SpinUntil(() => second.Done, TimeSpan.FromSeconds(30)));
+        Assert.True(SpinWait.SpinUntil(() => second.Done, Eventually.Timeout));
     }
 
     [Fact]

@@ -323,11 +323,11 @@ public class NodeStorageTests
             filled.Wait();
         };
         NodeStorage storage = Make.Open(disk, Make.Small() with { OwnThreads = true }, _pool);
-        Assert.True(filling.Wait(TimeSpan.FromSeconds(30)));
+        Assert.True(filling.Wait(Eventually.Timeout));
         Task closing = Task.Run(storage.Dispose);
         await Assert.ThrowsAsync<TimeoutException>(() => closing.WaitAsync(TimeSpan.FromMilliseconds(100))); // It waits for the disk.
         filled.Set();
-        await closing.WaitAsync(TimeSpan.FromSeconds(60));
+        await closing.WaitAsync(Eventually.Timeout);
         Assert.Null(storage.Failure);
     }
 

@@ -424,7 +424,7 @@ public sealed class PartitionLogTests : IDisposable
     public async Task Readers_see_whole_batches_in_order_while_the_writer_appends_rolls_and_deletes()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
-        using CancellationTokenSource stop = new(TimeSpan.FromSeconds(60));
+        using CancellationTokenSource stop = new(Eventually.Timeout);
         Task<long>[] readers = [.. Enumerable.Range(0, 3).Select(_ => Task.Run(() => ReadUntil(log, stop.Token)))];
         for (int i = 0; i < 1500; i++)
         {

@@ -7,7 +7,6 @@ namespace Chronik.Storage.Tests;
 /// <summary>A full disk, and too few file handles: writes wait, nothing is lost, and no restart is needed.</summary>
 public sealed class ShortageTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly BufferPool _pool = new();
     private readonly MemoryDisk _disk = new();
 
@@ -26,15 +25,15 @@ public sealed class ShortageTests
                 isShort.TrySetResult();
             };
             (Outcome first, Task firstDone) = Append(storage, 1);
-            await firstDone.WaitAsync(Patience);
+            await firstDone.WaitAsync(Eventually.Timeout);
             _disk.Fault = (_, operation, _) => operation == DiskOperation.Write ? Shortage("No space left on device") : null;
             (Outcome second, Task secondDone) = Append(storage, 2);
-            await isShort.Task.WaitAsync(Patience);
+            await isShort.Task.WaitAsync(Eventually.Timeout);
             Assert.True(first.Done);
             Assert.False(second.Done);
             Assert.Equal([1], storage.Wal.Read(Make.GroupA, new LogIndex(1)).Span.ToArray());
             _disk.Fault = null;
-            await secondDone.WaitAsync(Patience);
+            await secondDone.WaitAsync(Eventually.Timeout);
             Assert.Null(second.Failure);
             Assert.Null(storage.Failure);
             Assert.Equal(["No space left on device", null], said);
@@ -50,11 +49,12 @@ public sealed class ShortageTests
         Channel<string?> said = Channel.CreateUnbounded<string?>();
         using StallWatch watch = new(TimeSpan.FromMilliseconds(20), change => said.Writer.TryWrite(change));
         watch.Begin();
-        Assert.Equal("the disk has not finished a write within 0.02 s", await said.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+        Assert.Equal(
+            "the disk has not finished a write within 0.02 s", await said.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));
         watch.End();
-        Assert.Null(await said.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+        Assert.Null(await said.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));
         watch.Begin();
-        Assert.NotNull(await said.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+        Assert.NotNull(await said.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public sealed class ShortageTests
         storage.ShortageChanged += _ => isShort.TrySetResult();
         _disk.Fault = (_, operation, _) => operation == DiskOperation.Write ? Shortage("No space left on device") : null;
         (Outcome outcome, Task done) = Append(storage, 1);
-        await isShort.Task.WaitAsync(Patience);
+        await isShort.Task.WaitAsync(Eventually.Timeout);
         storage.Dispose();
-        await done.WaitAsync(Patience);
+        await done.WaitAsync(Eventually.Timeout);
         Assert.NotNull(outcome.Failure);
     }
 
@@ -139,7 +139,7 @@ public sealed class ShortageTests
         TaskCompletionSource<Exception?> isDeleted = new(TaskCreationOptions.RunContinuationsAsynchronously);
         TaskCompletionSource<Exception?> hasCheckpoint = new(TaskCreationOptions.RunContinuationsAsynchronously);
         using NodeStorage storage = Make.Open(_disk, Threaded, _pool);
-        await Append(storage, 1).Done.WaitAsync(Patience);
+        await Append(storage, 1).Done.WaitAsync(Eventually.Timeout);
         _disk.Fault = (_, operation, path) => operation == DiskOperation.Write && path.Contains("checkpoint", StringComparison.Ordinal)
             ? Shortage("No space left on device")
             : null;
@@ -147,10 +147,10 @@ public sealed class ShortageTests
             new LogIndex(1), new Term(1), KafkaOffset.Zero, KafkaOffset.Zero, new HardState(new Term(1), new NodeId(1)), default);
         storage.Checkpoint(Make.GroupA, checkpoint, hasCheckpoint.SetResult);
         storage.DeleteGroup(Make.GroupB, isDeleted.SetResult);
-        Assert.Null(await isDeleted.Task.WaitAsync(Patience));
+        Assert.Null(await isDeleted.Task.WaitAsync(Eventually.Timeout));
         Assert.False(hasCheckpoint.Task.IsCompleted);
         _disk.Fault = null;
-        Assert.Null(await hasCheckpoint.Task.WaitAsync(Patience));
+        Assert.Null(await hasCheckpoint.Task.WaitAsync(Eventually.Timeout));
         Assert.Null(storage.Failure);
     }
 

@@ -208,7 +208,7 @@ public class WalTests
             WalWriteBytes = 1 << 20,
         };
         using NodeStorage storage = Make.Open(new MemoryDisk(), options, _pool);
-        await Task.WhenAll(Enumerable.Range(0, Threads).Select(i => Task.Run(() => AppendMany(i)))).WaitAsync(TimeSpan.FromSeconds(60));
+        await Task.WhenAll(Enumerable.Range(0, Threads).Select(i => Task.Run(() => AppendMany(i)))).WaitAsync(Eventually.Timeout);
         Assert.Equal(0, storage.Wal.QueueBytes);
 
         async Task AppendMany(int partition)

@@ -119,7 +119,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         }
     }
 
-    private Task SaysAsync(string health, string what) => Wait.UntilAsync(async () =>
+    private Task SaysAsync(string health, string what) => Eventually.TrueAsync(async () =>
     {
         if (!IsRunning) throw new InvalidOperationException($"node {id} has ended");
         try

@@ -69,7 +69,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
     public async Task<IReadOnlyList<NodeId>> LeadersAsync(string topic)
     {
         NodeId[] leaders = [];
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             MetadataResponse.MetadataResponseTopic answer = (await MetadataAsync(topic)).Topics[0];
             leaders = [.. answer.Partitions.OrderBy(one => one.PartitionIndex).Select(one => new NodeId(one.LeaderId))];
@@ -85,7 +85,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
             Topics = [new() { TopicName = "__cluster_metadata", Partitions = [new() { PartitionIndex = 0 }] }],
         };
         int controller = -1;
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             DescribeQuorumResponse answer = await AskAnyAsync(request, 0, patience: AdminPatience);
             if (answer.ErrorCode != 0) return false;
@@ -125,7 +125,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
             ],
             TimeoutMs = AdminTimeoutMs,
         };
-        await Wait.UntilAsync(async () =>
+        await Eventually.TrueAsync(async () =>
         {
             CreateTopicsResponse answer = await AskAnyAsync(request, 7, patience: AdminPatience);
             CreateTopicsResponse.CreatableTopicResult result = answer.Topics[0];
@@ -147,31 +147,4 @@ internal static class Errors
         or KafkaError.NotCoordinator or KafkaError.NotController or KafkaError.KafkaStorageError or KafkaError.OffsetNotAvailable
         or KafkaError.FencedLeaderEpoch or KafkaError.UnknownLeaderEpoch or KafkaError.UnknownTopicOrPartition
         or KafkaError.ReplicaNotAvailable or KafkaError.NetworkException or KafkaError.InvalidReplicationFactor;
-}
-
-internal static class Wait
-{
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-
-    public static async Task UntilAsync(Func<Task<bool>> condition, string what)
-    {
-        long start = Environment.TickCount64;
-        string last = "";
-        while (true)
-        {
-            try
-            {
-                if (await condition()) return;
-            }
-            catch (RetryException e)
-            {
-                last = e.Message;
-            }
-
-            if (Environment.TickCount64 - start > Patience.TotalMilliseconds)
-                throw new TimeoutException($"waited {Patience.TotalSeconds} s in vain until {what} {last}");
-            await Task.Delay(Pause);
-        }
-    }
 }

@@ -7,9 +7,6 @@ namespace Chronik.EndToEnd.Tests.Clusters.Wire;
 
 internal readonly record struct Address(string Host, int Port);
 
-/// <summary>A temporary failure: the caller tries another broker, or retries.</summary>
-internal sealed class RetryException(string message, Exception? inner = null) : Exception(message, inner);
-
 /// <summary>
 /// A connection to one broker. Several requests may be on their way; answers arrive in the same order. Every failure of the connection
 /// throws a <see cref="RetryException"/>, also a timeout.

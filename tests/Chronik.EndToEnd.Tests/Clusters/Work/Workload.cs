@@ -12,9 +12,6 @@ internal sealed class Workload
     public const string Topic = "numbers";
     public const string Group = "readers";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
-
     private readonly ClusterClient _client;
     private readonly Findings _findings = new();
     private readonly Ledger _ledger;
@@ -87,7 +84,7 @@ internal sealed class Workload
         Dictionary<int, long> positions = Enumerable.Range(0, _partitions).ToDictionary(partition => partition, _ => 0L);
         using (Reader reader = NewReader())
         {
-            await Wait.UntilAsync(async () =>
+            await Eventually.TrueAsync(async () =>
             {
                 await reader.ReadAsync(positions, 0);
                 return positions.All(one => one.Value >= AcknowledgedEnd(one.Key));
@@ -123,23 +120,22 @@ internal sealed class Workload
 
     private long AcknowledgedEnd(int partition) => _writers[partition].AcknowledgedEnd;
 
+    /// <summary>Waits for progress of the clients. A client that has failed ends the test at once.</summary>
     private async Task UntilAsync(Func<bool> condition, string what)
     {
-        long start = Stopwatch.GetTimestamp();
-        while (!condition())
+        try
         {
-            // A client that has failed ends the test at once.
-            if (_running.Find(part => part.IsFaulted) is { } failed) await failed;
-            if (Stopwatch.GetElapsedTime(start) > Patience)
-            {
-                _findings.AssertNone();
-                IEnumerable<string> state =
-                    _writers.Select(writer => $"partition {writer.Partition}: {writer.AcknowledgedEnd} acknowledged, {writer.Trouble}");
-                throw new TimeoutException($"waited {Patience.TotalSeconds} s in vain until {what}\n{string.Join('\n', state)}");
-            }
-
-            await Task.Delay(Look);
+            await Eventually.TrueAsync(() => condition() || _running.Exists(part => part.IsFaulted), what);
         }
+        catch (TimeoutException e)
+        {
+            _findings.AssertNone();
+            IEnumerable<string> state =
+                _writers.Select(writer => $"partition {writer.Partition}: {writer.AcknowledgedEnd} acknowledged, {writer.Trouble}");
+            throw new TimeoutException($"{e.Message}\n{string.Join('\n', state)}");
+        }
+
+        if (_running.Find(part => part.IsFaulted) is { } failed) await failed;
     }
 }
 
