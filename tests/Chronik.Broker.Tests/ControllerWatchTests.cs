@@ -1,5 +1,6 @@
 using Chronik.Broker.Controller;
 using Chronik.Model;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests;
@@ -7,7 +8,7 @@ namespace Chronik.Broker.Tests;
 public sealed class ControllerWatchTests
 {
     private static readonly NodeId[] Voters = [new(1), new(2), new(3)];
-    private readonly HandTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly ControllerWatch _watch;
 
     public ControllerWatchTests() => _watch = new ControllerWatch(_time, TimeSpan.FromSeconds(3));

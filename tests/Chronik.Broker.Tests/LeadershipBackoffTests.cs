@@ -1,5 +1,6 @@
 using Chronik.Broker.Leadership;
 using Chronik.Model;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests;
@@ -8,7 +9,7 @@ public sealed class LeadershipBackoffTests
 {
     private static readonly NodeId Node = new(1);
 
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly LeadershipBackoff _steadiness;
 
     public LeadershipBackoffTests() => _steadiness = new LeadershipBackoff(_clock, TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(10));
@@ -21,7 +22,7 @@ public sealed class LeadershipBackoffTests
         Assert.Equal(10, SecondsUntilSteady());
         _steadiness.Seen(Node, isAlive: false);
         Assert.False(_steadiness.IsSteady(Node));
-        _clock.Pass(1_000);
+        _clock.Advance(TimeSpan.FromSeconds(1_000));
         Assert.False(_steadiness.IsSteady(Node));
         _steadiness.Seen(Node, isAlive: true);
         Assert.Equal(10, SecondsUntilSteady());
@@ -50,20 +51,9 @@ public sealed class LeadershipBackoffTests
         for (int seconds = 0; seconds < 10_000; seconds++)
         {
             if (_steadiness.IsSteady(Node)) return seconds;
-            _clock.Pass(1);
+            _clock.Advance(TimeSpan.FromSeconds(1));
         }
 
         return int.MaxValue;
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        private long _seconds;
-
-        public override long TimestampFrequency => 1;
-
-        public void Pass(int seconds) => _seconds += seconds;
-
-        public override long GetTimestamp() => _seconds;
     }
 }

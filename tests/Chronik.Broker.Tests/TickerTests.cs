@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker.Partitions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests;
@@ -12,7 +13,7 @@ public sealed class TickerTests
     [Fact]
     public void Ticks_do_not_pile_up_at_a_busy_replica()
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         using Ticker ticker = new(time, Interval);
         Replica busy = new();
         Replica idle = new();
@@ -35,7 +36,7 @@ public sealed class TickerTests
     [InlineData(201, 5)]
     public void Only_a_crowded_node_gives_calm_followers_fewer_ticks(int awake, int ticksOfCalm)
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         using Ticker ticker = new(time, Interval);
         Replica[] replicas = [.. Enumerable.Range(0, awake).Select(_ => new Replica())];
         foreach (Replica replica in replicas) ticker.Wake(replica, new Tick { IsCalm = replica == replicas[0] });

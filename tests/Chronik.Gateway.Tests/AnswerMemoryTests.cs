@@ -1,24 +1,25 @@
 using Chronik.Gateway.Network;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
 public sealed class AnswerMemoryTests
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
     private readonly List<int> _closed = [];
     private readonly AnswerMemory _memory;
 
-    public AnswerMemoryTests() => _memory = new AnswerMemory(100, Grace, Patience, _clock);
+    public AnswerMemoryTests() => _memory = new AnswerMemory(100, Grace, TimeLimit, _clock);
 
     [Fact]
     public void The_longest_holder_of_memory_is_closed_before_it_runs_out()
     {
         Take(1, 30);
         Take(2, 30);
-        _clock.Pass(Grace);
+        _clock.Advance(Grace);
         Take(3, 15);
         Assert.Empty(_closed);
         Take(4, 25);
@@ -32,7 +33,7 @@ public sealed class AnswerMemoryTests
     public void Closing_connections_count_until_they_have_released_their_memory()
     {
         AnswerLease first = Take(1, 60);
-        _clock.Pass(Grace);
+        _clock.Advance(Grace);
         Take(2, 40);
         Assert.Equal([1], _closed);
         Assert.Equal(100, _memory.InUse);
@@ -49,7 +50,7 @@ public sealed class AnswerMemoryTests
         Take(1, 50);
         Assert.NotNull(Try(2, 50, waitsForClient: false));
         Assert.Null(Try(3, 10));
-        _clock.Pass(Grace);
+        _clock.Advance(Grace);
         Assert.Null(Try(3, 100));
         Assert.Equal([1], _closed);
     }
@@ -60,10 +61,10 @@ public sealed class AnswerMemoryTests
         Take(1, 20);
         Assert.NotNull(Try(2, 20, waitsForClient: false));
         Take(3, 30);
-        _clock.Pass(Patience);
+        _clock.Advance(TimeLimit);
         _memory.Sweep();
         Assert.Empty(_closed);
-        _clock.Pass(TimeSpan.FromTicks(1));
+        _clock.Advance(TimeSpan.FromTicks(1));
         _memory.Sweep();
         Assert.Equal([1], _closed);
         Take(4, 10);
@@ -80,15 +81,4 @@ public sealed class AnswerMemoryTests
 
     private AnswerLease? Try(int who, long bytes, bool waitsForClient = true) =>
         _memory.TryTake(bytes, waitsForClient, () => _closed.Add(who));
-
-    private sealed class Clock : TimeProvider
-    {
-        private long _ticks = 1;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _ticks;
-
-        public void Pass(TimeSpan time) => _ticks += time.Ticks;
-    }
 }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Chronik.Metadata;
 using Chronik.Protocol.Messages;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -58,7 +59,8 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task An_address_may_open_so_many_connections_a_second()
     {
-        await using GatewayHost host = await GatewayHost.StartAsync(time: new HandClock());
+        FakeTimeProvider time = new();
+        await using GatewayHost host = await GatewayHost.StartAsync(time: time);
         host.Node.Apply(new QuotaChanged(new(null, null, QuotaEntity.Default), QuotaKeys.ConnectionCreationRate, 1));
         for (int i = 0; i < 10; i++)
         {
@@ -66,7 +68,11 @@ public sealed class ConnectionLimitTests
             await AssertServedAsync(client);
         }
 
-        await AssertRefusedAsync(host);
+        // The broker closes a refused connection after a delay. The clock must not move before the refusal.
+        Task refused = AssertRefusedAsync(host);
+        await Eventually.TrueAsync(() => host.Log.Has(QuotaKeys.ConnectionCreationRate));
+        await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => refused.IsCompleted);
+        await refused;
         host.Node.Apply(new QuotaChanged(new(null, null, "127.0.0.1"), QuotaKeys.ConnectionCreationRate, 1_000));
         using KafkaClient allowed = await host.ConnectAsync();
         await AssertServedAsync(allowed);

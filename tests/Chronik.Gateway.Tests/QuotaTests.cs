@@ -4,6 +4,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -23,7 +24,7 @@ public sealed class QuotaTests
     {
         const int SecondsBefore = 20; // At the start, clients may use what they have saved.
         const int Seconds = 60;
-        HandClock clock = new();
+        FakeTimeProvider clock = new();
         await using GatewayHost host = await GatewayHost.StartAsync(time: clock);
         host.Node.CreateTopic("t");
         byte[] batch = KafkaClient.Batch(new string('x', 400_000));
@@ -35,7 +36,7 @@ public sealed class QuotaTests
         long total = 0;
         while (next.TryDequeue(out KafkaClient? client, out long now) && now < 1000 * (SecondsBefore + Seconds))
         {
-            clock.NowMs = now;
+            clock.SetUtcNow(clock.Start.AddMilliseconds(now));
             (int bytes, int pause) = api == ApiKey.Produce ? await ProduceAsync(client) : await FetchAsync(client);
             if (now >= 1000 * SecondsBefore) total += bytes;
             next.Enqueue(client, now + pause + 1);
@@ -75,7 +76,7 @@ public sealed class QuotaTests
     [Fact]
     public async Task A_changed_quota_holds_from_the_next_request_on_and_the_most_specific_one_counts()
     {
-        HandClock clock = new();
+        FakeTimeProvider clock = new();
         await using GatewayHost host = await GatewayHost.StartAsync(time: clock);
         host.Node.CreateTopic("t");
         using KafkaClient client = await host.ConnectAsync();
@@ -95,7 +96,7 @@ public sealed class QuotaTests
 
         async Task<bool> IsThrottledAsync()
         {
-            clock.NowMs += 1_000_000;
+            clock.Advance(TimeSpan.FromMilliseconds(1_000_000));
             return (await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 50_000))), 9)).ThrottleTimeMs > 0;
         }
     }
@@ -103,7 +104,7 @@ public sealed class QuotaTests
     [Fact]
     public async Task A_fetch_above_the_quota_keeps_its_session()
     {
-        HandClock clock = new();
+        FakeTimeProvider clock = new();
         await using GatewayHost host = await GatewayHost.StartAsync(time: clock);
         host.Node.CreateTopic("t");
         using KafkaClient client = await host.ConnectAsync();
@@ -115,17 +116,17 @@ public sealed class QuotaTests
         Assert.Equal((0, 1), (first.ThrottleTimeMs, first.Responses.Count));
 
         // Java's client asks for a new session after an answer without one.
-        clock.NowMs = 1_000;
+        clock.Advance(TimeSpan.FromMilliseconds(1_000));
         FetchResponse refused = await client.CallAsync(full, 12);
         Assert.Equal((0, 0), (refused.SessionId, refused.Responses.Count));
         Assert.InRange(refused.ThrottleTimeMs, 7_000, 8_000);
 
         FetchRequest more = new() { SessionId = first.SessionId, SessionEpoch = 1, MinBytes = 1 };
-        clock.NowMs += refused.ThrottleTimeMs - 1_000;
+        clock.Advance(TimeSpan.FromMilliseconds(refused.ThrottleTimeMs - 1_000));
         using KafkaClient other = await host.ConnectAsync();
         refused = await other.CallAsync(more, 12);
         Assert.Equal((first.SessionId, 0), (refused.SessionId, refused.Responses.Count));
-        clock.NowMs += refused.ThrottleTimeMs;
+        clock.Advance(TimeSpan.FromMilliseconds(refused.ThrottleTimeMs));
         more.SessionEpoch = 2;
         FetchResponse second = await other.CallAsync(more, 12);
         Assert.Equal((0, first.SessionId, 1), (second.ThrottleTimeMs, second.SessionId, second.Responses.Count));
@@ -134,7 +135,7 @@ public sealed class QuotaTests
     [Fact]
     public async Task Changes_of_topics_above_the_quota_are_refused_or_wait()
     {
-        HandClock clock = new();
+        FakeTimeProvider clock = new();
         await using GatewayHost host = await GatewayHost.StartAsync(time: clock);
         Set(host, Anonymous, QuotaKeys.ControllerMutationRate, 1);
         using KafkaClient client = await host.ConnectAsync();
@@ -145,7 +146,7 @@ public sealed class QuotaTests
         Assert.Equal(9_000, created.ThrottleTimeMs);
         Assert.False(host.Node.Metadata.Topics.ContainsKey("b"));
 
-        clock.NowMs += 8_000;
+        clock.Advance(TimeSpan.FromMilliseconds(8_000));
         CreatePartitionsRequest more = new() { Topics = [new() { Name = "a", Count = 21 }], TimeoutMs = 1_000 };
         using KafkaClient second = await host.ConnectAsync();
         CreatePartitionsResponse grown = await second.CallAsync(more, 3);
@@ -173,14 +174,14 @@ public sealed class QuotaTests
     [Fact]
     public async Task Metrics_show_the_clients_with_quotas()
     {
-        HandClock clock = new() { StepMs = 1 }; // So each request takes time.
+        FakeTimeProvider clock = new() { AutoAdvanceAmount = TimeSpan.FromMilliseconds(1) }; // So each request takes time.
         await using GatewayHost host = await GatewayHost.StartAsync(time: clock);
         host.Node.CreateTopic("t");
         Set(host, Anonymous, QuotaKeys.ProducerByteRate, 1_000);
         Set(host, new("ANONYMOUS", "test"), QuotaKeys.RequestPercentage, 0.001);
         using KafkaClient client = await host.ConnectAsync();
         Assert.Equal(1_000, (await client.CallAsync(new MetadataRequest { Topics = [] }, 9)).ThrottleTimeMs);
-        clock.NowMs += 1_000;
+        clock.Advance(TimeSpan.FromMilliseconds(1_000));
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 20_000))), 9);
 
         Dictionary<(string Name, string Series), double> seen = [];

@@ -4,6 +4,7 @@ using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -79,7 +80,7 @@ public sealed class TelemetryTests
     [Fact]
     public async Task Early_large_and_unknown_metrics_are_refused_as_in_Kafka()
     {
-        HandClock time = new();
+        FakeTimeProvider time = new();
         await using FakeCollector collector = await FakeCollector.StartAsync();
         await using GatewayHost host = await StartAsync(collector, time);
         Subscribe(host, "all", ("metrics", "*"), ("interval.ms", "100"));
@@ -87,17 +88,17 @@ public sealed class TelemetryTests
         GetTelemetrySubscriptionsResponse told = await client.CallAsync(new GetTelemetrySubscriptionsRequest(), 0);
         Assert.Equal(KafkaError.None, await PushAsync(client, told));
         Assert.Equal(KafkaError.ThrottlingQuotaExceeded, await PushAsync(client, told));
-        time.NowMs += 100;
+        time.Advance(TimeSpan.FromMilliseconds(100));
         Assert.Equal(KafkaError.UnknownSubscriptionId, await PushAsync(client, told, subscription: told.SubscriptionId + 1));
         Assert.Equal(KafkaError.None, await AskAsync());
         Assert.Equal(KafkaError.UnsupportedCompressionType, await PushAsync(client, told, compression: 4));
         Assert.Equal(KafkaError.None, await AskAsync());
         Assert.Equal(KafkaError.ThrottlingQuotaExceeded, await AskAsync());
-        time.NowMs += 100;
+        time.Advance(TimeSpan.FromMilliseconds(100));
         Assert.Equal(KafkaError.TelemetryTooLarge, await PushAsync(client, told, data: new byte[(1 << 20) + 1]));
         Assert.Equal(KafkaError.ThrottlingQuotaExceeded, await AskAsync());
         Assert.Equal(KafkaError.None, await PushAsync(client, told, isLast: true));
-        time.NowMs += 100;
+        time.Advance(TimeSpan.FromMilliseconds(100));
         Assert.Equal(KafkaError.InvalidRequest, await PushAsync(client, told));
         Assert.Equal(KafkaError.InvalidRequest, await PushAsync(client, new GetTelemetrySubscriptionsResponse()));
 

@@ -3,6 +3,7 @@ using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Cluster;
@@ -179,7 +180,7 @@ public sealed class ReplicationTests
     {
         // Time stops when all are in sync, so that no replica is late after that. Slow ticks, so that the leader does not step down before
         // it declares the others late.
-        HandTime time = new();
+        FakeTimeProvider time = new();
         TimeSpan tick = TimeSpan.FromSeconds(1);
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Hasty with { Time = time, TickInterval = tick });
         Task<AppendResult> first = cluster.ProduceAsync("a");

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
@@ -9,6 +10,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Storage;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Cluster;
@@ -20,6 +22,7 @@ public sealed class SnapshotTransferTests
     private const int ValueBytes = 30_000;
 
     private static readonly NodeId Third = new(3);
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Slow ticks, so that a leader stays until it is killed.</summary>
     private static readonly ClusterOptions Steady = new() { TickInterval = TimeSpan.FromMilliseconds(250) };
@@ -27,7 +30,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public async Task Received_chunks_survive_restarts_of_receiver_and_sender()
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Throttled(time));
         List<string> values = await FallBehindAsync(cluster);
         Partition third = await cluster.RestartAsync(Third);
@@ -38,15 +41,15 @@ public sealed class SnapshotTransferTests
         await cluster.KillAsync(Third);
         third = await cluster.RestartAsync(Third);
         Assert.InRange(third.View.HighWatermark.Value, kept, values.Count - 1);
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value > kept + 10);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value > kept + 10);
 
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
         await cluster.KillAsync(leads);
         await cluster.RestartAsync(leads);
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value >= values.Count);
         await cluster.ProduceAllAsync(values, 1);
         // The last value may be a part of the snapshot.
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value >= values.Count);
         await cluster.AllShowAsync(values);
     }
 
@@ -135,7 +138,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public async Task A_transfer_keeps_the_rate_limit_and_reports_its_progress()
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Throttled(time));
         List<string> values = await FallBehindAsync(cluster);
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
@@ -158,8 +161,8 @@ public sealed class SnapshotTransferTests
         Assert.InRange(status.BytesTotal, values.Skip(Volatile.Read(ref asked)).Sum(value => value.Length), Lacking * ValueBytes * 2);
         await Eventually.TrueAsync(
             () => cluster[Third].Snapshots.All.Any(transfer => !transfer.IsSending && transfer.Peer == leads));
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
-        await AdvanceUntilAsync(time, () => cluster[leads].Snapshots.All.Count == 0 && cluster[Third].Snapshots.All.Count == 0);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value >= values.Count);
+        await time.AdvanceUntilAsync(Step, () => cluster[leads].Snapshots.All.Count == 0 && cluster[Third].Snapshots.All.Count == 0);
         await cluster.AllShowAsync(values);
     }
 
@@ -168,7 +171,7 @@ public sealed class SnapshotTransferTests
     [InlineData(TopicConfigs.FollowerThrottledReplicas, BrokerConfigs.FollowerThrottledRate)]
     public async Task Kafkas_throttle_limits_snapshot_transfers(string replicasKey, string rateKey)
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         ClusterOptions options = new() { CheckpointBytes = 256 << 10, SnapshotTime = time };
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: options);
         List<string> values = await FallBehindAsync(cluster);
@@ -187,7 +190,7 @@ public sealed class SnapshotTransferTests
         Assert.True(third.View.HighWatermark.Value < Lacking);
 
         foreach (NodeId id in cluster.Ids) cluster[id].Metadata.Set(free, new KafkaOffset(2));
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value == values.Count);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value == values.Count);
         await cluster.AllShowAsync(values);
 
         bool IsInDebt(ClusterNode node)
@@ -346,7 +349,7 @@ public sealed class SnapshotTransferTests
         Assert.Equal(0, newer);
     }
 
-    private static ClusterOptions Throttled(HandTime time) => new()
+    private static ClusterOptions Throttled(FakeTimeProvider time) => new()
     {
         CheckpointBytes = 256 << 10,
         Limits = new PartitionLimits { SnapshotRate = 1_000_000 },
@@ -374,18 +377,12 @@ public sealed class SnapshotTransferTests
         return values;
     }
 
-    private static Task AdvanceUntilAsync(HandTime time, Func<bool> condition) => Eventually.TrueAsync(() =>
-    {
-        if (condition()) return true;
-        time.Advance(TimeSpan.FromMilliseconds(10));
-        return false;
-    });
-
     /// <summary>
     /// Advances the time at a tenth of real speed until a condition is true. Returns the elapsed time. It is short, unless the receiver
     /// asked twice and a chunk is sent again.
     /// </summary>
-    private static async Task<TimeSpan> PassUntilAsync(HandTime time, Func<bool> condition)
+    private static async Task<TimeSpan> PassUntilAsync(
+        FakeTimeProvider time, Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string source = "")
     {
         long began = TimeProvider.System.GetTimestamp();
         TimeSpan passed = TimeSpan.Zero;
@@ -396,7 +393,7 @@ public sealed class SnapshotTransferTests
             time.Advance(more);
             passed += more;
             return false;
-        });
+        }, source: source);
         return passed;
     }
 

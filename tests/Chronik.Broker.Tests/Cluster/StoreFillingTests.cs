@@ -4,6 +4,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore.Testing;
 using Chronik.Replication;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Cluster;
@@ -54,7 +55,7 @@ public sealed class StoreFillingTests
     [Fact]
     public async Task Kafkas_throttle_also_limits_reads_from_the_store()
     {
-        HandTime time = new(); // Time stands still, so the throttle lets nothing pass.
+        FakeTimeProvider time = new(); // Time stands still, so the throttle lets nothing pass.
         await using ReplicaCluster cluster = await StartAsync(localRetentionMs: -1, time);
         List<string> values = [];
         await cluster.ProduceAllAsync(values, 160, bytes: 30_000);
@@ -76,11 +77,7 @@ public sealed class StoreFillingTests
         Assert.InRange(_store.Calls - before, 1, 2); // The next object is read while the first one waits.
 
         cluster[Third].Metadata.Set(free, new KafkaOffset(2));
-        await Eventually.TrueAsync(() =>
-        {
-            time.Advance(TimeSpan.FromMilliseconds(10));
-            return third.View.HighWatermark.Value == values.Count;
-        });
+        await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(10), () => third.View.HighWatermark.Value == values.Count);
         await cluster.AllShowAsync(values);
         Assert.InRange(_store.Calls - before, 4, 20);
     }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Transport;
 using Chronik.Model;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Broker.Tests.Transport;
 
@@ -9,7 +10,7 @@ internal sealed class HubCluster : IDisposable
 {
     private const int LeaseMs = 375;
 
-    private readonly HandTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly PriorityQueue<(int From, int To, byte[] Frame), (long DueMs, long Order)> _underWay = new();
     private long _nowMs;
     private long _order;

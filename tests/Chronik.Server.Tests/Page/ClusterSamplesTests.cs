@@ -1,14 +1,17 @@
 using Chronik.Server.Page;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Server.Tests.Page;
 
 /// <summary>The history in the charts does not depend on the nodes that run now.</summary>
 public sealed class ClusterSamplesTests
 {
-    private readonly HandClock _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.FromUnixTimeSeconds(1_800_000_000));
     private readonly ClusterSamples _heard;
 
     public ClusterSamplesTests() => _heard = new ClusterSamples(_time);
+
+    private long NowSeconds => _time.GetUtcNow().ToUnixTimeSeconds();
 
     [Fact]
     public void The_history_of_a_lost_node_stays_in_the_charts()
@@ -16,7 +19,7 @@ public sealed class ClusterSamplesTests
         Run(steps: 10, (1, 100), (2, 50));
         Run(steps: 5, (1, 100));
         Assert.Equal([.. Enumerable.Repeat(150.0, 10), .. Enumerable.Repeat(100.0, 5)], Requests(15));
-        Assert.Equal(_time.Seconds - 25, _heard.HeardAt(2));
+        Assert.Equal(NowSeconds - 25, _heard.HeardAt(2));
         Assert.Null(_heard.HeardAt(3));
     }
 
@@ -24,9 +27,9 @@ public sealed class ClusterSamplesTests
     public void The_history_of_a_restarted_node_stays_in_the_charts()
     {
         Run(steps: 10, (1, 100), (2, 50));
-        _time.Advance(5);
-        _heard.Take(1, _time.Seconds, Series(_time.Seconds, Enumerable.Repeat(100.0, 11)));
-        _heard.Take(2, _time.Seconds, Series(_time.Seconds, [7]));
+        _time.Advance(TimeSpan.FromSeconds(5));
+        _heard.Take(1, NowSeconds, Series(NowSeconds, Enumerable.Repeat(100.0, 11)));
+        _heard.Take(2, NowSeconds, Series(NowSeconds, [7]));
         Assert.Equal([.. Enumerable.Repeat(150.0, 10), 107], Requests(11));
     }
 
@@ -46,9 +49,9 @@ public sealed class ClusterSamplesTests
     {
         for (int i = 0; i < 10; i++)
         {
-            _time.Advance(5);
-            _heard.Take(1, _time.Seconds, Series(_time.Seconds, [1]));
-            _heard.Take(2, _time.Seconds + 3_600, Series(_time.Seconds + 3_600, [1]));
+            _time.Advance(TimeSpan.FromSeconds(5));
+            _heard.Take(1, NowSeconds, Series(NowSeconds, [1]));
+            _heard.Take(2, NowSeconds + 3_600, Series(NowSeconds + 3_600, [1]));
         }
 
         Assert.Equal(Enumerable.Repeat(2.0, 10), Requests(10));
@@ -57,9 +60,9 @@ public sealed class ClusterSamplesTests
     [Fact]
     public void For_durations_the_slowest_node_counts()
     {
-        _time.Advance(5);
-        _heard.Take(1, _time.Seconds, Series(_time.Seconds, [1]));
-        _heard.Take(2, _time.Seconds, Series(_time.Seconds, [30]));
+        _time.Advance(TimeSpan.FromSeconds(5));
+        _heard.Take(1, NowSeconds, Series(NowSeconds, [1]));
+        _heard.Take(2, NowSeconds, Series(NowSeconds, [30]));
         Assert.Equal((31, 30), (_heard.Together().Requests[^1], _heard.Together().SyncHigh[^1]));
     }
 
@@ -86,8 +89,8 @@ public sealed class ClusterSamplesTests
     {
         for (int i = 0; i < steps; i++)
         {
-            _time.Advance(5);
-            foreach ((int node, double value) in nodes) _heard.Take(node, _time.Seconds, Series(_time.Seconds, [value]));
+            _time.Advance(TimeSpan.FromSeconds(5));
+            foreach ((int node, double value) in nodes) _heard.Take(node, NowSeconds, Series(NowSeconds, [value]));
         }
     }
 
@@ -97,14 +100,5 @@ public sealed class ClusterSamplesTests
     {
         double?[] ring = [.. values];
         return SampleSeries.Of(end, Samples.StepSeconds, [.. Enumerable.Repeat(ring, SampleSeries.Rings)]);
-    }
-
-    private sealed class HandClock : TimeProvider
-    {
-        public long Seconds { get; private set; } = 1_800_000_000;
-
-        public void Advance(int seconds) => Seconds += seconds;
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeSeconds(Seconds);
     }
 }

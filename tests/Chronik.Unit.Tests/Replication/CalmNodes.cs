@@ -24,23 +24,4 @@ internal sealed class CalmNodes(NodeId self) : INodes
     public int LevelWith(NodeId node) => FeatureLevel.Newest;
 }
 
-internal sealed class StoppedTime : TimeProvider
-{
-    public override long GetTimestamp() => 1;
-
-    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddYears(50);
-}
-
-/// <summary>Stands still unless a test moves it.</summary>
-internal sealed class ManualTime : TimeProvider
-{
-    private long _now = TimeSpan.TicksPerDay;
-
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-    public override long GetTimestamp() => _now;
-
-    public void Advance(TimeSpan time) => _now += time.Ticks;
-}
-
 internal sealed class NoMeters : IReplicaMeters;

@@ -4,6 +4,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
 using Chronik.Storage.Tests;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Replication.Tests;
 
@@ -19,7 +20,7 @@ public sealed class DeletionInTransferTests : IDisposable
     private static readonly PartitionLimits OneChunkAtATime = new() { SnapshotWindow = 1 };
 
     private readonly BufferPool _pool = new();
-    private readonly StoppedTime _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(50));
     private readonly SnapshotTransfers _transfers;
     private readonly NodeStorage _storage;
     private readonly PartitionLog _log;

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+
 namespace Chronik.Replication.Tests;
 
 public sealed class InTransitTests
@@ -7,7 +9,7 @@ public sealed class InTransitTests
     [Fact]
     public void Between_near_nodes_nothing_is_added_to_the_window()
     {
-        Clock clock = new();
+        FakeTimeProvider clock = new();
         InTransit near = new(clock);
         Acknowledge(near, clock, ms: 2, underWay: MiB);
         Acknowledge(near, clock, ms: 400, underWay: MiB); // The other node was busy.
@@ -17,7 +19,7 @@ public sealed class InTransitTests
     [Fact]
     public void Bytes_travelling_on_a_long_link_are_estimated_without_waiting_ones()
     {
-        Clock clock = new();
+        FakeTimeProvider clock = new();
         InTransit far = new(clock);
         Acknowledge(far, clock, ms: 100, underWay: 256 << 10);
         Acknowledge(far, clock, ms: 100, underWay: MiB);
@@ -26,19 +28,10 @@ public sealed class InTransitTests
         Assert.Equal(2 * MiB, far.Bytes); // Half of the bytes were waiting.
     }
 
-    private static void Acknowledge(InTransit way, Clock clock, int ms, long underWay)
+    private static void Acknowledge(InTransit way, FakeTimeProvider clock, int ms, long underWay)
     {
         long sentAt = clock.GetTimestamp();
-        clock.Now += ms;
+        clock.Advance(TimeSpan.FromMilliseconds(ms));
         way.Acknowledged(sentAt, underWay);
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Now { get; set; } = 1;
-
-        public override long TimestampFrequency => 1000;
-
-        public override long GetTimestamp() => Now;
     }
 }

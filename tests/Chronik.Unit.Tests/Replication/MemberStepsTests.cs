@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Raft;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Replication.Tests;
 
@@ -11,7 +12,7 @@ public sealed class MemberStepsTests
     private static readonly KafkaOffset Offset = new(7);
 
     private readonly RaftCore _core = Leader();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly MemberSteps _steps;
     private KafkaOffset _followed = KafkaOffset.Unknown; // By node 2.
 

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Time.Testing;
+
 namespace Chronik.Replication.Tests;
 
 /// <summary>The rounds of linearizable reads by themselves: the test is the replica.</summary>
@@ -9,7 +11,7 @@ public sealed class ReadRoundsTests : IReadEffects
     private readonly List<ReadTask> _tasks = [];
     private readonly ReadRounds _rounds;
 
-    public ReadRoundsTests() => _rounds = new ReadRounds(new PartitionLimits(), new StoppedTime(), new NoMeters(), this);
+    public ReadRoundsTests() => _rounds = new ReadRounds(new PartitionLimits(), new FakeTimeProvider(), new NoMeters(), this);
 
     [Fact]
     public void Reads_that_come_together_share_a_round_and_those_that_come_meanwhile_the_next()

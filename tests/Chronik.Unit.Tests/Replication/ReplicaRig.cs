@@ -3,6 +3,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Raft;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Replication.Tests;
 
@@ -17,7 +18,7 @@ public abstract class ReplicaRig : IDisposable
     private protected readonly MemoryDisk _disk = new();
     private readonly SnapshotTransfers _snapshots;
     private protected readonly KeptEffects _outside = new();
-    private readonly TimeProvider _time = new StoppedTime();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(50));
     private NodeStorage _storage;
     private protected Replica _replica = null!;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Replication.Tests;
 
@@ -8,7 +9,7 @@ namespace Chronik.Replication.Tests;
 public sealed class SnapshotTransfersTests
 {
     private static readonly TopicPartition Name = new("t", 0);
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public void A_limited_number_of_transfers_runs_and_the_others_wait_in_order()

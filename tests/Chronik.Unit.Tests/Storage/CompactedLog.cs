@@ -5,6 +5,7 @@ using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
@@ -20,7 +21,7 @@ internal sealed class CompactedLog : IDisposable
 
     private readonly Random _random;
     private readonly BufferPool _pool = new();
-    private readonly Clock _clock = new() { Now = DateTimeOffset.UnixEpoch.AddYears(50) };
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UnixEpoch.AddYears(50));
     private readonly List<byte[]> _written = [];
     private readonly Dictionary<long, int> _sequences = [];
     private readonly HashSet<long> _aborted = []; // The offsets of aborted records.
@@ -77,7 +78,7 @@ internal sealed class CompactedLog : IDisposable
     public void DoSomething()
     {
         Try(() => Actions[_random.Next(Actions.Count)](this));
-        _clock.Now += TimeSpan.FromMinutes(_random.Next(200));
+        _clock.Advance(TimeSpan.FromMinutes(_random.Next(200)));
         Check();
     }
 
@@ -89,7 +90,7 @@ internal sealed class CompactedLog : IDisposable
         Check();
     });
 
-    public void Pass(TimeSpan time) => _clock.Now += time;
+    public void Pass(TimeSpan time) => _clock.Advance(time);
 
     public void Append(string key, string? value) => Append(_random.Next(-1, 3), builder => Add(builder, key, value));
 
@@ -109,7 +110,7 @@ internal sealed class CompactedLog : IDisposable
         }
 
         byte[] marker = TransactionMarkers.Build(
-            TransactionalProducer, 0, isCommit, coordinatorEpoch: 0, _clock.Now.ToUnixTimeMilliseconds());
+            TransactionalProducer, 0, isCommit, coordinatorEpoch: 0, _clock.GetUtcNow().ToUnixTimeMilliseconds());
         RecordBatchStamp.Place(marker, Log.NextOffset, new LeaderEpoch(_epoch));
         _openSince = null;
         _written.Add(marker);
@@ -147,7 +148,7 @@ internal sealed class CompactedLog : IDisposable
     {
         Limit = _openSince ?? Log.NextOffset,
         IsAborted = (_, offset) => _aborted.Contains(offset.Value),
-        NowMs = _clock.Now.ToUnixTimeMilliseconds(),
+        NowMs = _clock.GetUtcNow().ToUnixTimeMilliseconds(),
         MinLagMs = (long)MinLag.TotalMilliseconds,
         DeleteRetentionMs = (long)TimeSpan.FromDays(1).TotalMilliseconds,
         TombstonesTo = TombstonesMayGo ? Log.Cleaning.CleanedTo : KafkaOffset.Zero,
@@ -251,7 +252,7 @@ internal sealed class CompactedLog : IDisposable
     private void Add(RecordBatchBuilder builder, string key, string? value)
     {
         KeyValuePair<string, byte[]?> header = new("n", Encoding.UTF8.GetBytes(builder.Count.ToString(CultureInfo.InvariantCulture)));
-        long timestamp = _clock.Now.ToUnixTimeMilliseconds() + _random.Next(100);
+        long timestamp = _clock.GetUtcNow().ToUnixTimeMilliseconds() + _random.Next(100);
         builder.Add(timestamp, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value), header);
     }
 

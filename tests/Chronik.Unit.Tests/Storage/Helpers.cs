@@ -113,14 +113,6 @@ internal static class Make
     }
 }
 
-/// <summary>A clock that only the test moves.</summary>
-internal sealed class Clock : TimeProvider
-{
-    public DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch;
-
-    public override DateTimeOffset GetUtcNow() => Now;
-}
-
 /// <summary>Records the result of a write.</summary>
 internal sealed class Outcome(Action? onDone = null) : IWalCompletion
 {

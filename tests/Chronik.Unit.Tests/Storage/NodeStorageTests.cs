@@ -1,6 +1,7 @@
 using System.Text;
 using Chronik.Model;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
@@ -217,7 +218,7 @@ public class NodeStorageTests
     [Fact]
     public void Disk_space_below_the_reserve_is_not_used()
     {
-        Clock clock = new();
+        FakeTimeProvider clock = new();
         MemoryDisk disk = new() { Free = 2 << 20 };
         using NodeStorage storage = Make.Open(disk, time: clock);
         List<bool> told = [];
@@ -225,12 +226,12 @@ public class NodeStorageTests
         Assert.True(storage.HasRoom);
         Assert.Empty(told);
         disk.Free = 1 << 20;
-        clock.Ticks += TimeSpan.FromSeconds(2).Ticks;
+        clock.Advance(TimeSpan.FromSeconds(2));
         Assert.False(storage.HasRoom);
         Assert.False(storage.HasRoom);
         Assert.Equal([false], told);
         disk.Free = (1 << 20) + 1;
-        clock.Ticks += TimeSpan.FromSeconds(2).Ticks;
+        clock.Advance(TimeSpan.FromSeconds(2));
         Assert.True(storage.HasRoom);
         Assert.Equal([false, true], told);
     }
@@ -356,14 +357,5 @@ public class NodeStorageTests
         storage.Checkpoint(group, checkpoint, e => failure = e);
         storage.RunQueued();
         Assert.Null(failure);
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        public long Ticks { get; set; } = 1;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Ticks;
     }
 }

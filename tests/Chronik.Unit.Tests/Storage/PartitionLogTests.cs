@@ -3,6 +3,7 @@ using Chronik.Model;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
@@ -12,7 +13,7 @@ public sealed class PartitionLogTests : IDisposable
 
     private readonly BufferPool _pool = new();
     private readonly MemoryDisk _disk = new();
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
     private readonly NodeStorage _storage;
 
     public PartitionLogTests() => _storage = Make.Open(_disk, pool: _pool, time: _clock);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Chronik.Model;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
@@ -11,7 +12,7 @@ public sealed class RetentionTests : IDisposable
 
     private readonly BufferPool _pool = new();
     private readonly MemoryDisk _disk = new();
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
     private readonly NodeStorage _storage;
 
     public RetentionTests() => _storage = Make.Open(_disk, pool: _pool, time: _clock);
@@ -80,10 +81,10 @@ public sealed class RetentionTests : IDisposable
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, LogOptions.Default with { SegmentMs = 3_600_000 });
         Make.AppendTo(log, _pool, Make.Batch(0, 1, -1));
-        _clock.Now += TimeSpan.FromMinutes(59);
+        _clock.Advance(TimeSpan.FromMinutes(59));
         Make.AppendTo(log, _pool, Make.Batch(1, 1, -1));
         Assert.Equal([0], SegmentStarts(_disk));
-        _clock.Now += TimeSpan.FromMinutes(2);
+        _clock.Advance(TimeSpan.FromMinutes(2));
         Make.AppendTo(log, _pool, Make.Batch(2, 1, -1));
         Assert.Equal([0, 2], SegmentStarts(_disk));
     }
@@ -119,9 +120,9 @@ public sealed class RetentionTests : IDisposable
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, LogOptions.Default);
         Make.AppendTo(log, _pool, Make.Batch(0, 1, -1));
-        _clock.Now += TimeSpan.FromHours(1);
+        _clock.Advance(TimeSpan.FromHours(1));
         Make.AppendTo(log, _pool, Make.Batch(1, 1, -1));
-        long appended = _clock.Now.ToUnixTimeMilliseconds();
+        long appended = _clock.GetUtcNow().ToUnixTimeMilliseconds();
         Assert.False(log.ApplyRetention(appended + 1000, 1000, null, log.NextOffset));
         Assert.True(log.ApplyRetention(appended + 1001, 1000, null, log.NextOffset));
     }
