@@ -60,12 +60,26 @@ public sealed class MembersTests
         Assert.Equal(KafkaError.None, (await cluster.DoAsync(new CreateTopics([topic]))).Error);
         Assert.Equal(KafkaError.None, (await cluster.DoAsync(new AlterReassignments([new("t", 2, NodeCluster.Ids(2))]))).Error);
         await cluster.MoveAsync(2);
+
+        // The number of moves is an estimate, which may be a moment old.
         BalancerStatus? status = await Eventually.GetAsync(
-            async () => (await cluster[1].Operator.DescribeAsync()).Balancer, balancer => balancer?.State == "waiting");
-        Assert.Equal(2, status!.MovesLeft);
-        Assert.Contains("an operator placed partitions less than 10 minutes ago", status.Reason, StringComparison.Ordinal);
+            async () => (await cluster[1].Operator.DescribeAsync()).Balancer, balancer => balancer is { State: "waiting", MovesLeft: 2 });
+        Assert.Contains("an operator placed partitions less than 10 minutes ago", status!.Reason, StringComparison.Ordinal);
         Assert.Equal(KafkaError.None, (await cluster[1].Operator.BalanceAsync()).Error);
         await Eventually.TrueAsync(() => cluster.Image.ReplicaCounts.GetValueOrDefault(new NodeId(1)) == 2);
+    }
+
+    [Fact]
+    public async Task An_order_for_the_balancer_waits_for_the_next_controller()
+    {
+        await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
+        await cluster.VotesAsync(1, 2, 3);
+        NodeId lost = await Eventually.GetAsync(() => Task.FromResult(cluster[1].Controller), controller => controller.IsSome);
+        ChronikNode asked = cluster.Nodes.First(node => node.Id != lost);
+        Task killed = cluster.KillAsync(lost.Value);
+        await Eventually.TrueAsync(() => !asked.IsReachable(lost));
+        Assert.Equal(KafkaError.None, (await asked.Operator.BalanceAsync()).Error);
+        await killed;
     }
 
     [Fact]

@@ -33,24 +33,36 @@ internal sealed class CommandRouter(
     public async Task<CommandDone> SubmitAsync(MetadataCommand command, TimeSpan timeout)
     {
         long began = TimeProvider.System.GetTimestamp();
+        object answer = await AskUntilAnsweredAsync(left => new Submit(command, left), timeout).ConfigureAwait(false);
+        if (answer is CommandRefused refused) throw new MetadataAppendException(refused.Error, refused.Message);
+        CommandDone done = (CommandDone)answer;
+        await AppliedAsync(done.End, TimeLeft(began, timeout) + Grace).ConfigureAwait(false);
+        return done;
+    }
+
+    /// <summary>
+    /// The controller's answer. Asks again while no node acts as the controller: during an election, and whenever the controller's lease
+    /// has run out for a moment.
+    /// </summary>
+    /// <param name="message">Makes the message from the time that is left.</param>
+    /// <exception cref="TimeoutException">No controller answered in time.</exception>
+    public async Task<object> AskUntilAnsweredAsync(Func<TimeSpan, IRpcMessage> message, TimeSpan timeout)
+    {
+        long began = TimeProvider.System.GetTimestamp();
         while (true)
         {
-            TimeSpan left = timeout - TimeProvider.System.GetElapsedTime(began);
-            TimeSpan allowed = left > TimeSpan.Zero ? left : TimeSpan.Zero;
-            object? answer = await AskControllerAsync(new Submit(command, allowed), allowed).ConfigureAwait(false);
-            switch (answer)
-            {
-                case CommandDone done:
-                    left = timeout - TimeProvider.System.GetElapsedTime(began);
-                    await AppliedAsync(done.End, (left > TimeSpan.Zero ? left : TimeSpan.Zero) + Grace).ConfigureAwait(false);
-                    return done;
-                case CommandRefused { Error: not KafkaError.NotController } refused:
-                    throw new MetadataAppendException(refused.Error, refused.Message);
-            }
-
+            TimeSpan left = TimeLeft(began, timeout);
+            object? answer = await AskControllerAsync(message(left), left).ConfigureAwait(false);
+            if (answer is not (null or CommandRefused { Error: KafkaError.NotController })) return answer;
             if (left <= Pause) throw new TimeoutException($"there was no controller for {timeout}");
             await Task.Delay(Pause).ConfigureAwait(false);
         }
+    }
+
+    private static TimeSpan TimeLeft(long began, TimeSpan timeout)
+    {
+        TimeSpan left = timeout - TimeProvider.System.GetElapsedTime(began);
+        return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
     /// <summary>Waits for this node to apply the change. A timeout is no error: the change is committed.</summary>

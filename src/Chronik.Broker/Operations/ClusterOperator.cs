@@ -249,8 +249,12 @@ public sealed class ClusterOperator
         try
         {
             BalancerRequest request = new(order);
-            TimeSpan timeout = order == BalancerOrder.Describe ? AnswerTimeout : CommandTimeout;
-            return await _router.AskControllerAsync(request, timeout).ConfigureAwait(false) as BalancerAnswer;
+
+            // A status does without the balancer's part, but an order waits for a controller like every other command.
+            object? answer = order == BalancerOrder.Describe
+                ? await _router.AskControllerAsync(request, AnswerTimeout).ConfigureAwait(false)
+                : await _router.AskUntilAnsweredAsync(_ => request, CommandTimeout).ConfigureAwait(false);
+            return answer as BalancerAnswer;
         }
         catch (Exception e) when (e is TimeoutException or AskTimeoutException)
         {
