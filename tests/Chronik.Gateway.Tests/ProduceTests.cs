@@ -4,6 +4,7 @@ using Chronik.Protocol;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -152,7 +153,8 @@ public sealed class ProduceTests
     [Fact]
     public async Task A_late_commit_returns_a_timeout_while_its_memory_stays_counted()
     {
-        await using GatewayHost host = await GatewayHost.StartAsync();
+        FakeTimeProvider time = new();
+        await using GatewayHost host = await GatewayHost.StartAsync(time: time);
         host.Node.CreateTopic("t");
         host.Node.CreateTopic("held");
         host.Node.Hold("held");
@@ -160,7 +162,12 @@ public sealed class ProduceTests
         ProduceRequest both = KafkaClient.Produce("t", KafkaClient.Batch("a"));
         both.TimeoutMs = 3_000;
         both.TopicData.Add(KafkaClient.Produce("held", KafkaClient.Batch("b")).TopicData[0]);
-        ProduceResponse response = await client.CallAsync(both, 9);
+        Task<ProduceResponse> answer = client.CallAsync(both, 9);
+        await Eventually.TrueAsync(() => Volatile.Read(ref host.Node.Appends) == 2);
+        await host.Node.Find(new TopicPartition("t", 0))!.DescribeProducersAsync(); // The partition has answered the earlier append.
+        await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => answer.IsCompleted);
+        Assert.True(time.GetUtcNow() >= time.Start.AddMilliseconds(both.TimeoutMs));
+        ProduceResponse response = await answer;
         Assert.Equal(
             [KafkaError.None, KafkaError.RequestTimedOut],
             response.Responses.Select(topic => (KafkaError)topic.PartitionResponses[0].ErrorCode));

@@ -38,7 +38,8 @@ internal sealed class ProduceOperation(
     private bool _isGone; // The client disconnected before Start.
     private RequestRemains? _remains; // Set when the request timed out.
 
-    public long DueAt { get; } = Environment.TickCount64 + Math.Max(body.TimeoutMs, ShortestTimeoutMs);
+    // Only acks=all has a deadline, so other requests save reading the clock.
+    public long DueAt { get; } = body.Acks == (short)RequiredAcks.All ? DueAfter(services.Time, body.TimeoutMs) : long.MaxValue;
 
     /// <summary>True when the request has a transactional id.</summary>
     public bool IsTransactional => body.TransactionalId is not null;
@@ -138,6 +139,9 @@ internal sealed class ProduceOperation(
 
         return (response, null);
     }
+
+    private static long DueAfter(TimeProvider time, int timeoutMs) =>
+        time.GetTimestamp() + (Math.Max(timeoutMs, ShortestTimeoutMs) * time.TimestampFrequency / 1000);
 
     private KafkaError CheckRequest()
     {

@@ -31,7 +31,7 @@ internal sealed class ConnectionActor : UntypedActor
     private readonly Queue<Request> _waiting = new();
     private readonly Queue<Request> _running = new();
     private readonly List<Request> _sent = [];
-    private ICancelable? _timer;
+    private ITimer? _timer;
     private long _timerDue;
     private int _unsent;
     private bool _exclusive;
@@ -49,7 +49,7 @@ internal sealed class ConnectionActor : UntypedActor
     protected override void PostStop()
     {
         _closing = true;
-        _timer?.Cancel();
+        _timer?.Dispose();
         GiveUp();
         if (!_sender.InFlight) _sender.Dispose();
         _connection.Finish();
@@ -69,6 +69,7 @@ internal sealed class ConnectionActor : UntypedActor
                 case Request or SendProgress:
                     break;
                 case TimeIsUp:
+                    _timer?.Dispose();
                     _timer = null;
                     if (!_closing) ExpireOverdue();
                     break;
@@ -183,15 +184,18 @@ internal sealed class ConnectionActor : UntypedActor
     private void ExpireAt(long due)
     {
         if (_timer is not null && _timerDue <= due) return;
-        _timer?.Cancel();
+        _timer?.Dispose();
         _timerDue = due;
-        _timer = _connection.Services.Scheduler.ScheduleTellOnceCancelable(
-            TimeSpan.FromMilliseconds(Math.Max(1, due - Environment.TickCount64)), Self, TimeIsUp.Instance, ActorRefs.NoSender);
+        TimeProvider time = _connection.Services.Time;
+        double leftMs = Math.Ceiling(time.GetElapsedTime(time.GetTimestamp(), due).TotalMilliseconds);
+        _timer = time.CreateTimer(
+            static connection => ((KafkaConnection)connection!).Post(TimeIsUp.Instance), _connection,
+            TimeSpan.FromMilliseconds(Math.Max(1, leftMs)), Timeout.InfiniteTimeSpan);
     }
 
     private void ExpireOverdue()
     {
-        long now = Environment.TickCount64;
+        long now = _connection.Services.Time.GetTimestamp();
         long next = long.MaxValue;
         foreach (Request request in _running)
         {

@@ -12,7 +12,7 @@ internal sealed record HostParts
     /// <summary>How many files the process may open; null for the limit of the operating system.</summary>
     public int? OpenFiles { get; init; }
 
-    /// <summary>The broker's clock. Time limits of clients' requests use the real time instead.</summary>
+    /// <summary>The broker's clock. Time limits of requests use its timestamps, so setting its time of day does not end them.</summary>
     public TimeProvider Time { get; init; } = BootTime.Instance;
 
     /// <summary>Whether to serve /metrics. In a broker with little work, the metrics take more memory than everything else.</summary>
