@@ -3,6 +3,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
 using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
 
 namespace Chronik.Server.Tests.Logins;
 
@@ -11,7 +12,10 @@ internal sealed class LoginHost : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-logins-").FullName;
     private readonly StringWriter _log = new();
+    private readonly HostParts _parts;
     private ChronikHost? _host;
+
+    private LoginHost(HostParts parts) => _parts = parts;
 
     public ChronikHost Host => _host!;
 
@@ -26,9 +30,11 @@ internal sealed class LoginHost : IAsyncDisposable
     }
 
     /// <summary>Starts a broker with the listener SASL_PLAINTEXT, unless a value says otherwise.</summary>
-    public static async Task<LoginHost> StartAsync(params (string Key, string Value)[] more)
+    public static Task<LoginHost> StartAsync(params (string Key, string Value)[] more) => StartAsync(new HostParts(), more);
+
+    public static async Task<LoginHost> StartAsync(HostParts parts, params (string Key, string Value)[] more)
     {
-        LoginHost started = new();
+        LoginHost started = new(parts);
         try
         {
             await started.RestartAsync(more);
@@ -53,7 +59,7 @@ internal sealed class LoginHost : IAsyncDisposable
             ("chronik.storage.reserve-bytes", "64 MiB"),
             .. more,
         ];
-        _host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log));
+        _host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log), _parts);
         await _host.Ready.WaitAsync(Eventually.Timeout);
     }
 

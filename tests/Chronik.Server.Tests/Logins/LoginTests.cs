@@ -5,8 +5,10 @@ using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Security.Tests;
 using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
+using Microsoft.Extensions.Time.Testing;
 using ScramMechanism = Chronik.Metadata.ScramMechanism;
 
 namespace Chronik.Server.Tests.Logins;
@@ -119,16 +121,20 @@ public sealed class LoginTests
     [Fact]
     public async Task A_client_logs_in_again_before_its_time_is_over_and_is_closed_afterwards()
     {
-        await using LoginHost broker = await LoginHost.StartAsync(("chronik.broker.connections.max.reauth.ms", "4000"));
+        FakeTimeProvider time = new();
+        await using LoginHost broker =
+            await LoginHost.StartAsync(new HostParts { Time = time }, ("chronik.broker.connections.max.reauth.ms", "4000"));
         await broker.AddUserAsync("alice", "right");
         using KafkaClient client = await ConnectAsync(broker);
         Assert.Equal(4000, await LogInAsync(client, "right"));
         Assert.Equal(0, (await client.CallAsync(new ApiVersionsRequest(), 0)).ErrorCode);
         SaslAuthenticateResponse early = await client.CallAsync(new SaslAuthenticateRequest { AuthBytes = new byte[1] }, 2);
         Assert.Equal((short)KafkaError.IllegalSaslState, early.ErrorCode);
+        time.Advance(TimeSpan.FromSeconds(3));
         Assert.Equal(4000, await LogInAsync(client, "right"));
+        time.Advance(TimeSpan.FromSeconds(3)); // The first login has expired.
         Assert.Equal(0, (await client.CallAsync(new ApiVersionsRequest(), 0)).ErrorCode);
-        await Task.Delay(4100);
+        time.Advance(TimeSpan.FromMilliseconds(1_100));
         await client.SendAsync(new ApiVersionsRequest(), 0);
         await client.AssertClosedAsync();
 
