@@ -5,18 +5,24 @@ using Chronik.Security;
 
 namespace Chronik.Benchmarks;
 
-/// <summary>One decision about a topic, as each produce request needs it, with 10,000 rules for other topics and users.</summary>
+/// <summary>
+/// One decision about a topic, as each produce request needs it, among rules for other topics and users. With 100 times the rules it should
+/// take less than 5 times as long.
+/// </summary>
 public class AccessBenchmarks
 {
     private readonly Authorizer _authorizer = new([]);
     private readonly Client _client = new(new Principal("User", "u1"), IPAddress.Loopback.ToString());
     private AclTable _acls = AclTable.Empty;
 
+    [Params(100, 10_000)]
+    public int Rules { get; set; }
+
     [GlobalSetup]
     public void AddRules()
     {
         _acls = _acls.Add(Rule("bench", "User:u1"));
-        for (int i = 0; i < 10_000; i++) _acls = _acls.Add(Rule($"other-{i}", $"User:u{i % 100}"));
+        for (int i = 0; i < Rules; i++) _acls = _acls.Add(Rule($"other-{i}", $"User:u{i % 100}"));
     }
 
     [Benchmark]

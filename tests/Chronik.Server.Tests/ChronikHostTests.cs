@@ -2,7 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Server.Tests;
 
@@ -190,6 +192,16 @@ public sealed class ChronikHostTests : IDisposable
         // The line is written a moment after the failure is detected.
         const string Line = "the storage failed, nothing is written until the next start: no luck";
         await Eventually.TrueAsync(() => said.ToString().Contains(Line, StringComparison.Ordinal));
+    }
+
+    /// <summary>A timer would delay every start, and with it every test that uses Chronik.Testing.</summary>
+    [Fact]
+    public async Task A_start_waits_for_no_election_timeout()
+    {
+        HostParts parts = new() { Disk = new MemoryDisk(), Time = new FakeTimeProvider() }; // Time stands still.
+        await using ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Null, parts);
+        await host.Ready.WaitAsync(Eventually.Timeout);
+        await AskVersionsAsync(host);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Chronik.Server.Configuration;
@@ -101,22 +100,5 @@ public sealed class BrokerTests(ITestOutputHelper output)
         await broker.DisposeAsync();
         ObjectDisposedException lost = await Assert.ThrowsAsync<ObjectDisposedException>(() => sends.WaitAsync(Eventually.Timeout));
         Assert.Contains("await every send", lost.Message, StringComparison.Ordinal);
-    }
-
-    /// <summary>A timer would delay every start. A busy machine delays only some of them.</summary>
-    [Fact]
-    public async Task A_start_waits_for_no_election_timeout()
-    {
-        TimeSpan electionTimeout = TimeSpan.FromMilliseconds(500);
-        TimeSpan took = TimeSpan.MaxValue;
-        for (int tries = 0; tries < 50 && took >= electionTimeout; tries++)
-        {
-            long began = Stopwatch.GetTimestamp();
-            await using ChronikBroker broker = await ChronikBroker.StartAsync();
-            took = Stopwatch.GetElapsedTime(began);
-            output.WriteLine($"{took.TotalMilliseconds:0} ms");
-        }
-
-        Assert.True(took < electionTimeout);
     }
 }

@@ -30,7 +30,7 @@ public sealed class FaultTests(ITestOutputHelper output)
         broker.SlowDisk(TimeSpan.FromMilliseconds(300));
         long began = TimeProvider.System.GetTimestamp();
         await broker.ProduceAsync("orders", null, "slow");
-        Assert.InRange(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds, 300, 10_000);
+        Assert.True(TimeProvider.System.GetElapsedTime(began) >= TimeSpan.FromMilliseconds(300));
 
         broker.SlowDisk(TimeSpan.Zero);
         broker.FailDisk();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Chronik.Model;
 using Chronik.Raft;
 
@@ -151,19 +150,17 @@ public sealed class ShareTests
         Assert.Equal([(10, 20, 1)], Acquire(Two, [35]));
     }
 
-    /// <summary>With a pass over all records for each of them, this would take minutes.</summary>
+    /// <summary>With a pass over all records for each of them, this would take an hour.</summary>
     [Fact]
-    public void Many_records_are_acknowledged_in_one_pass()
+    public async Task Many_records_are_acknowledged_in_one_pass()
     {
-        const int Records = 200_000;
+        const int Records = 1_000_000;
         _locks.Terms = new ShareTerms { MaxInFlight = Records };
         Acquire(One, [Records]);
         Acknowledgement[] all = [.. Enumerable.Range(0, Records).Select(at =>
             new Acknowledgement(At(at), At(at + 1), at % 2 == 0 ? AcknowledgeType.Release : AcknowledgeType.Accept))];
-        long began = Stopwatch.GetTimestamp();
-        Assert.True(_locks.TryAcknowledge(One, all, nowMs: 0));
-        Assert.Equal(Records, _locks.TakeChanges().Count);
-        Assert.True(Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(5));
+        Assert.True(await Task.Run(() => _locks.TryAcknowledge(One, all, nowMs: 0)).WaitAsync(Eventually.Timeout));
+        Assert.Equal(Records, (await Task.Run(_locks.TakeChanges).WaitAsync(Eventually.Timeout)).Count);
     }
 
     [Fact]

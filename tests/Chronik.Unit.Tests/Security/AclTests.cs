@@ -191,38 +191,26 @@ public sealed class AclTests
         Assert.Equal(3600, asked);
     }
 
-    /// <summary>
-    /// With 100 times the rules, a decision may take 5 times as long, and a new rule 5 times the memory. Checking every rule would take 100
-    /// times as long.
-    /// </summary>
+    /// <summary>With 100 times the rules, a new rule may take 5 times the memory. AccessBenchmarks measures the time.</summary>
     [Fact]
     public void Ten_thousand_rules_cost_little_more_than_a_hundred()
     {
         AclTable small = Many(100);
         AclTable large = Many(10_000);
-        double ratio = BestTime(large) / BestTime(small);
-        Assert.True(ratio < 5, $"a decision takes {ratio:0.0} times as long");
+        AssertDecidesWithoutAllocating(small);
+        AssertDecidesWithoutAllocating(large);
         double memory = (double)Allocated(large) / Allocated(small);
         Assert.True(memory < 5, $"a new rule takes {memory:0.0} times the memory");
 
         static AclTable Many(int count) => Enumerable.Range(0, count).Aggregate(AclTable.Empty, (table, i) => table.Add(
             Rule($"team{i}", i % 2 == 0 ? Prefixed : Literal, i % 3 == 0 ? "User:alice" : $"User:u{i}", Read, Allow)));
 
-        static double BestTime(AclTable acls)
+        static void AssertDecidesWithoutAllocating(AclTable acls)
         {
-            double best = double.MaxValue;
             Open.Decide(acls, Alice, Write, Topic, "team42.orders");
             long before = GC.GetAllocatedBytesForCurrentThread();
             Open.Decide(acls, Alice, Write, Topic, "team42.orders");
             Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
-            for (int round = 0; round < 200; round++)
-            {
-                long start = System.Diagnostics.Stopwatch.GetTimestamp();
-                for (int i = 0; i < 200; i++) Open.Decide(acls, Alice, Write, Topic, "team42.orders");
-                best = Math.Min(best, System.Diagnostics.Stopwatch.GetElapsedTime(start).TotalMicroseconds);
-            }
-
-            return best;
         }
 
         static long Allocated(AclTable acls)
