@@ -22,7 +22,7 @@ public sealed class MembershipTests
         if (isReplaced)
         {
             // If it met its replacement first, it would be told that its id is taken.
-            int port = TestCluster.FreePort();
+            int port = FreePort.Next();
             removed.BrokenLinks.Break($"127.0.0.1:{port}");
             ChronikHost successor = await cluster.BeginAsync(
                 1, 3, folder: "successor", more: [TestCluster.SeedAt(second.AkkaPort), TestCluster.AkkaAt(port)]);

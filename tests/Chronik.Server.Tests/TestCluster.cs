@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
 using Chronik.Metadata;
@@ -59,7 +57,7 @@ internal sealed class TestCluster : IAsyncDisposable
             ("chronik.cluster.bootstrap-expect", $"{expect}"),
             ("chronik.broker.offsets.topic.num.partitions", "4"),
             ("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"),
-            (AkkaPort, "0"),
+            (AkkaPort, $"{FreePort.Next()}"), // Tests restart nodes on their former ports.
             .. more,
         ];
         if (NamesSeeds && _hosts is [var seed, ..] && !more.Any(one => one.Key == Seeds))
@@ -74,14 +72,6 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>The setting of the port for other nodes.</summary>
     public static (string Key, string Value) AkkaAt(int? port) => (AkkaPort, $"{port}");
-
-    /// <summary>A port without a listener.</summary>
-    public static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 
     /// <summary>Cuts the links between a node and all others, or restores them.</summary>
     public void CutOff(ChronikHost node, bool isBroken = true)

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 
 namespace Chronik.Server.Tests.Discovery;
 
@@ -15,7 +14,7 @@ internal sealed class KnotServer : IDisposable
 
     public KnotServer()
     {
-        Endpoint = new IPEndPoint(IPAddress.Loopback, FreePort());
+        Endpoint = new IPEndPoint(IPAddress.Loopback, FreePort.Next());
         Directory.CreateDirectory(Path.Combine(_folder, "db"));
         Write([]);
         File.WriteAllText(Configuration, $"""
@@ -59,26 +58,6 @@ internal sealed class KnotServer : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         Directory.Delete(_folder, recursive: true);
-    }
-
-    /// <summary>The server needs the port for UDP and TCP. From 32768 on, a connection of another test could take it first.</summary>
-    private static int FreePort()
-    {
-        while (true)
-        {
-            IPEndPoint address = new(IPAddress.Loopback, Random.Shared.Next(10_000, 20_000));
-            using Socket udp = new(SocketType.Dgram, ProtocolType.Udp), tcp = new(SocketType.Stream, ProtocolType.Tcp);
-            try
-            {
-                udp.Bind(address);
-                tcp.Bind(address);
-                return address.Port;
-            }
-            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse)
-            {
-                // Tries another port.
-            }
-        }
     }
 
     private static string? Missing()

@@ -15,7 +15,7 @@ public sealed class PeerTlsTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-peers-").FullName;
     private readonly TestAuthority _authority = new("nodes");
     private readonly TestCluster _cluster = new();
-    private readonly int[] _ports = [.. Enumerable.Range(0, Nodes + 1).Select(_ => TestCluster.FreePort())];
+    private readonly int[] _ports = [.. Enumerable.Range(0, Nodes + 1).Select(_ => FreePort.Next())];
 
     public void Dispose()
     {

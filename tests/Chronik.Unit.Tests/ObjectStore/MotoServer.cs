@@ -1,7 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 
 namespace Chronik.ObjectStore.Tests;
 
@@ -26,7 +24,7 @@ internal sealed class MotoServer : IDisposable
     public static async Task<MotoServer> StartAsync()
     {
         UseCredentials();
-        MotoServer server = new(FreePort());
+        MotoServer server = new(FreePort.Next());
         using HttpClient http = new();
         return await Eventually.SucceedsAsync(async () =>
         {
@@ -53,13 +51,6 @@ internal sealed class MotoServer : IDisposable
         Environment.SetEnvironmentVariable("AWS_SECRET_ACCESS_KEY", "test");
         Environment.SetEnvironmentVariable("AWS_REGION", "us-east-1");
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-    }
-
-    public static int FreePort()
-    {
-        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     public void Dispose()

@@ -200,7 +200,7 @@ public sealed class StoreTests : IDisposable
         public FakeS3(Func<HttpListenerRequest, (int Status, string Body)> answer)
         {
             MotoServer.UseCredentials();
-            Address = new Uri($"http://127.0.0.1:{MotoServer.FreePort()}/");
+            Address = new Uri($"http://127.0.0.1:{FreePort.Next()}/");
             _listener.Prefixes.Add(Address.ToString());
             _listener.Start();
             _ = RunAsync(answer);

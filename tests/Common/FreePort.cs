@@ -1,0 +1,41 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Chronik.Tests;
+
+/// <summary>Ports on loopback for servers that cannot listen on port 0, or that must get the same port again.</summary>
+internal static class FreePort
+{
+    // Systems give ports from 32768 on to outgoing connections, which could take a port before its server does.
+    private const int First = 10_000;
+    private const int Count = 22_000;
+
+    // A random start keeps test processes apart.
+    private static int _last = Random.Shared.Next(Count);
+
+    /// <summary>A port that is free for TCP and UDP, and that no other test of this process gets.</summary>
+    public static int Next()
+    {
+        for (int tried = 0; tried < Count; tried++)
+        {
+            int port = First + (Interlocked.Increment(ref _last) % Count);
+            if (IsFree(port, SocketType.Stream, ProtocolType.Tcp) && IsFree(port, SocketType.Dgram, ProtocolType.Udp)) return port;
+        }
+
+        throw new InvalidOperationException("no port is free");
+    }
+
+    private static bool IsFree(int port, SocketType type, ProtocolType protocol)
+    {
+        using Socket socket = new(AddressFamily.InterNetwork, type, protocol);
+        try
+        {
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, port));
+            return true;
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
+        {
+            return false; // Windows denies access to the ports that it has reserved.
+        }
+    }
+}
