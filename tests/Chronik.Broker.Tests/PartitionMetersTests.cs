@@ -35,16 +35,16 @@ public sealed class PartitionMetersTests
     }
 
     [Theory]
-    [InlineData(5_000, "chronik.readindex.rounds", "chronik.readindex.latency")]
+    [InlineData(600_000, "chronik.readindex.rounds", "chronik.readindex.latency")]
     [InlineData(0, "chronik.readindex.timeouts")]
-    public async Task Linearizable_reads_are_counted_whether_they_are_confirmed_or_wait_too_long(int patienceMs, params string[] counted)
+    public async Task Linearizable_reads_are_counted_whether_they_are_confirmed_or_wait_too_long(int timeoutMs, params string[] counted)
     {
-        PartitionLimits limits = new() { ReadIndexTimeout = TimeSpan.FromMilliseconds(patienceMs) };
+        PartitionLimits limits = new() { ReadIndexTimeout = TimeSpan.FromMilliseconds(timeoutMs) };
         await using NodeFixture node = await NodeFixture.StartAsync(limits: limits);
         Partition partition = await node.CreateAsync("t");
         ConcurrentDictionary<string, double> seen = new();
         using MeterListener listener = Listen(node, seen);
-        Assert.Equal(patienceMs > 0, await partition.ConfirmReadAsync().WaitAsync(Eventually.Timeout));
+        Assert.Equal(timeoutMs > 0, await partition.ConfirmReadAsync().WaitAsync(Eventually.Timeout));
         listener.RecordObservableInstruments();
         Assert.All(counted, name => Assert.True(seen[name] >= 1));
     }

@@ -54,7 +54,8 @@ public sealed class MembershipTests
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "old", partitions: 1, replicas: 3);
         int? port = cluster[2].AkkaPort;
         await cluster.StopAsync(3);
-        await TestCluster.SubmitAsync(cluster[1].Node!, new DeleteTopics([TopicReference.ByName("old")]));
+        await TestCluster.ApplyAsync(
+            cluster[1].Node!, new DeleteTopics([TopicReference.ByName("old")]), KafkaError.UnknownTopicOrPartition);
         await UnregisterAsync(cluster[1], new NodeId(3));
         StringWriter log = new();
         ChronikHost again = await cluster.BeginAsync(3, 3, TextWriter.Synchronized(log), more: TestCluster.SeedAt(port));
@@ -90,6 +91,15 @@ public sealed class MembershipTests
         await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Controller.IsSome));
     }
 
-    private static async Task UnregisterAsync(ChronikHost asked, NodeId broker) => await Eventually.TrueAsync(
-        async () => await TestCluster.SubmitAsync(asked.Node!, new UnregisterBroker(broker)) is [{ Error: KafkaError.None }]);
+    /// <summary>The controller refuses until the broker counts as down. An attempt may succeed without an answer.</summary>
+    private static Task UnregisterAsync(ChronikHost asked, NodeId broker)
+    {
+        bool mayBeDone = false;
+        return Eventually.TrueAsync(async () =>
+        {
+            IReadOnlyList<ItemResult>? results = await TestCluster.SubmitAsync(asked.Node!, new UnregisterBroker(broker));
+            mayBeDone |= results is null;
+            return results is [{ Error: KafkaError.None }] || (mayBeDone && results is [{ Error: KafkaError.BrokerIdNotRegistered }]);
+        });
+    }
 }

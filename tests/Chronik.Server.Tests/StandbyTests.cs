@@ -23,9 +23,7 @@ public sealed class StandbyTests
         await cluster[Standby.Value].Ready.WaitAsync(Eventually.Timeout);
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "before", 1, 3);
         await ProduceAsync(cluster, "before", 5);
-        IReadOnlyList<ItemResult> drained =
-            await cluster[1].Node!.SubmitAsync(new DrainBroker(Standby, true) { AsStandby = true }, Eventually.Timeout);
-        Assert.Equal((KafkaError.None, null), (drained[0].Error, drained[0].Message));
+        await TestCluster.ApplyAsync(cluster[1].Node!, new DrainBroker(Standby, true) { AsStandby = true });
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "after", 1, 3);
         await ProduceAsync(cluster, "after", 7);
         foreach ((string? topic, int count) in new[] { ("before", 5), ("after", 7) })

@@ -100,20 +100,25 @@ internal sealed class TestCluster : IAsyncDisposable
         IBrokerNode node, string name, int partitions, short replicas, params IReadOnlyList<KeyValuePair<string, string?>> configs)
     {
         NewTopic topic = new() { Name = name, PartitionCount = partitions, ReplicationFactor = replicas, Configs = configs };
-        bool isAgain = false;
-        await Eventually.TrueAsync(async () =>
-        {
-            if (await SubmitAsync(node, new CreateTopics([topic])) is not { } results)
-            {
-                isAgain = true;
-                return false;
-            }
+        await ApplyAsync(node, new CreateTopics([topic]), KafkaError.TopicAlreadyExists);
+        await Eventually.TrueAsync(() => node.Metadata.Topics.ContainsKey(name));
+    }
 
-            ItemResult created = Assert.Single(results);
-            if (isAgain && created.Error == KafkaError.TopicAlreadyExists) return node.Metadata.Topics.ContainsKey(name);
-            Assert.Equal((KafkaError.None, null), (created.Error, created.Message));
-            return true;
-        });
+    /// <summary>Carries out a command that may be repeated, and repeats it while it has no result, as clients do.</summary>
+    public static async Task ApplyAsync(IBrokerNode node, MetadataCommand command, KafkaError errorIfDone = KafkaError.None)
+    {
+        int attempts = 0;
+        IReadOnlyList<ItemResult>? results = await Eventually.GetAsync(AttemptAsync, answer => answer is not null, $"{command} is done");
+
+        // An earlier attempt may have succeeded without an answer.
+        if (attempts > 1 && results!.All(result => result.Error == errorIfDone)) return;
+        Assert.All(results!, result => Assert.Equal((KafkaError.None, null), (result.Error, result.Message)));
+
+        Task<IReadOnlyList<ItemResult>?> AttemptAsync()
+        {
+            attempts++;
+            return SubmitAsync(node, command);
+        }
     }
 
     /// <summary>The result of a command; null where clients would retry.</summary>

@@ -25,6 +25,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     private readonly Dictionary<(NodeId From, NodeId To), TestLink> _links = [];
     private readonly NodeId[] _ids;
     private readonly Guid[] _assignedTo;
+    private long _lastProducerId = 1_000; // Tests choose lower ids.
 
     private ReplicaCluster(int nodes, ClusterOptions options)
     {
@@ -149,7 +150,9 @@ internal sealed class ReplicaCluster : IAsyncDisposable
             result => result.Error is not (KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas));
     }
 
-    public Task<AppendResult> ProduceAsync(params string[] values) => ProduceAsync(Batch(values));
+    /// <summary>Appends values as a new idempotent producer, so that a retry after a change of the leader stores them once.</summary>
+    public Task<AppendResult> ProduceAsync(params string[] values) =>
+        ProduceAsync(With(values, new RecordBatchBuilder { ProducerId = ++_lastProducerId, ProducerEpoch = 0, BaseSequence = 0 }));
 
     /// <summary>Appends one batch to a replica, once.</summary>
     public async Task<AppendResult> AppendAsync(Partition partition, byte[] bytes, RequiredAcks acks = RequiredAcks.All) =>
@@ -159,9 +162,10 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     public Task<AppendResult> Begin(Partition partition, byte[] bytes, RequiredAcks acks = RequiredAcks.All) =>
         partition.AppendAsync(_nodes.Values.First(node => node.Find(Group) == partition).Buffers, bytes, acks);
 
-    public static RecordBatchBuilder Batch(params string[] values)
+    public static RecordBatchBuilder Batch(params string[] values) => With(values, new RecordBatchBuilder());
+
+    private static RecordBatchBuilder With(string[] values, RecordBatchBuilder builder)
     {
-        RecordBatchBuilder builder = new();
         foreach (string value in values) builder.Add(1_000, null, System.Text.Encoding.UTF8.GetBytes(value));
         return builder;
     }

@@ -35,8 +35,9 @@ public sealed class MovingTests : IDisposable
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "t", partitions: 1, replicas: Nodes);
         await RollAsync(Both);
         ScramCredential credential = Scram.CredentialOf(ScramMechanism.Sha512, "first", "a salt of this test"u8);
-        await cluster[1].Node!.SubmitAsync(
-            new AlterCredentials([new CredentialChange(new ScramUser("admin", ScramMechanism.Sha512), credential)]), Eventually.Timeout);
+        await TestCluster.ApplyAsync(
+            cluster[1].Node!,
+            new AlterCredentials([new CredentialChange(new ScramUser("admin", ScramMechanism.Sha512), credential)]));
         await RollAsync(Both, ("chronik.kafka.acls", "log"), Admin, ("chronik.cluster.tls", "accept"));
         foreach (ChronikHost host in cluster.Hosts)
         {

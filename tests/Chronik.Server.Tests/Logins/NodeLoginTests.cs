@@ -28,8 +28,8 @@ public sealed class NodeLoginTests
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "t", partitions: 2, replicas: 1);
         await LoginHost.AddUserAsync(cluster[1], "writer", "w");
         await LoginHost.AddUserAsync(cluster[1], "reader", "r");
-        await cluster[1].Node!.SubmitAsync(
-            new CreateAcls([Rule("User:writer", AclOperation.Write), Rule("User:reader", AclOperation.Read)]), Eventually.Timeout);
+        await TestCluster.ApplyAsync(
+            cluster[1].Node!, new CreateAcls([Rule("User:writer", AclOperation.Write), Rule("User:reader", AclOperation.Read)]));
 
         // One of the partitions is on the other node, where the forwarding node is a super user.
         foreach ((string user, string key, KafkaError expected) in ((string, string, KafkaError)[])
