@@ -10,14 +10,17 @@ public sealed class TimeTests
         await using ChronikBroker broker = await ChronikBroker.StartAsync();
         await broker.CreateTopicAsync("orders", partitions: 1, ("retention.ms", "86400000"));
         for (int i = 0; i < 3; i++) await broker.ProduceAsync("orders", null, "x");
+        await broker.CreateTopicAsync("hourly", partitions: 1, ("retention.ms", "3600000"));
+        await broker.ProduceAsync("hourly", null, "x");
         using IConsumer<Ignore, string> consumer = new ConsumerBuilder<Ignore, string>(
             new ConsumerConfig { BootstrapServers = broker.BootstrapServers, GroupId = "test" }).Build();
-        TopicPartition partition = new("orders", 0);
         broker.AdvanceTime(TimeSpan.FromHours(23));
-        await Task.Delay(200);
-        Assert.Equal(0, consumer.QueryWatermarkOffsets(partition, Eventually.Timeout).Low.Value);
+        await Eventually.TrueAsync(() => StartOf("hourly") == 1); // The broker has applied retention.
+        Assert.Equal(0, StartOf("orders"));
         broker.AdvanceTime(TimeSpan.FromHours(2));
-        await Eventually.TrueAsync(() => consumer.QueryWatermarkOffsets(partition, Eventually.Timeout).Low.Value == 3);
+        await Eventually.TrueAsync(() => StartOf("orders") == 3);
+
+        long StartOf(string topic) => consumer.QueryWatermarkOffsets(new TopicPartition(topic, 0), Eventually.Timeout).Low.Value;
     }
 
     [Fact]
