@@ -59,7 +59,7 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task An_address_may_open_so_many_connections_a_second()
     {
-        FakeTimeProvider time = new();
+        WatchedTime time = new();
         await using GatewayHost host = await GatewayHost.StartAsync(time: time);
         host.Node.Apply(new QuotaChanged(new(null, null, QuotaEntity.Default), QuotaKeys.ConnectionCreationRate, 1));
         for (int i = 0; i < 10; i++)
@@ -68,9 +68,9 @@ public sealed class ConnectionLimitTests
             await AssertServedAsync(client);
         }
 
-        // The broker closes a refused connection after a delay. The clock must not move before the refusal.
+        // The broker closes a refused connection after a delay. If the clock moved before the refusal, the quota would allow it.
         Task refused = AssertRefusedAsync(host);
-        await Eventually.TrueAsync(() => host.Log.Has(QuotaKeys.ConnectionCreationRate));
+        await time.HasTimer.WaitAsync(Eventually.Timeout);
         await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => refused.IsCompleted);
         await refused;
         host.Node.Apply(new QuotaChanged(new(null, null, "127.0.0.1"), QuotaKeys.ConnectionCreationRate, 1_000));
@@ -95,4 +95,18 @@ public sealed class ConnectionLimitTests
     }
 
     private static Task AssertServedAsync(KafkaClient client) => client.CallAsync(new MetadataRequest { Topics = [] }, 9);
+
+    private sealed class WatchedTime : FakeTimeProvider
+    {
+        private readonly TaskCompletionSource _hasTimer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the first timer is created.</summary>
+        public Task HasTimer => _hasTimer.Task;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _hasTimer.TrySetResult();
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }
