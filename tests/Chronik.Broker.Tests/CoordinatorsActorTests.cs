@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Cluster;
@@ -11,7 +10,7 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>A leader's lease may run out for a moment, on a busy node. The replica leads on, and so must its coordinator.</summary>
-public sealed class CoordinatorsActorTests : TestKit
+public sealed class CoordinatorsActorTests : ActorTest
 {
     private const string Topic = "offsets";
     private static readonly NodeId One = new(1);

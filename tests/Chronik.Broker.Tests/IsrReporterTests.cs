@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Cluster;
 using Chronik.Metadata;
@@ -14,7 +13,7 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>Records the ISR changes of a node, with a controller that the test plays.</summary>
-public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
+public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
 {
     private static readonly NodeId One = new(1);
     private static readonly NodeId Two = new(2);

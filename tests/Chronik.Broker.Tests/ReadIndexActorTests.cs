@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Partitions;
 using Chronik.Replication;
 using Xunit;
@@ -8,18 +7,18 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>The child of a replica that confirms reads; the test is the replica.</summary>
-public sealed class ReadIndexActorTests() : TestKit("akka.loglevel = ERROR")
+public sealed class ReadIndexActorTests() : ActorTest("akka.loglevel = ERROR")
 {
     [Fact]
     public async Task Many_reads_cost_the_replica_one_message_a_round()
     {
         IActorRef actor = Start(ReadIndexActor.IdleTime);
         ReadAnswer first = Read(actor);
-        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
+        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>();
         ReadAnswer[] others = [.. Enumerable.Range(0, 1_000).Select(_ => Read(actor))];
         actor.Tell(new ReadIndexAnswer(question.Round, IsCurrent: true));
         Assert.True(await first.Task.WaitAsync(Eventually.Timeout));
-        question = await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
+        question = await ExpectMsgAsync<AskReadIndex>();
         actor.Tell(new ReadIndexAnswer(question.Round, IsCurrent: true));
         foreach (ReadAnswer read in others) Assert.True(await read.Task.WaitAsync(Eventually.Timeout));
         await ExpectNoMsgAsync(TimeSpan.FromMilliseconds(50));
@@ -30,12 +29,12 @@ public sealed class ReadIndexActorTests() : TestKit("akka.loglevel = ERROR")
     {
         IActorRef actor = Start(TimeSpan.FromMilliseconds(20));
         ReadAnswer first = Read(actor);
-        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
+        AskReadIndex question = await ExpectMsgAsync<AskReadIndex>();
         actor.Tell(new ReadIndexAnswer(question.Round, IsCurrent: true));
         Assert.True(await first.Task.WaitAsync(Eventually.Timeout));
-        await ExpectMsgAsync<ReadsIdle>(Eventually.Timeout);
+        await ExpectMsgAsync<ReadsIdle>();
         ReadAnswer late = Read(actor); // The reader has not heard yet that the actor ends.
-        ConfirmRead returned = await ExpectMsgAsync<ConfirmRead>(Eventually.Timeout);
+        ConfirmRead returned = await ExpectMsgAsync<ConfirmRead>();
         Assert.Same(late, returned.Reader);
         await WatchAsync(actor);
         actor.Tell(PoisonPill.Instance);
@@ -48,7 +47,7 @@ public sealed class ReadIndexActorTests() : TestKit("akka.loglevel = ERROR")
     {
         IActorRef actor = Start(ReadIndexActor.IdleTime);
         ReadAnswer read = Read(actor);
-        await ExpectMsgAsync<AskReadIndex>(Eventually.Timeout);
+        await ExpectMsgAsync<AskReadIndex>();
         Sys.Stop(actor);
         Assert.False(await read.Task.WaitAsync(Eventually.Timeout));
     }

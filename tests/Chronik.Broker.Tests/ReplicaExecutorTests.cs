@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Partitions;
 using Xunit;
 
 namespace Chronik.Broker.Tests;
 
-public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig())
+public sealed class ReplicaExecutorTests() : ActorTest(ChronikNode.DefaultConfig())
 {
     [Fact]
     public async Task A_replica_with_clients_overtakes_idle_ones()
@@ -58,8 +57,8 @@ public sealed class ReplicaExecutorTests() : TestKit(ChronikNode.DefaultConfig()
         foreach (object message in (object[])["first", PoisonPill.Instance, "second", "third"]) replica.Tell(message);
         turns.Release();
 
-        Assert.Equal("second", (await ExpectMsgAsync<DeadLetter>(Eventually.Timeout)).Message);
-        Assert.Equal("third", (await ExpectMsgAsync<DeadLetter>(Eventually.Timeout)).Message);
+        Assert.Equal("second", (await ExpectMsgAsync<DeadLetter>()).Message);
+        Assert.Equal("third", (await ExpectMsgAsync<DeadLetter>()).Message);
     }
 
     /// <summary>Handles a message only when the test gives it a turn.</summary>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
@@ -13,7 +12,7 @@ using Xunit;
 namespace Chronik.Broker.Tests.Cluster;
 
 /// <summary>The hubs of two nodes, and other senders that may reach their port.</summary>
-public sealed class PeerHubTests : TestKit
+public sealed class PeerHubTests : ActorTest
 {
     private static readonly NodeId One = new(1);
     private static readonly NodeId Two = new(2);
@@ -72,7 +71,7 @@ public sealed class PeerHubTests : TestKit
         Assert.True(_one.Send(Two, Group, sent));
         payload.Release();
 
-        PeerMessage received = await ExpectMsgAsync<PeerMessage>(Eventually.Timeout);
+        PeerMessage received = await ExpectMsgAsync<PeerMessage>();
         Assert.Equal(sent with { Entries = null }, received.Message with { Entries = null });
         Assert.Equal(
             sent.Entries.Select(e => (e.Index, e.Term, e.Kind, e.NextOffset)),
@@ -254,12 +253,12 @@ public sealed class PeerHubTests : TestKit
         await ConnectAsync();
         _two.Register(Group, TestActor, [One]);
         _toTwo.IsCut = true;
-        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>(Eventually.Timeout));
+        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>());
         await Eventually.TrueAsync(() => !_two.IsAlive(One));
         _toTwo.IsCut = false;
-        Assert.Equal(new PeerStatus(One, IsLost: false), await ExpectMsgAsync<PeerStatus>(Eventually.Timeout));
+        Assert.Equal(new PeerStatus(One, IsLost: false), await ExpectMsgAsync<PeerStatus>());
         _two.Disconnect(One);
-        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>(Eventually.Timeout));
+        Assert.Equal(new PeerStatus(One, IsLost: true), await ExpectMsgAsync<PeerStatus>());
     }
 
     [Fact]
@@ -295,7 +294,7 @@ public sealed class PeerHubTests : TestKit
         IgnoreMessages<PeerStatus>();
         _two.Register(Group, TestActor, [One]);
         _one.Unregister(Group);
-        await ExpectMsgAsync<LeaderGone>(Eventually.Timeout);
+        await ExpectMsgAsync<LeaderGone>();
     }
 
     [Fact]
@@ -313,11 +312,11 @@ public sealed class PeerHubTests : TestKit
         payload.Release();
         Assert.Equal(16, sent);
         Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(1) }));
-        PeerMessage vote = await ExpectMsgAsync<PeerMessage>(Eventually.Timeout);
+        PeerMessage vote = await ExpectMsgAsync<PeerMessage>();
         Assert.Equal(MessageKind.Vote, vote.Message.Kind);
 
         bulk.LetGo();
-        for (int i = 0; i < sent; i++) (await ExpectMsgAsync<PeerMessage>(Eventually.Timeout)).Release();
+        for (int i = 0; i < sent; i++) (await ExpectMsgAsync<PeerMessage>()).Release();
         await Eventually.TrueAsync(() => _one.Send(Two, Group, Append(BufferSlice.Empty)));
     }
 
@@ -347,7 +346,7 @@ public sealed class PeerHubTests : TestKit
         for (int term = 1; term <= 2; term++)
         {
             Assert.True(_one.Send(Two, Group, new RaftMessage { Kind = MessageKind.Vote, From = One, To = Two, Term = new Term(term) }));
-            Assert.Equal(term, (await ExpectMsgAsync<PeerMessage>(Eventually.Timeout)).Message.Term.Value);
+            Assert.Equal(term, (await ExpectMsgAsync<PeerMessage>()).Message.Term.Value);
         }
 
         int sender = 0;
@@ -391,7 +390,7 @@ public sealed class PeerHubTests : TestKit
         Assert.Equal(dropped + 1, _one.Meters.DroppedMessages);
         bulk.Damage = null;
         Assert.True(_one.Send(Two, Group, Append(BufferSlice.Empty)));
-        (await ExpectMsgAsync<PeerMessage>(Eventually.Timeout)).Release();
+        (await ExpectMsgAsync<PeerMessage>()).Release();
     }
 
     private static RaftMessage Append(BufferSlice payload) => new()
