@@ -33,6 +33,14 @@ internal static class FakeTimeExtensions
         }
     }
 
+    /// <summary>Advances the clock at real speed until a task ends, and returns its result.</summary>
+    public static async Task<T> RunDuringAsync<T>(
+        this FakeTimeProvider time, Task<T> task, [CallerArgumentExpression(nameof(task))] string source = "")
+    {
+        await time.RunUntilAsync(() => task.IsCompleted, $"this ends: {source}");
+        return await task;
+    }
+
     private static Task AdvanceUntilAsync(FakeTimeProvider time, Func<TimeSpan> nextStep, Func<bool> condition, string source) =>
         Eventually.TrueAsync(() =>
         {

@@ -105,10 +105,10 @@ public sealed class ReplicationTests
     [Fact]
     public async Task A_durable_uncommitted_duplicate_is_acknowledged_only_with_acks_1()
     {
-        // Slow ticks, so that the leader does not step down during this test.
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(
-            options: new ClusterOptions { TickInterval = TimeSpan.FromSeconds(3) });
-        Partition leader = await cluster.LeaderAsync();
+        // Time stops after the election, so that the leader does not step down.
+        FakeTimeProvider time = new();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions { Time = time });
+        Partition leader = await time.RunDuringAsync(cluster.LeaderAsync());
         cluster.Isolate(cluster.NodeOf(leader));
         for (int i = 0; i < 2; i++)
         {
@@ -141,11 +141,11 @@ public sealed class ReplicationTests
     [Fact]
     public async Task Only_acks_1_is_satisfied_with_the_leaders_disk()
     {
-        // Slow ticks, so that the leader does not step down without answers. The others hear it all the time.
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(
-            options: new ClusterOptions { TickInterval = TimeSpan.FromSeconds(3) });
-        await cluster.ProduceAsync("a");
-        Partition leader = await cluster.LeaderAsync();
+        // Time stops after the first record, so that the leader does not step down without answers.
+        FakeTimeProvider time = new();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions { Time = time });
+        await time.RunDuringAsync(cluster.ProduceAsync("a"));
+        Partition leader = await time.RunDuringAsync(cluster.LeaderAsync());
         NodeId leads = cluster.NodeOf(leader);
         foreach (NodeId other in cluster.Ids) cluster.Link(other, leads).Hold();
         Task<AppendResult> all = cluster.Begin(leader, ReplicaCluster.Batch("b").Build());
@@ -153,7 +153,7 @@ public sealed class ReplicationTests
         Assert.Equal((KafkaError.None, new KafkaOffset(2)), (one.Error, one.BaseOffset));
         Assert.False(all.IsCompleted);
         foreach (NodeId other in cluster.Ids) cluster.Link(other, leads).LetGo();
-        Assert.Equal(KafkaError.None, (await all.WaitAsync(Eventually.Timeout)).Error);
+        Assert.Equal(KafkaError.None, (await time.RunDuringAsync(all)).Error);
     }
 
     [Fact]
@@ -183,9 +183,8 @@ public sealed class ReplicationTests
         FakeTimeProvider time = new();
         TimeSpan tick = TimeSpan.FromSeconds(1);
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Hasty with { Time = time, TickInterval = tick });
-        Task<AppendResult> first = cluster.ProduceAsync("a");
-        await time.RunUntilAsync(() => first.IsCompleted);
-        Assert.Equal(KafkaError.None, (await first).Error); // The leader knows that all three have it.
+        AppendResult first = await time.RunDuringAsync(cluster.ProduceAsync("a"));
+        Assert.Equal(KafkaError.None, first.Error); // The leader knows that all three have it.
         Partition leader = await cluster.LeaderAsync();
         NodeId leads = cluster.NodeOf(leader);
         NodeId[] others = [.. cluster.Ids.Where(id => id != leads)];
@@ -230,18 +229,16 @@ public sealed class ReplicationTests
     [Fact]
     public async Task A_waking_leader_serves_reads_before_its_next_heartbeat()
     {
-        // Slow ticks, so that the lease after waking up lasts for the whole test: 1.5 s.
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(
-            options: new ClusterOptions { TickInterval = TimeSpan.FromMilliseconds(200) });
-        await cluster.ProduceAsync("a");
-        Partition leader = await cluster.LeaderAsync();
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        FakeTimeProvider time = new();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions { Time = time });
+        await time.RunDuringAsync(cluster.ProduceAsync("a"));
+        await time.RunUntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        Partition leader = await time.RunDuringAsync(cluster.LeaderAsync());
 
-        // The lease from the last heartbeats has ended, and there will be no others.
+        // The lease from the last heartbeats ends, and there will be no others. Then time stops, so the lease from the pings lasts.
         foreach (ClusterNode node in cluster.Nodes) node.StopTicking();
-        long asleep = TimeProvider.System.GetTimestamp();
-        await Eventually.TrueAsync(() => TimeProvider.System.GetElapsedTime(asleep) > TimeSpan.FromSeconds(2));
-        await Eventually.TrueAsync(() => leader.View.IsLeader);
+        long asleep = time.GetTimestamp();
+        await time.RunUntilAsync(() => time.GetElapsedTime(asleep) > TimeSpan.FromSeconds(1) && leader.View.IsLeader);
         LeaderEpoch epoch = leader.View.Epoch;
 
         Assert.Equal(KafkaError.None, (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).Error);
