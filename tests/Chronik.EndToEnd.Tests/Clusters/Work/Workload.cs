@@ -78,7 +78,7 @@ internal sealed class Workload
     public async Task<string> CheckAsync()
     {
         Stop();
-        await Task.WhenAll(_running).WaitAsync(Patience);
+        await Task.WhenAll(_running).WaitAsync(Eventually.Timeout);
         _findings.AssertNone();
 
         Dictionary<int, long> positions = Enumerable.Range(0, _partitions).ToDictionary(partition => partition, _ => 0L);
