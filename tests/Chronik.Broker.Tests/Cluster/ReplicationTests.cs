@@ -209,20 +209,21 @@ public sealed class ReplicationTests
     [Fact]
     public async Task A_sleeping_group_keeps_its_leader_and_wakes_for_an_append_or_a_lost_node()
     {
-        // Slow ticks, so that the leader does not step down on a busy machine. It still falls asleep within seconds.
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(
-            options: new ClusterOptions { TickInterval = TimeSpan.FromMilliseconds(150) });
-        await cluster.ProduceAsync("a");
-        Partition leader = await cluster.LeaderAsync();
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
-        Assert.Same(leader, await cluster.LeaderAsync());
+        // This clock waits for a busy machine, so the leader does not step down.
+        FakeTimeProvider time = new();
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions { Time = time });
+        await time.RunDuringAsync(cluster.ProduceAsync("a"));
+        Partition leader = await time.RunDuringAsync(cluster.LeaderAsync());
+        await time.RunUntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        Assert.Same(leader, await time.RunDuringAsync(cluster.LeaderAsync()));
         LeaderEpoch epoch = leader.View.Epoch;
-        Assert.Equal(KafkaError.None, (await cluster.AppendAsync(leader, ReplicaCluster.Batch("b").Build())).Error);
+        Assert.Equal(KafkaError.None, (await time.RunDuringAsync(cluster.Begin(leader, ReplicaCluster.Batch("b").Build()))).Error);
         Assert.Equal(epoch, leader.View.Epoch);
 
-        await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
+        await time.RunUntilAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         await cluster.KillAsync(cluster.NodeOf(leader));
-        Assert.Equal(new KafkaOffset(2), (await cluster.ProduceAsync("c")).BaseOffset);
+        Assert.Equal(new KafkaOffset(2), (await time.RunDuringAsync(cluster.ProduceAsync("c"))).BaseOffset);
+        await time.RunUntilAsync(() => cluster.Nodes.All(node => cluster.At(node.Id).View.HighWatermark.Value >= 3));
         await cluster.AllShowAsync(["a", "b", "c"]);
     }
 

@@ -175,7 +175,9 @@ public sealed class SnapshotTests
     [Fact]
     public async Task The_only_in_sync_replica_keeps_its_damaged_files_during_a_move()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync();
+        // A replica reports its damage after it has followed a leader for twice this limit.
+        ClusterOptions options = new() { Limits = new PartitionLimits { ReplicaLagMax = TimeSpan.FromSeconds(1) } };
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: options);
         List<string> values = [];
         await cluster.ProduceAllAsync(values, 5);
         await cluster.AllShowAsync(values);
