@@ -1,5 +1,4 @@
 using Chronik.EndToEnd.Tests.Clusters.Processes;
-using Chronik.EndToEnd.Tests.Clusters.Wire;
 using Chronik.EndToEnd.Tests.Clusters.Work;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
