@@ -76,7 +76,8 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         Task<Answer>[] members =
             [.. Enumerable.Range(0, 2).Select(_ => chronik.RunAsync("consume shared -g pair --follow", stop: stop.Token))];
         await Eventually.GetAsync(
-            () => chronik.OutputAsync("group describe pair --json"), json => Regex.IsMatch(json, "\"Stable\".*\"members\":\\[{.*},{"));
+            () => chronik.RunAsync("group describe pair --json"), // Fails until the first member has joined.
+            answer => Regex.IsMatch(answer.Output, "\"Stable\".*\"members\":\\[{.*},{"));
         await chronik.OutputAsync("produce shared -p 0", "left\n");
         await chronik.OutputAsync("produce shared -p 1", "right\n");
         await Eventually.GetAsync(() => chronik.OutputAsync("group describe pair"), rows => rows.Split("\t1\t1\t0\t").Length >= 3);
