@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Cluster;
@@ -11,7 +10,7 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>A leader's lease may run out for a moment, on a busy node. The replica leads on, and so must its coordinator.</summary>
-public sealed class CoordinatorsActorTests : TestKit
+public sealed class CoordinatorsActorTests : ActorTest
 {
     private const string Topic = "offsets";
     private static readonly NodeId One = new(1);
@@ -52,7 +51,7 @@ public sealed class CoordinatorsActorTests : TestKit
     public async Task A_coordinator_starts_while_the_lease_has_run_out()
     {
         Start();
-        await NodeFixture.UntilAsync(() => _coordinators.Find(0) is not null);
+        await Eventually.TrueAsync(() => _coordinators.Find(0) is not null);
     }
 
     [Fact]
@@ -60,13 +59,13 @@ public sealed class CoordinatorsActorTests : TestKit
     {
         _lease.Extend(long.MaxValue);
         Start();
-        await NodeFixture.UntilAsync(() => _coordinators.Find(0) is not null);
+        await Eventually.TrueAsync(() => _coordinators.Find(0) is not null);
         IActorRef first = _coordinators.Find(0)!;
 
         _lease.End();
         Sys.Stop(first);
 
-        await NodeFixture.UntilAsync(() => _coordinators.Find(0) is { } next && !next.Equals(first));
+        await Eventually.TrueAsync(() => _coordinators.Find(0) is { } next && !next.Equals(first));
     }
 
     private void Start()

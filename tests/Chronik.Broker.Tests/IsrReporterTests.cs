@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Threading.Channels;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Cluster;
 using Chronik.Metadata;
@@ -14,7 +13,7 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>Records the ISR changes of a node, with a controller that the test plays.</summary>
-public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
+public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
 {
     private static readonly NodeId One = new(1);
     private static readonly NodeId Two = new(2);
@@ -84,7 +83,7 @@ public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
         Find(0, 1, One, Two);
         Asked first = await NextAsync();
         Find(0, 1, One, Two, Three);
-        await _reporter.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience); // The reporter has processed the event.
+        await _reporter.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout); // The reporter has processed the event.
         Record(first);
         PartitionIsr said = Assert.Single((await NextAsync()).Command.Partitions);
         Assert.Equal(3, said.Isr.Count);
@@ -194,7 +193,7 @@ public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
             Metadata = _metadata,
         };
         _reporter = Sys.ActorOf(Props.Create(() => new IsrReporter(context, _partitions, SubmitAsync)));
-        await _reporter.Ask<ActorIdentity>(new Identify(null), NodeFixture.Patience); // The reporter is subscribed now.
+        await _reporter.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout); // The reporter is subscribed now.
     }
 
     private Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout)
@@ -204,7 +203,7 @@ public sealed class IsrReporterTests() : TestKit("akka.loglevel = ERROR")
         return asked.Answer.Task;
     }
 
-    private Task<Asked> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(NodeFixture.Patience);
+    private Task<Asked> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private void Find(int partition, int epoch, params NodeId[] isr) =>
         Sys.EventStream.Publish(new IsrFound(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]));

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Chronik.Metadata;
 using Chronik.Protocol.Messages;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -18,7 +19,7 @@ public sealed class ConnectionLimitTests
             Assert.True(host.Log.Has("max.connections.per.ip"));
         }
 
-        await GatewayHost.Until(() => host.Services.Metrics.Connections == 0, "the first was gone");
+        await Eventually.TrueAsync(() => host.Services.Metrics.Connections == 0, "the first was gone");
         using KafkaClient third = await host.ConnectAsync();
         await AssertServedAsync(third);
     }
@@ -58,7 +59,8 @@ public sealed class ConnectionLimitTests
     [Fact]
     public async Task An_address_may_open_so_many_connections_a_second()
     {
-        await using GatewayHost host = await GatewayHost.StartAsync(time: new HandClock());
+        WatchedTime time = new();
+        await using GatewayHost host = await GatewayHost.StartAsync(time: time);
         host.Node.Apply(new QuotaChanged(new(null, null, QuotaEntity.Default), QuotaKeys.ConnectionCreationRate, 1));
         for (int i = 0; i < 10; i++)
         {
@@ -66,7 +68,11 @@ public sealed class ConnectionLimitTests
             await AssertServedAsync(client);
         }
 
-        await AssertRefusedAsync(host);
+        // The broker closes a refused connection after a delay. If the clock moved before the refusal, the quota would allow it.
+        Task refused = AssertRefusedAsync(host);
+        await time.HasTimer.WaitAsync(Eventually.Timeout);
+        await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(100), () => refused.IsCompleted);
+        await refused;
         host.Node.Apply(new QuotaChanged(new(null, null, "127.0.0.1"), QuotaKeys.ConnectionCreationRate, 1_000));
         using KafkaClient allowed = await host.ConnectAsync();
         await AssertServedAsync(allowed);
@@ -89,4 +95,18 @@ public sealed class ConnectionLimitTests
     }
 
     private static Task AssertServedAsync(KafkaClient client) => client.CallAsync(new MetadataRequest { Topics = [] }, 9);
+
+    private sealed class WatchedTime : FakeTimeProvider
+    {
+        private readonly TaskCompletionSource _hasTimer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the first timer is created.</summary>
+        public Task HasTimer => _hasTimer.Task;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _hasTimer.TrySetResult();
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
 }

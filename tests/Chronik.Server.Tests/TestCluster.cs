@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
 using Chronik.Metadata;
@@ -11,7 +9,7 @@ namespace Chronik.Server.Tests;
 /// <summary>Several nodes in this process that reach each other over loopback, like processes.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    public static readonly TimeSpan Patience = Eventually.Timeout;
 
     private const string Seeds = "akka.cluster.seed-nodes";
     private const string AkkaPort = "akka.remote.dot-netty.tcp.port";
@@ -33,8 +31,9 @@ internal sealed class TestCluster : IAsyncDisposable
         try
         {
             for (int id = 1; id <= nodes; id++) await cluster.BeginAsync(id, nodes, more: more);
-            foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Patience);
-            await UntilAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == nodes && host.Node.Controller.IsSome));
+            foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
+            await Eventually.TrueAsync(
+                () => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == nodes && host.Node.Controller.IsSome));
             return cluster;
         }
         catch
@@ -58,7 +57,7 @@ internal sealed class TestCluster : IAsyncDisposable
             ("chronik.cluster.bootstrap-expect", $"{expect}"),
             ("chronik.broker.offsets.topic.num.partitions", "4"),
             ("akka.remote.dot-netty.tcp.hostname", "127.0.0.1"),
-            (AkkaPort, "0"),
+            (AkkaPort, $"{FreePort.Next()}"), // Tests restart nodes on their former ports.
             .. more,
         ];
         if (NamesSeeds && _hosts is [var seed, ..] && !more.Any(one => one.Key == Seeds))
@@ -73,14 +72,6 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>The setting of the port for other nodes.</summary>
     public static (string Key, string Value) AkkaAt(int? port) => (AkkaPort, $"{port}");
-
-    /// <summary>A port without a listener.</summary>
-    public static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
 
     /// <summary>Cuts the links between a node and all others, or restores them.</summary>
     public void CutOff(ChronikHost node, bool isBroken = true)
@@ -109,20 +100,25 @@ internal sealed class TestCluster : IAsyncDisposable
         IBrokerNode node, string name, int partitions, short replicas, params IReadOnlyList<KeyValuePair<string, string?>> configs)
     {
         NewTopic topic = new() { Name = name, PartitionCount = partitions, ReplicationFactor = replicas, Configs = configs };
-        bool isAgain = false;
-        await UntilAsync(async () =>
-        {
-            if (await SubmitAsync(node, new CreateTopics([topic])) is not { } results)
-            {
-                isAgain = true;
-                return false;
-            }
+        await ApplyAsync(node, new CreateTopics([topic]), KafkaError.TopicAlreadyExists);
+        await Eventually.TrueAsync(() => node.Metadata.Topics.ContainsKey(name));
+    }
 
-            ItemResult created = Assert.Single(results);
-            if (isAgain && created.Error == KafkaError.TopicAlreadyExists) return node.Metadata.Topics.ContainsKey(name);
-            Assert.Equal((KafkaError.None, null), (created.Error, created.Message));
-            return true;
-        });
+    /// <summary>Carries out a command that may be repeated, and repeats it while it has no result, as clients do.</summary>
+    public static async Task ApplyAsync(IBrokerNode node, MetadataCommand command, KafkaError errorIfDone = KafkaError.None)
+    {
+        int attempts = 0;
+        IReadOnlyList<ItemResult>? results = await Eventually.GetAsync(AttemptAsync, answer => answer is not null, $"{command} is done");
+
+        // An earlier attempt may have succeeded without an answer.
+        if (attempts > 1 && results!.All(result => result.Error == errorIfDone)) return;
+        Assert.All(results!, result => Assert.Equal((KafkaError.None, null), (result.Error, result.Message)));
+
+        Task<IReadOnlyList<ItemResult>?> AttemptAsync()
+        {
+            attempts++;
+            return SubmitAsync(node, command);
+        }
     }
 
     /// <summary>The result of a command; null where clients would retry.</summary>
@@ -130,7 +126,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         try
         {
-            return await node.SubmitAsync(command, Patience);
+            return await node.SubmitAsync(command, Eventually.Timeout);
         }
         catch (Exception e) when (e is TimeoutException or MetadataAppendException)
         {
@@ -154,12 +150,5 @@ internal sealed class TestCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    /// <summary>Waits for a condition that has no event.</summary>
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        for (long started = TimeProvider.System.GetTimestamp(); !await condition(); await Task.Delay(20))
-            if (TimeProvider.System.GetElapsedTime(started) > Patience) throw new TimeoutException("what was waited for did not come");
-    }
+    public static Task UntilAsync(Func<Task<bool>> condition) => Eventually.TrueAsync(condition);
 }

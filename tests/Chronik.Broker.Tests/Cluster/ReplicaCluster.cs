@@ -25,6 +25,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     private readonly Dictionary<(NodeId From, NodeId To), TestLink> _links = [];
     private readonly NodeId[] _ids;
     private readonly Guid[] _assignedTo;
+    private long _lastProducerId = 1_000; // Tests choose lower ids.
 
     private ReplicaCluster(int nodes, ClusterOptions options)
     {
@@ -125,50 +126,46 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     public async Task<Partition> LeaderAsync()
     {
         Partition? leader = null;
-        await NodeFixture.UntilAsync(() => (leader = Leading()) is not null);
+        await Eventually.TrueAsync(() => (leader = Leading()) is not null);
         return leader!;
     }
 
     /// <summary>Transfers the leadership, and retries until that succeeds.</summary>
-    public async Task LeadAsync(NodeId next)
+    public Task LeadAsync(NodeId next) => Eventually.TrueAsync(async () =>
     {
-        for (long started = TimeProvider.System.GetTimestamp(); !At(next).View.IsLeader; await NodeFixture.PauseAsync())
-        {
-            IActorRef leader = (await LeaderAsync()).Replica;
-            await leader.Ask<TransferAnswer>(new TransferLeadership(next), NodeFixture.Patience);
-            Assert.True(TimeProvider.System.GetElapsedTime(started) < NodeFixture.Patience);
-        }
-    }
+        if (At(next).View.IsLeader) return true;
+        IActorRef leader = (await LeaderAsync()).Replica;
+        await leader.Ask<TransferAnswer>(new TransferLeadership(next), Eventually.Timeout);
+        return false;
+    });
 
     public NodeId NodeOf(Partition partition) => _nodes.Single(node => node.Value.Find(Group) == partition).Key;
 
     /// <summary>Appends one batch to the leader, and retries until it is acknowledged.</summary>
-    public async Task<AppendResult> ProduceAsync(RecordBatchBuilder builder, RequiredAcks acks = RequiredAcks.All)
+    public Task<AppendResult> ProduceAsync(RecordBatchBuilder builder, RequiredAcks acks = RequiredAcks.All)
     {
         byte[] bytes = builder.Build();
-        for (long started = TimeProvider.System.GetTimestamp(); ;)
-        {
-            Partition leader = await LeaderAsync();
-            AppendResult result = await AppendAsync(leader, [.. bytes], acks);
-            if (result.Error is not (KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas)) return result;
-            if (TimeProvider.System.GetElapsedTime(started) > NodeFixture.Patience) return result;
-            await NodeFixture.PauseAsync();
-        }
+        return Eventually.GetAsync(
+            async () => await AppendAsync(await LeaderAsync(), [.. bytes], acks),
+            result => result.Error is not (KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas));
     }
 
-    public Task<AppendResult> ProduceAsync(params string[] values) => ProduceAsync(Batch(values));
+    /// <summary>Appends values as a new idempotent producer, so that a retry after a change of the leader stores them once.</summary>
+    public Task<AppendResult> ProduceAsync(params string[] values) =>
+        ProduceAsync(With(values, new RecordBatchBuilder { ProducerId = ++_lastProducerId, ProducerEpoch = 0, BaseSequence = 0 }));
 
     /// <summary>Appends one batch to a replica, once.</summary>
     public async Task<AppendResult> AppendAsync(Partition partition, byte[] bytes, RequiredAcks acks = RequiredAcks.All) =>
-        await Begin(partition, bytes, acks).WaitAsync(NodeFixture.Patience);
+        await Begin(partition, bytes, acks).WaitAsync(Eventually.Timeout);
 
     /// <summary>Appends one batch without waiting for the answer.</summary>
     public Task<AppendResult> Begin(Partition partition, byte[] bytes, RequiredAcks acks = RequiredAcks.All) =>
         partition.AppendAsync(_nodes.Values.First(node => node.Find(Group) == partition).Buffers, bytes, acks);
 
-    public static RecordBatchBuilder Batch(params string[] values)
+    public static RecordBatchBuilder Batch(params string[] values) => With(values, new RecordBatchBuilder());
+
+    private static RecordBatchBuilder With(string[] values, RecordBatchBuilder builder)
     {
-        RecordBatchBuilder builder = new();
         foreach (string value in values) builder.Add(1_000, null, System.Text.Encoding.UTF8.GetBytes(value));
         return builder;
     }
@@ -196,7 +193,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     public async Task CheckpointAsync()
     {
         KafkaOffset end = (await LeaderAsync()).View.HighWatermark;
-        await NodeFixture.UntilAsync(() => _nodes.Values.All(node => node.Find(Group)!.View.HighWatermark >= end));
+        await Eventually.TrueAsync(() => _nodes.Values.All(node => node.Find(Group)!.View.HighWatermark >= end));
         foreach (NodeId id in _nodes.Keys) await CheckpointAsync(id);
     }
 
@@ -209,8 +206,8 @@ internal sealed class ReplicaCluster : IAsyncDisposable
         using CheckpointWatch durable = WatchCheckpoints(id);
         long shown = At(id).View.HighWatermark.Value;
         At(id).Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => durable.Next >= shown);
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(() => durable.Next >= shown);
+        await Eventually.TrueAsync(
             () => !_nodes[id].Storage.Wal.TryReadEntry(Group, new LogIndex(1), out LogEntry entry) || !Release(entry));
 
         static bool Release(LogEntry entry)
@@ -227,7 +224,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     {
         foreach (NodeId id in _nodes.Keys)
         {
-            await NodeFixture.UntilAsync(() => At(id).View.HighWatermark.Value >= values.Count);
+            await Eventually.TrueAsync(() => At(id).View.HighWatermark.Value >= values.Count);
             Assert.Equal(values, NodeFixture.Values(At(id)));
         }
     }
@@ -237,7 +234,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     {
         foreach (TestLink link in _links.Values) await link.CloseAsync();
         foreach (ClusterNode node in _nodes.Values) await node.DisposeAsync();
-        foreach (ClusterNode node in _nodes.Values) await NodeFixture.UntilAsync(() => node.Buffers.LentBytes == 0);
+        foreach (ClusterNode node in _nodes.Values) await Eventually.TrueAsync(() => node.Buffers.LentBytes == 0);
     }
 
     private Partition? Leading() => _nodes.Values

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
@@ -9,6 +10,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Storage;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Cluster;
@@ -20,6 +22,7 @@ public sealed class SnapshotTransferTests
     private const int ValueBytes = 30_000;
 
     private static readonly NodeId Third = new(3);
+    private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Slow ticks, so that a leader stays until it is killed.</summary>
     private static readonly ClusterOptions Steady = new() { TickInterval = TimeSpan.FromMilliseconds(250) };
@@ -27,7 +30,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public async Task Received_chunks_survive_restarts_of_receiver_and_sender()
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Throttled(time));
         List<string> values = await FallBehindAsync(cluster);
         Partition third = await cluster.RestartAsync(Third);
@@ -38,15 +41,15 @@ public sealed class SnapshotTransferTests
         await cluster.KillAsync(Third);
         third = await cluster.RestartAsync(Third);
         Assert.InRange(third.View.HighWatermark.Value, kept, values.Count - 1);
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value > kept + 10);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value > kept + 10);
 
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
         await cluster.KillAsync(leads);
         await cluster.RestartAsync(leads);
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value >= values.Count);
         await cluster.ProduceAllAsync(values, 1);
         // The last value may be a part of the snapshot.
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value >= values.Count);
         await cluster.AllShowAsync(values);
     }
 
@@ -74,10 +77,10 @@ public sealed class SnapshotTransferTests
             if (isLost) frame[0] ^= 1;
         };
         Partition third = await cluster.RestartAsync(Third);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value > 20);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value > 20);
         using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
         third.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => durable.LogEnd > 20);
+        await Eventually.TrueAsync(() => durable.LogEnd > 20);
         await cluster.KillAsync(Third);
         if (isCaughtUpByEntries) await cluster.KillAsync(leads); // The other node has all records.
         cluster.Isolate(Third);
@@ -89,7 +92,7 @@ public sealed class SnapshotTransferTests
         cluster.Link(leads, Third).Damage = null;
         cluster.Isolate(Third, isCut: false);
         await ProduceAsync(1);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == values.Count);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == values.Count);
         await KnowsAsync(values.Count);
         await cluster.LeadAsync(Third);
         int end = values.Count;
@@ -125,7 +128,7 @@ public sealed class SnapshotTransferTests
         async Task KnowsAsync(long records)
         {
             IReadOnlyList<ProducerSummary> known =
-                await third.Replica.Ask<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance, NodeFixture.Patience);
+                await third.Replica.Ask<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance, Eventually.Timeout);
             Assert.Equal(
                 Enumerable.Range(0, Producers).Select(i => ((long)i + 1, (int)((records - 1 - i) / Producers))),
                 known.OrderBy(producer => producer.ProducerId).Select(producer => (producer.ProducerId, producer.LastSequence)));
@@ -135,7 +138,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public async Task A_transfer_keeps_the_rate_limit_and_reports_its_progress()
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Throttled(time));
         List<string> values = await FallBehindAsync(cluster);
         NodeId leads = cluster.NodeOf(await cluster.LeaderAsync());
@@ -156,10 +159,10 @@ public sealed class SnapshotTransferTests
         Assert.InRange(status.BytesDone, 1, allowed * 2); // Chunks are compressed to half of their size at best.
         // After a pause, the receiver asks again, but only for data that it has not received.
         Assert.InRange(status.BytesTotal, values.Skip(Volatile.Read(ref asked)).Sum(value => value.Length), Lacking * ValueBytes * 2);
-        await NodeFixture.UntilAsync(
+        await Eventually.TrueAsync(
             () => cluster[Third].Snapshots.All.Any(transfer => !transfer.IsSending && transfer.Peer == leads));
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value >= values.Count);
-        await AdvanceUntilAsync(time, () => cluster[leads].Snapshots.All.Count == 0 && cluster[Third].Snapshots.All.Count == 0);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value >= values.Count);
+        await time.AdvanceUntilAsync(Step, () => cluster[leads].Snapshots.All.Count == 0 && cluster[Third].Snapshots.All.Count == 0);
         await cluster.AllShowAsync(values);
     }
 
@@ -168,7 +171,7 @@ public sealed class SnapshotTransferTests
     [InlineData(TopicConfigs.FollowerThrottledReplicas, BrokerConfigs.FollowerThrottledRate)]
     public async Task Kafkas_throttle_limits_snapshot_transfers(string replicasKey, string rateKey)
     {
-        HandTime time = new();
+        FakeTimeProvider time = new();
         ClusterOptions options = new() { CheckpointBytes = 256 << 10, SnapshotTime = time };
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: options);
         List<string> values = await FallBehindAsync(cluster);
@@ -182,12 +185,12 @@ public sealed class SnapshotTransferTests
         cluster.Isolate(Third, isCut: false);
 
         // Time stands still, so the throttle lets nothing pass.
-        await NodeFixture.UntilAsync(() => cluster.Ids.Any(id => IsInDebt(cluster[id])));
+        await Eventually.TrueAsync(() => cluster.Ids.Any(id => IsInDebt(cluster[id])));
         await cluster.ProduceAllAsync(values, 1);
         Assert.True(third.View.HighWatermark.Value < Lacking);
 
         foreach (NodeId id in cluster.Ids) cluster[id].Metadata.Set(free, new KafkaOffset(2));
-        await AdvanceUntilAsync(time, () => third.View.HighWatermark.Value == values.Count);
+        await time.AdvanceUntilAsync(Step, () => third.View.HighWatermark.Value == values.Count);
         await cluster.AllShowAsync(values);
 
         bool IsInDebt(ClusterNode node)
@@ -216,7 +219,7 @@ public sealed class SnapshotTransferTests
             if (step.Part == SnapshotPart.Batches) Interlocked.Increment(ref chunks);
         });
         Partition third = await cluster.RestartAsync(Third);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value >= values.Count);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value >= values.Count);
         Assert.True(chunks > 5 && asked < chunks, $"{asked} questions, {chunks} chunks");
         cluster.Link(Third, leads).Damage = null;
         await cluster.AllShowAsync(values);
@@ -278,8 +281,8 @@ public sealed class SnapshotTransferTests
         Steps steps = new(cluster, follower, leads, point, 1);
         steps.Tell(SnapshotPart.Offer, 0, []);
         steps.Tell(SnapshotPart.Manifest, 5, new SnapshotManifest("another", new KafkaOffset(5), []).Write());
-        await refused.Task.WaitAsync(NodeFixture.Patience);
-        await NodeFixture.UntilAsync(() => cluster[follower].Snapshots.All.Count == 0);
+        await refused.Task.WaitAsync(Eventually.Timeout);
+        await Eventually.TrueAsync(() => cluster[follower].Snapshots.All.Count == 0);
         await cluster.ProduceAllAsync(values, 1);
         await cluster.AllShowAsync(values);
     }
@@ -308,7 +311,7 @@ public sealed class SnapshotTransferTests
         dead.Tell(SnapshotPart.Offer, 0, []);
         dead.Tell(SnapshotPart.Manifest, 5, new SnapshotManifest(ReplicaCluster.ClusterId, new KafkaOffset(5), []).Write());
         dead.Tell(SnapshotPart.Batches, 5, batches);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == 20);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == 20);
 
         // The next leader has the same records, but needs this replica to learn that they are committed.
         SnapshotPoint second = new(tenth.Index, tenth.Term, new KafkaOffset(10), KafkaOffset.Zero);
@@ -317,7 +320,7 @@ public sealed class SnapshotTransferTests
         next.Tell(SnapshotPart.Manifest, 20, new SnapshotManifest(ReplicaCluster.ClusterId, new KafkaOffset(20), []).Write());
         using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
         next.Tell(SnapshotPart.State, 20, state);
-        await NodeFixture.UntilAsync(() => durable.LogEnd == 20);
+        await Eventually.TrueAsync(() => durable.LogEnd == 20);
 
         await cluster.KillAsync(Third);
         third = await cluster.RestartAsync(Third);
@@ -346,7 +349,7 @@ public sealed class SnapshotTransferTests
         Assert.Equal(0, newer);
     }
 
-    private static ClusterOptions Throttled(HandTime time) => new()
+    private static ClusterOptions Throttled(FakeTimeProvider time) => new()
     {
         CheckpointBytes = 256 << 10,
         Limits = new PartitionLimits { SnapshotRate = 1_000_000 },
@@ -374,29 +377,23 @@ public sealed class SnapshotTransferTests
         return values;
     }
 
-    private static Task AdvanceUntilAsync(HandTime time, Func<bool> condition) => NodeFixture.UntilAsync(() =>
-    {
-        if (condition()) return true;
-        time.Advance(TimeSpan.FromMilliseconds(10));
-        return false;
-    });
-
     /// <summary>
     /// Advances the time at a tenth of real speed until a condition is true. Returns the elapsed time. It is short, unless the receiver
     /// asked twice and a chunk is sent again.
     /// </summary>
-    private static async Task<TimeSpan> PassUntilAsync(HandTime time, Func<bool> condition)
+    private static async Task<TimeSpan> PassUntilAsync(
+        FakeTimeProvider time, Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string source = "")
     {
         long began = TimeProvider.System.GetTimestamp();
         TimeSpan passed = TimeSpan.Zero;
-        await NodeFixture.UntilAsync(() =>
+        await Eventually.TrueAsync(() =>
         {
             if (condition()) return true;
             TimeSpan more = (TimeProvider.System.GetElapsedTime(began) / 10) - passed;
             time.Advance(more);
             passed += more;
             return false;
-        });
+        }, source: source);
         return passed;
     }
 

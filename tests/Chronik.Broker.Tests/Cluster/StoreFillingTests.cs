@@ -4,6 +4,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore.Testing;
 using Chronik.Replication;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Cluster;
@@ -41,11 +42,11 @@ public sealed class StoreFillingTests
         Partition leader = await cluster.LeaderAsync();
         await CopiedAsync(leader, 4);
         leader.Replica.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
-        await NodeFixture.UntilAsync(() => cluster.Ids.All(id => cluster.At(id).View.Log.LogStartOffset > KafkaOffset.Zero));
+        await Eventually.TrueAsync(() => cluster.Ids.All(id => cluster.At(id).View.Log.LogStartOffset > KafkaOffset.Zero));
         await cluster.CheckpointAsync();
         Partition third = await cluster.WipeAsync(Third);
         await cluster.ProduceAllAsync(values, 1);
-        await NodeFixture.UntilAsync(() => third.View.HighWatermark.Value == values.Count && !third.View.IsRecovering);
+        await Eventually.TrueAsync(() => third.View.HighWatermark.Value == values.Count && !third.View.IsRecovering);
         Assert.Equal(KafkaOffset.Zero, third.View.LogStartOffset);
         Assert.Equal(leader.View.Log.LogStartOffset, third.View.Log.LogStartOffset);
         Assert.Equal(leader.View.Remote.Ranges, third.View.Remote.Ranges);
@@ -54,7 +55,7 @@ public sealed class StoreFillingTests
     [Fact]
     public async Task Kafkas_throttle_also_limits_reads_from_the_store()
     {
-        HandTime time = new(); // Time stands still, so the throttle lets nothing pass.
+        FakeTimeProvider time = new(); // Time stands still, so the throttle lets nothing pass.
         await using ReplicaCluster cluster = await StartAsync(localRetentionMs: -1, time);
         List<string> values = [];
         await cluster.ProduceAllAsync(values, 160, bytes: 30_000);
@@ -71,22 +72,18 @@ public sealed class StoreFillingTests
         cluster.Isolate(Third, isCut: false);
 
         TokenBucket bucket = cluster[Third].Context.Throttle.Receiving(throttled, Third, third.Name)!;
-        await NodeFixture.UntilAsync(() => bucket.Take(0) > TimeSpan.Zero);
+        await Eventually.TrueAsync(() => bucket.Take(0) > TimeSpan.Zero);
         await cluster.ProduceAllAsync(values, 1);
         Assert.InRange(_store.Calls - before, 1, 2); // The next object is read while the first one waits.
 
         cluster[Third].Metadata.Set(free, new KafkaOffset(2));
-        await NodeFixture.UntilAsync(() =>
-        {
-            time.Advance(TimeSpan.FromMilliseconds(10));
-            return third.View.HighWatermark.Value == values.Count;
-        });
+        await time.AdvanceUntilAsync(TimeSpan.FromMilliseconds(10), () => third.View.HighWatermark.Value == values.Count);
         await cluster.AllShowAsync(values);
         Assert.InRange(_store.Calls - before, 4, 20);
     }
 
     private static Task CopiedAsync(Partition partition, int ranges) =>
-        NodeFixture.UntilAsync(() => partition.View.Remote.Ranges.Count == ranges);
+        Eventually.TrueAsync(() => partition.View.Remote.Ranges.Count == ranges);
 
     private Task<ReplicaCluster> StartAsync(long localRetentionMs, TimeProvider? time = null)
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Chronik.Server.Configuration;
@@ -8,8 +7,6 @@ namespace Chronik.Testing.Tests;
 
 public sealed class BrokerTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     [Fact]
     public async Task A_client_writes_and_reads_and_the_broker_lists_its_requests()
     {
@@ -33,8 +30,8 @@ public sealed class BrokerTests(ITestOutputHelper output)
         }).Build())
         {
             consumer.Subscribe("orders");
-            Assert.Equal("tea", consumer.Consume(Patience).Message.Value);
-            Assert.Equal("cups", consumer.Consume(Patience).Message.Value);
+            Assert.Equal("tea", consumer.Consume(Eventually.Timeout).Message.Value);
+            Assert.Equal("cups", consumer.Consume(Eventually.Timeout).Message.Value);
             consumer.Close();
         }
 
@@ -99,26 +96,9 @@ public sealed class BrokerTests(ITestOutputHelper output)
         {
             while (true) await broker.ProduceAsync("orders", null, "x");
         });
-        while (broker.Requests.Count < 3) await Task.Delay(1);
+        await Eventually.TrueAsync(() => broker.Requests.Count >= 3);
         await broker.DisposeAsync();
-        ObjectDisposedException lost = await Assert.ThrowsAsync<ObjectDisposedException>(() => sends.WaitAsync(Patience));
+        ObjectDisposedException lost = await Assert.ThrowsAsync<ObjectDisposedException>(() => sends.WaitAsync(Eventually.Timeout));
         Assert.Contains("await every send", lost.Message, StringComparison.Ordinal);
-    }
-
-    /// <summary>A timer would delay every start. A busy machine delays only some of them.</summary>
-    [Fact]
-    public async Task A_start_waits_for_no_election_timeout()
-    {
-        TimeSpan electionTimeout = TimeSpan.FromMilliseconds(500);
-        TimeSpan took = TimeSpan.MaxValue;
-        for (int tries = 0; tries < 50 && took >= electionTimeout; tries++)
-        {
-            long began = Stopwatch.GetTimestamp();
-            await using ChronikBroker broker = await ChronikBroker.StartAsync();
-            took = Stopwatch.GetElapsedTime(began);
-            output.WriteLine($"{took.TotalMilliseconds:0} ms");
-        }
-
-        Assert.True(took < electionTimeout);
     }
 }

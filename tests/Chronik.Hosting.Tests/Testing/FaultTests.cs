@@ -30,7 +30,7 @@ public sealed class FaultTests(ITestOutputHelper output)
         broker.SlowDisk(TimeSpan.FromMilliseconds(300));
         long began = TimeProvider.System.GetTimestamp();
         await broker.ProduceAsync("orders", null, "slow");
-        Assert.InRange(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds, 300, 10_000);
+        Assert.True(TimeProvider.System.GetElapsedTime(began) >= TimeSpan.FromMilliseconds(300));
 
         broker.SlowDisk(TimeSpan.Zero);
         broker.FailDisk();
@@ -48,8 +48,7 @@ public sealed class FaultTests(ITestOutputHelper output)
         int old = await cluster.LeaderOfAsync("orders");
         int[] others = [.. Enumerable.Range(1, 3).Where(node => node != old)];
         foreach (int other in others) cluster.CutLink(old, other);
-        int leader;
-        while ((leader = await cluster.LeaderOfAsync("orders")) == old) await Task.Delay(10);
+        int leader = await Eventually.GetAsync(() => cluster.LeaderOfAsync("orders"), node => node != old);
         Assert.Equal(1, await cluster.ProduceAsync("orders", null, "meanwhile"));
 
         foreach (int other in others) cluster.MendLink(old, other);

@@ -3,17 +3,19 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
 using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
 
 namespace Chronik.Server.Tests.Logins;
 
 /// <summary>A broker where clients log in, and its folder.</summary>
 internal sealed class LoginHost : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-logins-").FullName;
     private readonly StringWriter _log = new();
+    private readonly HostParts _parts;
     private ChronikHost? _host;
+
+    private LoginHost(HostParts parts) => _parts = parts;
 
     public ChronikHost Host => _host!;
 
@@ -28,9 +30,11 @@ internal sealed class LoginHost : IAsyncDisposable
     }
 
     /// <summary>Starts a broker with the listener SASL_PLAINTEXT, unless a value says otherwise.</summary>
-    public static async Task<LoginHost> StartAsync(params (string Key, string Value)[] more)
+    public static Task<LoginHost> StartAsync(params (string Key, string Value)[] more) => StartAsync(new HostParts(), more);
+
+    public static async Task<LoginHost> StartAsync(HostParts parts, params (string Key, string Value)[] more)
     {
-        LoginHost started = new();
+        LoginHost started = new(parts);
         try
         {
             await started.RestartAsync(more);
@@ -55,8 +59,8 @@ internal sealed class LoginHost : IAsyncDisposable
             ("chronik.storage.reserve-bytes", "64 MiB"),
             .. more,
         ];
-        _host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log));
-        await _host.Ready.WaitAsync(Patience);
+        _host = await ChronikHost.StartAsync(ChronikOptions.Load(values), new LockedWriter(_log), _parts);
+        await _host.Ready.WaitAsync(Eventually.Timeout);
     }
 
     /// <summary>Gives a user a password, as AlterUserScramCredentials does.</summary>
@@ -70,7 +74,7 @@ internal sealed class LoginHost : IAsyncDisposable
         {
             ScramCredential credential = Scram.CredentialOf(mechanism, password, RandomNumberGenerator.GetBytes(16));
             ItemResult result = Assert.Single(await host.Node!.SubmitAsync(
-                new AlterCredentials([new CredentialChange(new ScramUser(name, mechanism), credential)]), Patience));
+                new AlterCredentials([new CredentialChange(new ScramUser(name, mechanism), credential)]), Eventually.Timeout));
             Assert.Equal(KafkaError.None, result.Error);
         }
     }

@@ -1,7 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 
 namespace Chronik.ObjectStore.Tests;
 
@@ -9,8 +7,6 @@ namespace Chronik.ObjectStore.Tests;
 internal sealed class MotoServer : IDisposable
 {
     public const string Bucket = "bucket";
-
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly Process _process;
 
@@ -28,10 +24,9 @@ internal sealed class MotoServer : IDisposable
     public static async Task<MotoServer> StartAsync()
     {
         UseCredentials();
-        MotoServer server = new(FreePort());
+        MotoServer server = new(FreePort.Next());
         using HttpClient http = new();
-        long began = Environment.TickCount64;
-        while (true)
+        return await Eventually.SucceedsAsync(async () =>
         {
             try
             {
@@ -39,11 +34,11 @@ internal sealed class MotoServer : IDisposable
                 made.EnsureSuccessStatusCode();
                 return server;
             }
-            catch (HttpRequestException) when (Environment.TickCount64 - began < Patience.TotalMilliseconds)
+            catch (HttpRequestException e)
             {
-                await Task.Delay(100);
+                throw new RetryException("moto does not answer", e);
             }
-        }
+        });
     }
 
     /// <summary>
@@ -56,13 +51,6 @@ internal sealed class MotoServer : IDisposable
         Environment.SetEnvironmentVariable("AWS_SECRET_ACCESS_KEY", "test");
         Environment.SetEnvironmentVariable("AWS_REGION", "us-east-1");
         Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-    }
-
-    public static int FreePort()
-    {
-        using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 
     public void Dispose()

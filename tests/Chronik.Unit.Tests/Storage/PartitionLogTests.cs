@@ -3,6 +3,7 @@ using Chronik.Model;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Storage.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Storage.Tests;
 
@@ -12,7 +13,7 @@ public sealed class PartitionLogTests : IDisposable
 
     private readonly BufferPool _pool = new();
     private readonly MemoryDisk _disk = new();
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new(DateTimeOffset.UnixEpoch);
     private readonly NodeStorage _storage;
 
     public PartitionLogTests() => _storage = Make.Open(_disk, pool: _pool, time: _clock);
@@ -424,7 +425,7 @@ public sealed class PartitionLogTests : IDisposable
     public async Task Readers_see_whole_batches_in_order_while_the_writer_appends_rolls_and_deletes()
     {
         PartitionLog log = _storage.OpenLog(Make.GroupA, Tiny);
-        using CancellationTokenSource stop = new(TimeSpan.FromSeconds(60));
+        using CancellationTokenSource stop = new(Eventually.Timeout);
         Task<long>[] readers = [.. Enumerable.Range(0, 3).Select(_ => Task.Run(() => ReadUntil(log, stop.Token)))];
         for (int i = 0; i < 1500; i++)
         {
