@@ -77,7 +77,7 @@ internal static class ClusterText
             text.AppendLine("... and more; --json names a hundred");
         }
 
-        return text.ToString().TrimEnd();
+        return text.ToString().ReplaceLineEndings("\n").TrimEnd(); // On Windows, AppendLine writes CRLF.
     }
 
     public static string Of(PlanAnswer plan)

@@ -31,7 +31,7 @@ internal static class CompletionCommand
             if (parsed.GetValue(shell) is not { } name)
                 throw new CommandException("completion needs a shell: bash, zsh or powershell", ExitCodes.Usage);
             using StreamReader script = new(typeof(CompletionCommand).Assembly.GetManifestResourceStream(name)!);
-            terminal.Text.Write(script.ReadToEnd());
+            terminal.Text.Write(script.ReadToEnd().ReplaceLineEndings("\n")); // bash and zsh refuse carriage returns.
             return ExitCodes.Done;
         });
         return command;

@@ -32,7 +32,7 @@ internal static class OpenApi
                 ["securitySchemes"] = new JsonObject { ["password"] = new JsonObject { ["type"] = "http", ["scheme"] = "basic" } },
             },
         };
-        return JsonSerializer.SerializeToUtf8Bytes(document, new JsonSerializerOptions { WriteIndented = true });
+        return JsonSerializer.SerializeToUtf8Bytes(document, new JsonSerializerOptions { WriteIndented = true, NewLine = "\n" });
     }
 
     private static JsonObject Operation(ApiRoute route, JsonObject schemas)

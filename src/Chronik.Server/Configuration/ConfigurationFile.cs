@@ -44,6 +44,6 @@ internal static class ConfigurationFile
         string text = reader.ReadToEnd();
         if (text.Contains('\0', StringComparison.Ordinal))
             throw new FormatException("the file is not text in UTF-8: it has zero bytes, as UTF-16 without a byte-order mark has");
-        return text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+        return text;
     }
 }

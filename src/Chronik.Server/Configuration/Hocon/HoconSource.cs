@@ -1,9 +1,11 @@
 namespace Chronik.Server.Configuration.Hocon;
 
-/// <param name="text">The text to parse. Its lines end with a line feed.</param>
+/// <param name="text">The text to parse. It may have the line ends of any system.</param>
 internal sealed class HoconSource(string text)
 {
-    public string Text => text;
+    /// <summary>The text, with a line feed at the end of each line.</summary>
+    /// <remarks>ReplaceLineEndings would also replace form feeds and Unicode's separators, which may be part of a value.</remarks>
+    public string Text { get; } = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
 
     /// <summary>The name of the file; null for an option of the command line.</summary>
     public string? Name { get; init; }
@@ -17,10 +19,10 @@ internal sealed class HoconSource(string text)
     /// <summary>A position as line and column.</summary>
     public string Where(int position)
     {
-        ReadOnlySpan<char> before = text.AsSpan(0, Math.Min(position, text.Length));
+        ReadOnlySpan<char> before = Text.AsSpan(0, Math.Min(position, Text.Length));
         return $"line {before.Count('\n') + 1}, column {before.Length - before.LastIndexOf('\n')}";
     }
 
     /// <summary>The position of a value as FILE:LINE.</summary>
-    public string? PlaceOf(int position) => Name is null ? null : $"{Name}:{text.AsSpan(0, position).Count('\n') + 1}";
+    public string? PlaceOf(int position) => Name is null ? null : $"{Name}:{Text.AsSpan(0, position).Count('\n') + 1}";
 }
