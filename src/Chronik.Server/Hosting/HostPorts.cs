@@ -11,6 +11,8 @@ using Chronik.Server.Logging;
 using Chronik.Server.Resources;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Chronik.Server.Hosting;
 
@@ -69,10 +71,10 @@ internal sealed class HostPorts
                 });
             }
         });
-        ServiceDescriptor transport = builder.Services.Last(service => service.ServiceType == typeof(IConnectionListenerFactory));
-        builder.Services.Remove(transport);
+        // Kestrel registers sockets, and on Windows also named pipes. The node needs only sockets, with a limit of connections.
+        builder.Services.RemoveAll<IConnectionListenerFactory>();
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
-            (IConnectionListenerFactory)ActivatorUtilities.CreateInstance(services, transport.ImplementationType!), () => files.ForPorts));
+            ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), () => files.ForPorts));
         App = builder.Build();
         App.Run(respond);
     }
