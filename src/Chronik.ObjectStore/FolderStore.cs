@@ -18,10 +18,10 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         string unfinished = Path.Combine(parent, Unfinished + Guid.NewGuid().ToString("N"));
         try
         {
-            using (FileStream file = new(unfinished, FileMode.CreateNew, FileAccess.Write))
+            using (IDiskFile file = disk.Open(unfinished, DiskOpen.CreateNew))
             {
-                file.Write(content.Span);
-                file.Flush(flushToDisk: true);
+                file.Write(content.Span, 0);
+                file.Sync();
             }
 
             if (!TryName(unfinished, path)) return Holds(path, content); // Another writer was faster.
@@ -30,7 +30,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         }
         finally
         {
-            File.Delete(unfinished);
+            disk.Delete(unfinished);
         }
     });
 
@@ -38,7 +38,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     {
         try
         {
-            return File.ReadAllBytes(PathOf(key));
+            return ReadFile(PathOf(key));
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -62,7 +62,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Call(() =>
     {
-        foreach (string path in keys.Select(PathOf).Where(File.Exists)) File.Delete(path);
+        foreach (string path in keys.Select(PathOf).Where(File.Exists)) disk.Delete(path);
         return true;
     });
 
@@ -77,7 +77,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         try
         {
             // Only Windows checks and renames in one step. Elsewhere, two writers at the same moment may both succeed.
-            File.Move(unfinished, path, overwrite: false);
+            FileRetry.Default.Run("create", path, () => File.Move(unfinished, path, overwrite: false));
             return true;
         }
         catch (IOException) when (File.Exists(path))
@@ -86,9 +86,11 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         }
     }
 
+    private static byte[] ReadFile(string path) => FileRetry.Default.Run("read", path, () => File.ReadAllBytes(path));
+
     private bool Holds(string path, ReadOnlyMemory<byte> content)
     {
-        if (!File.ReadAllBytes(path).AsSpan().SequenceEqual(content.Span)) return false;
+        if (!ReadFile(path).AsSpan().SequenceEqual(content.Span)) return false;
         SyncNames(path); // Its writer may not have come so far.
         return true;
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Chronik.Storage;
 
 namespace Chronik.Testing;
 
@@ -66,7 +67,7 @@ internal sealed class TestCertificates : IDisposable
     public void Dispose()
     {
         _authority.Dispose();
-        if (Directory.Exists(_folder.FullName)) _folder.Delete(recursive: true);
+        if (Directory.Exists(_folder.FullName)) FileRetry.Default.Run("delete", _folder.FullName, () => _folder.Delete(recursive: true));
     }
 
     private (string Certificate, string Key) Issue(string name, string use, params IEnumerable<X509Extension> more)

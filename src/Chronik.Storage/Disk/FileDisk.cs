@@ -36,7 +36,12 @@ public sealed class FileDisk : IDisk
         try
         {
             foreach (FileSystemInfo entry in info.EnumerateFileSystemInfos())
+            {
+                // NTFS updates the length in a directory entry only when the file is closed, so a power failure leaves an old one.
+                if (OperatingSystem.IsWindows()) entry.Refresh();
                 entries.Add(new DiskEntry(entry.Name, entry is FileInfo file ? file.Length : 0, entry is DirectoryInfo));
+            }
+
             return entries;
         }
         catch (IOException failure) when (Posix.IsShortage(failure))
@@ -56,7 +61,8 @@ public sealed class FileDisk : IDisk
         FileAccess access = mode == DiskOpen.Read ? FileAccess.Read : FileAccess.ReadWrite;
         try
         {
-            SafeFileHandle handle = File.OpenHandle(path, fileMode, access, FileShare.ReadWrite | FileShare.Delete);
+            SafeFileHandle handle = FileRetry.Default.Run(
+                "open", path, () => File.OpenHandle(path, fileMode, access, FileShare.ReadWrite | FileShare.Delete));
             Interlocked.Increment(ref _openFiles);
             return new DiskFile(this, path, handle);
         }
@@ -66,7 +72,8 @@ public sealed class FileDisk : IDisk
         }
     }
 
-    public void Rename(string from, string to) => File.Move(from, to, overwrite: true);
+    public void Rename(string from, string to) =>
+        FileRetry.Default.Run("rename", $"{from} to {to}", () => File.Move(from, to, overwrite: true));
 
     public void AwaitWriteback(string path, long position, long length)
     {
@@ -84,9 +91,9 @@ public sealed class FileDisk : IDisk
         }
     }
 
-    public void Delete(string path) => File.Delete(path);
+    public void Delete(string path) => FileRetry.Default.Run("delete", path, () => File.Delete(path));
 
-    public void DeleteDirectory(string path) => Directory.Delete(path, recursive: false);
+    public void DeleteDirectory(string path) => FileRetry.Default.Run("delete", path, () => Directory.Delete(path, recursive: false));
 
     public void SyncDirectory(string path)
     {
@@ -102,7 +109,7 @@ public sealed class FileDisk : IDisk
             throw Shortage("open", path, failure);
         }
 
-        using (handle) Posix.Fsync(handle, path);
+        using (handle) Posix.Sync(handle, path);
     }
 
     public IDisposable? TryLock(string directory)
@@ -114,15 +121,15 @@ public sealed class FileDisk : IDisk
                 System.IO.Path.Combine(directory, ".lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1,
                 FileOptions.DeleteOnClose);
         }
-        catch (IOException)
+        catch (IOException failure) when (FileRetry.IsSharingViolation(failure))
         {
             return null;
         }
     }
 
-    public long FreeBytes(string directory) => new DriveInfo(System.IO.Path.GetFullPath(directory)).AvailableFreeSpace;
+    public long FreeBytes(string directory) => Volume.FreeBytes(directory);
 
-    public long TotalBytes(string directory) => new DriveInfo(System.IO.Path.GetFullPath(directory)).TotalSize;
+    public long TotalBytes(string directory) => Volume.TotalBytes(directory);
 
     private static StorageException Shortage(string what, string path, IOException failure) =>
         new($"cannot {what} {path}: {failure.Message.ReplaceLineEndings(" ")}", failure) { IsShortage = true };
@@ -212,8 +219,10 @@ public sealed class FileDisk : IDisk
 
         public void Sync()
         {
-            if (OperatingSystem.IsLinux()) Posix.Fdatasync(handle, path);
-            else RandomAccess.FlushToDisk(handle);
+            // Except on Windows, FlushToDisk does not report a failure.
+            if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(handle);
+            else if (OperatingSystem.IsLinux()) Posix.Fdatasync(handle, path);
+            else Posix.Sync(handle, path);
         }
 
         public void Dispose()

@@ -6,8 +6,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Chronik.Storage;
 
 /// <summary>
-/// System calls that .NET does not offer: pwritev without an allocation per call, fdatasync, sync_file_range, posix_fadvise, link, and
-/// locks and syncs of directories.
+/// System calls that .NET does not offer: pwritev without an allocation per call, fdatasync, sync_file_range, posix_fadvise, link, syncs
+/// that report their failure, and locks of directories.
 /// </summary>
 internal static unsafe partial class Posix
 {
@@ -19,19 +19,23 @@ internal static unsafe partial class Posix
     private const uint WaitBefore = 1;
     private const uint StartWrite = 2;
     private const int DontNeed = 4;
+    private const int FullFsync = 51;
     private const int Interrupted = 4;
     private const int WouldBlockLinux = 11;
     private const int WouldBlockMac = 35;
     private const int NoEntry = 2;
     private const int NotPermitted = 1;
     private const int AlreadyExists = 17;
+    private const int InvalidArgument = 22;
     private const int TooManyInSystem = 23;
     private const int TooManyOpenFiles = 24;
+    private const int UnknownControl = 25; // ENOTTY
     private const int NoSpace = 28;
     private const int NotImplemented = 38;
     private const int NotSupportedMac = 45;
     private const int QuotaExceededMac = 69;
     private const int NotSupportedLinux = 95;
+    private const int OperationNotSupportedMac = 102;
     private const int QuotaExceededLinux = 122;
     private const int WindowsTooManyOpenFiles = unchecked((int)0x80070004);
     private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
@@ -65,10 +69,19 @@ internal static unsafe partial class Posix
         while (NativeFdatasync(handle) != 0) ThrowUnlessInterrupted("sync", path);
     }
 
-    internal static void Fsync(SafeFileHandle handle, string path)
+    /// <summary>Syncs a file or a directory. On macOS, only F_FULLFSYNC also empties the drive's cache.</summary>
+    internal static void Sync(SafeFileHandle handle, string path)
     {
+        if (OperatingSystem.IsMacOS() && TryFullFsync(handle, path)) return;
         while (NativeFsync(handle) != 0) ThrowUnlessInterrupted("sync", path);
     }
+
+    /// <summary>
+    /// True if an error of F_FULLFSYNC says that the volume does not offer it, as network shares may. Only then may fsync take its place:
+    /// after any other error, writes may be lost.
+    /// </summary>
+    internal static bool LacksFullFsync(int error) =>
+        error is NotSupportedMac or OperationNotSupportedMac or UnknownControl or InvalidArgument;
 
     internal static void StartWriteback(SafeFileHandle handle, long position, long length)
     {
@@ -130,6 +143,17 @@ internal static unsafe partial class Posix
         return handle;
     }
 
+    private static bool TryFullFsync(SafeFileHandle handle, string path)
+    {
+        while (NativeFcntl(handle, FullFsync) == -1)
+        {
+            if (LacksFullFsync(Marshal.GetLastPInvokeError())) return false;
+            ThrowUnlessInterrupted("sync", path);
+        }
+
+        return true;
+    }
+
     private static void WriteAll(SafeFileHandle handle, IoVector* vectors, int count, long total, long position, string path)
     {
         while (total > 0)
@@ -176,6 +200,10 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int NativeFsync(SafeFileHandle handle);
+
+    // Only for commands without a third argument: Apple's arm64 passes variadic arguments in a way that .NET cannot.
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int NativeFcntl(SafeFileHandle handle, int command);
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static partial int NativeFlock(SafeFileHandle handle, int operation);
