@@ -7,6 +7,7 @@ namespace Chronik.Storage.Testing;
 /// The seed determines all random choices. A failed sync writes a random part of the data, but marks all of it as written: reads return it
 /// until the cache is dropped, and no later sync writes it. After a power failure, changes of names survive in order, as on a file system
 /// with a journal. Writes to a file survive in any combination of sectors. Thread-safe.
+/// On every system, the paths of <see cref="Fault"/> and of open files have forward slashes and no drive letter.
 /// </remarks>
 public sealed class MemoryDisk : IDisk
 {
@@ -91,7 +92,7 @@ public sealed class MemoryDisk : IDisk
         lock (_lock)
         {
             Alive();
-            for (string? at = Normal(path); !string.IsNullOrEmpty(at); at = Path.GetDirectoryName(at))
+            for (string at = Normal(path); at.Length > 0; at = Parent(at))
             {
                 if (_directories.ContainsKey(at)) break;
                 // Folders always survive a power failure, unlike their content: there are only a few, and they are created early.
@@ -117,8 +118,7 @@ public sealed class MemoryDisk : IDisk
             string normal = Normal(directory);
             if (!_directories.TryGetValue(normal, out MemoryDirectory? found)) return [];
             List<DiskEntry> entries = [.. found.Names.Select(n => new DiskEntry(n.Key, n.Value.Length, false))];
-            entries.AddRange(_directories.Keys.Where(d =>
-                Path.GetDirectoryName(d) == normal).Select(d => new DiskEntry(Path.GetFileName(d), 0, true)));
+            entries.AddRange(_directories.Keys.Where(d => Parent(d) == normal).Select(d => new DiskEntry(Path.GetFileName(d), 0, true)));
             return entries;
         }
     }
@@ -143,7 +143,7 @@ public sealed class MemoryDisk : IDisk
                     break;
             }
 
-            return new OpenFile(this, path, file!);
+            return new OpenFile(this, Normal(path), file!);
         }
     }
 
@@ -211,9 +211,15 @@ public sealed class MemoryDisk : IDisk
 
     public long TotalBytes(string directory) => long.MaxValue;
 
-    private static string Normal(string path) => Path.TrimEndingDirectorySeparator(path);
+    /// <summary>The one spelling of a path. On Windows, /data/wal also comes as /data\wal and C:\data\wal.</summary>
+    private static string Normal(string path)
+    {
+        string trimmed = Path.TrimEndingDirectorySeparator(path);
+        if (!OperatingSystem.IsWindows()) return trimmed;
+        return (trimmed is [_, ':', .. string withoutDrive] ? withoutDrive : trimmed).Replace('\\', '/');
+    }
 
-    private static string Parent(string path) => Path.GetDirectoryName(path) ?? "";
+    private static string Parent(string path) => Normal(Path.GetDirectoryName(path) ?? "");
 
     private MemoryDirectory DirectoryOf(string path) =>
         _directories.TryGetValue(Parent(path), out MemoryDirectory? found) ? found : throw new DirectoryNotFoundException(
@@ -232,7 +238,7 @@ public sealed class MemoryDisk : IDisk
     {
         Alive();
         _operations++;
-        if (Fault?.Invoke(_operations, operation, path) is { } failure) throw failure;
+        if (Fault?.Invoke(_operations, operation, Normal(path)) is { } failure) throw failure;
     }
 
     private sealed class HeldLock(MemoryDisk disk, string path) : IDisposable
