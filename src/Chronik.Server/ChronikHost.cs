@@ -133,7 +133,7 @@ public sealed class ChronikHost : IAsyncDisposable
 
     internal static async Task<ChronikHost> StartAsync(ChronikOptions options, TextWriter progress, HostParts parts)
     {
-        OpenFiles files = new(parts.OpenFiles ?? OpenFiles.OfProcess, parts.Disk);
+        OpenFiles files = new(parts.OpenFiles ?? OpenFileLimit.OfProcess(), parts.Disk);
         files.Require(options.Storage.DataDirectory);
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);
         ChronikHost host = new(fitting, progress, parts, files, options.Gateway.Limits.MaxRequestBytes + (1 << 20));

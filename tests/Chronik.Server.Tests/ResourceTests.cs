@@ -20,11 +20,9 @@ public sealed class ResourceTests : IDisposable
     [Fact]
     public void The_limit_of_open_files_is_read_from_the_system()
     {
-        Assert.Equal(512, OpenFiles.Parse(["Limit                     Soft Limit           Hard Limit           Units",
-            "Max processes             95957                95957                processes",
-            "Max open files            512                  1024                 files"]));
-        Assert.Equal(int.MaxValue, OpenFiles.Parse(["Max open files            unlimited            unlimited            files"]));
-        Assert.Equal(int.MaxValue, OpenFiles.Parse([]));
+        string limit = $"{OpenFileLimit.OfProcess()}";
+        if (OperatingSystem.IsLinux()) Assert.Matches($"Max open files +{limit} ", File.ReadAllText("/proc/self/limits"));
+        else Assert.Equal(OperatingSystem.IsWindows(), limit == $"{int.MaxValue}");
     }
 
     [Theory]

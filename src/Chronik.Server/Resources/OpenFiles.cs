@@ -1,4 +1,3 @@
-using System.Globalization;
 using Chronik.Server.Configuration;
 using Chronik.Storage;
 
@@ -15,9 +14,6 @@ internal sealed class OpenFiles(int limit, IDisk disk)
     private const int PerPartition = 2; // The active segment and its index.
     private const int Leaving = 16; // Refused connections that are being closed.
     private const int Kept = 64; // Always reserved for clients.
-
-    /// <summary>The limit of this process. The .NET runtime has already raised it to the highest allowed value.</summary>
-    public static int OfProcess => OperatingSystem.IsLinux() ? Parse(File.ReadLines("/proc/self/limits")) : int.MaxValue;
 
     public int Limit => limit;
 
@@ -51,16 +47,6 @@ internal sealed class OpenFiles(int limit, IDisk disk)
         throw new ChronikStartException(
             $"chronik.data = {data}: its {partitions} partitions need {Needed(partitions)} open files, and the limit of this process is "
             + $"{limit}. Raise it: ulimit -n, LimitNOFILE of a systemd unit, or --ulimit nofile of docker");
-    }
-
-    internal static int Parse(IEnumerable<string> limits)
-    {
-        const string Name = "Max open files";
-        string? line = limits.FirstOrDefault(line => line.StartsWith(Name, StringComparison.Ordinal));
-        string[]? words = line?[Name.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out int files)
-            ? files
-            : int.MaxValue;
     }
 
     private static int Needed(int partitions) => Program + (PerPartition * partitions);
