@@ -1,4 +1,3 @@
-using System.Security.Authentication;
 using Chronik.Broker.Tls;
 
 namespace Chronik.Server.Configuration;
@@ -33,7 +32,7 @@ internal sealed class TlsReader(ListenerKeys keys)
                 TrustStorePassword = keys.Find(port, "ssl.truststore.password")?.Text,
             },
             Clients = Clients(port),
-            Protocols = Protocols(port),
+            Protocols = TlsVersions.Choose(keys.Find(port, "ssl.enabled.protocols"), TlsVersions.OfSystem),
         };
         if (settings.Clients != ClientCertificates.None && settings.Files.TrustStore is null)
             throw new ChronikStartException(
@@ -63,23 +62,6 @@ internal sealed class TlsReader(ListenerKeys keys)
     private ClientCertificates Clients(string port) => keys.Find(port, ClientsName) is not { } said ? ClientCertificates.None
         : Enum.TryParse(said.Text, ignoreCase: true, out ClientCertificates clients) && !char.IsAsciiDigit(said.Text[0]) ? clients
         : throw new ChronikStartException($"{said.Key} = {said.Text}: must be none, requested or required");
-
-    private SslProtocols Protocols(string port)
-    {
-        if (keys.Find(port, "ssl.enabled.protocols") is not { } said) return SslProtocols.Tls12 | SslProtocols.Tls13;
-        SslProtocols protocols = SslProtocols.None;
-        foreach (string name in said.Text.Trim('[', ']').Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-        {
-            protocols |= name switch
-            {
-                "TLSv1.2" => SslProtocols.Tls12,
-                "TLSv1.3" => SslProtocols.Tls13,
-                _ => throw new ChronikStartException($"{said.Key} = {said.Text}: must be a list of TLSv1.2 and TLSv1.3"),
-            };
-        }
-
-        return protocols != SslProtocols.None ? protocols : throw new ChronikStartException($"{said.Key} names no version of TLS");
-    }
 
     private static string Path((string Key, string Text) file)
     {
