@@ -8,7 +8,7 @@ using Chronik.Security;
 namespace Chronik.Cli;
 
 /// <summary>How a command proves who it is, and checks the broker: the file of <c>--command-config</c>.</summary>
-internal sealed class ClientSecurity
+internal sealed class ClientSecurity : IDisposable
 {
     /// <summary>A description of the option.</summary>
     public const string Description = "A Kafka client's settings: security.protocol, sasl.jaas.config and others";
@@ -16,6 +16,7 @@ internal sealed class ClientSecurity
     private readonly ClientProperties _properties;
     private readonly SslStreamCertificateContext? _own;
     private readonly X509Certificate2Collection? _trusted;
+    private readonly X509Certificate2Collection _keyStore = [];
 
     private ClientSecurity(ClientProperties properties)
     {
@@ -28,6 +29,7 @@ internal sealed class ClientSecurity
         if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore, (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
         (X509Certificate2 own, X509Certificate2Collection chain) =
             CertificateFile.ReadOwn(keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"));
+        _keyStore = [own, .. chain];
         _own = SslStreamCertificateContext.Create(own, chain, offline: true);
     }
 
@@ -65,6 +67,12 @@ internal sealed class ClientSecurity
 
         options.CertificateChainPolicy = policy;
         return options;
+    }
+
+    /// <summary>Releases the private keys, which Windows keeps in files.</summary>
+    public void Dispose()
+    {
+        foreach (X509Certificate2 certificate in _keyStore) certificate.Dispose();
     }
 
     private byte[]? PemOf(string textKey, string fileKey) => _properties.Find(textKey) is { } text ? Encoding.UTF8.GetBytes(text)

@@ -10,8 +10,8 @@ namespace Chronik.Cli;
 
 /// <summary>Connects a command to brokers through their ports.</summary>
 /// <param name="brokers">The first brokers to ask: HOST:PORT, separated by commas.</param>
-/// <param name="security">The login and TLS; null for neither.</param>
-internal sealed class SocketDialer(string brokers, ClientSecurity? security) : IDialer
+/// <param name="security">The login and TLS; null for neither. The dialer disposes it.</param>
+internal sealed class SocketDialer(string brokers, ClientSecurity? security) : IDialer, IDisposable
 {
     private const string ClientId = "chronik-cli";
     private const int DefaultPort = 9092;
@@ -24,6 +24,8 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
 
     public string AddressOf(int id, string host, int port) => $"{host}:{port}";
+
+    public void Dispose() => security?.Dispose();
 
     public Task<ClientConnection> OpenAsync(string address, TimeSpan patience, CancellationToken stop) =>
         OpenAsync(address, patience, patience, stop);

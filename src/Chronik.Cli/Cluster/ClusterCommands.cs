@@ -84,7 +84,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         {
             double seconds = parsed.GetValue(_timeout);
             string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is Waits or LeavesAtOnce);
-            using ClusterClient client = new(parsed.GetValue(_http)!, common.SecurityOf(parsed));
+            using ClientSecurity? security = common.SecurityOf(parsed);
+            using ClusterClient client = new(parsed.GetValue(_http)!, security);
             try
             {
                 return await action(new ClusterRun(client, terminal.Text, stop)

@@ -7,8 +7,6 @@ namespace Chronik.Cli;
 /// <summary>Creates all commands, runs one, and turns failures into messages and exit codes.</summary>
 internal static class CommandTree
 {
-    private const int BrokenPipe = 32; // EPIPE
-
     private static readonly TimeSpan TimeToEnd = TimeSpan.FromSeconds(5);
 
     /// <summary>Runs a command line. Returns the exit code.</summary>
@@ -32,9 +30,9 @@ internal static class CommandTree
         {
             return ExitCodes.Interrupted;
         }
-        catch (IOException e) when (e.HResult == BrokenPipe)
+        catch (IOException e) when (StandardStreams.IsBrokenPipe(e))
         {
-            return ExitCodes.Done; // The reader of the pipe has ended, as `head` does.
+            return ExitCodes.Done;
         }
         catch (IOException e)
         {
@@ -100,7 +98,8 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
             using CancellationTokenSource limit = new(CompletionTime);
             try
             {
-                using KafkaCluster cluster = new(common.DialerOf(context.ParseResult), CompletionTime, limit.Token);
+                using SocketDialer dialer = common.DialerOf(context.ParseResult);
+                using KafkaCluster cluster = new(dialer, CompletionTime, limit.Token);
                 return list(cluster).GetAwaiter().GetResult().ToList();
             }
             catch (Exception e) when (e is ClientException or ConnectionLostException or OperationCanceledException)

@@ -103,5 +103,9 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
         if (!IsJson) terminal.Text.WriteLine(done);
     }
 
-    public void Dispose() => Cluster.Dispose();
+    public void Dispose()
+    {
+        Cluster.Dispose();
+        Dialer.Dispose();
+    }
 }

@@ -10,7 +10,7 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
 
     private readonly bool _isShown = isWanted && terminal.AreErrorsSeen;
     private long _told = Stopwatch.GetTimestamp();
-    private bool _hasTold;
+    private string _shown = "";
 
     public long Records { get; private set; }
 
@@ -18,13 +18,14 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
     {
         Records += records;
         if (!_isShown || Stopwatch.GetElapsedTime(_told) < Interval) return;
-        terminal.Errors.Write($"\r{Records.ToString("N0", CultureInfo.InvariantCulture)} records");
+        _shown = $"{Records.ToString("N0", CultureInfo.InvariantCulture)} records";
+        terminal.Errors.Write($"\r{_shown}");
         _told = Stopwatch.GetTimestamp();
-        _hasTold = true;
     }
 
     public void Dispose()
     {
-        if (_hasTold) terminal.Errors.Write("\r\e[K");
+        // Erases with spaces, because a Windows console may print escape sequences as text.
+        if (_shown.Length > 0) terminal.Errors.Write($"\r{new string(' ', _shown.Length)}\r");
     }
 }

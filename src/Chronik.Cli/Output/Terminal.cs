@@ -1,5 +1,4 @@
 using System.Text;
-using Microsoft.Win32.SafeHandles;
 
 namespace Chronik.Cli;
 
@@ -13,6 +12,7 @@ internal sealed class Terminal : IDisposable
         Input = input;
         Output = output;
         Errors = errors;
+        Errors.NewLine = "\n";
         Text = new StreamWriter(output, Utf8, leaveOpen: true) { NewLine = "\n" };
     }
 
@@ -35,12 +35,19 @@ internal sealed class Terminal : IDisposable
     /// <summary>True if the errors go to a terminal. Only then does the command show its progress.</summary>
     public bool AreErrorsSeen { get; init; }
 
-    public static Terminal OfProcess() => new(Console.OpenStandardInput(), OpenOutput(), Console.Error)
+    private Utf8CodePage? CodePage { get; init; }
+
+    public static Terminal OfProcess()
     {
-        IsInputTyped = !Console.IsInputRedirected,
-        IsOutputRead = !Console.IsOutputRedirected,
-        AreErrorsSeen = !Console.IsErrorRedirected,
-    };
+        Utf8CodePage? codePage = Utf8CodePage.Switch(); // First: Console.Error keeps the encoding that it was created with.
+        return new Terminal(StandardStreams.OpenInput(), StandardStreams.OpenOutput(), Console.Error)
+        {
+            IsInputTyped = !Console.IsInputRedirected,
+            IsOutputRead = !Console.IsOutputRedirected,
+            AreErrorsSeen = !Console.IsErrorRedirected,
+            CodePage = codePage,
+        };
+    }
 
     public void Dispose()
     {
@@ -52,13 +59,7 @@ internal sealed class Terminal : IDisposable
         {
             // Only a failed command still has unwritten text here. A successful one has already flushed it.
         }
-    }
 
-    // .NET's console stream ignores that the reader of a pipe has ended. A file stream throws, which ends the command.
-    private static Stream OpenOutput()
-    {
-        if (!Console.IsOutputRedirected || OperatingSystem.IsWindows()) return Console.OpenStandardOutput();
-        FileStream output = new(new SafeFileHandle(1, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-        return output.CanSeek ? Console.OpenStandardOutput() : output;
+        CodePage?.Dispose();
     }
 }
