@@ -25,6 +25,7 @@ public sealed class CertificateStore : IDisposable
     private readonly Action<string> _warning;
     private readonly ITimer _timer;
     private volatile LoadedCertificates _current;
+    private LoadedCertificates? _former; // Handshakes that began before the last exchange may still need it.
     private byte[] _used; // The hash of the files that were used or refused last.
     private byte[] _seen; // The hash of the latest reading.
     private string? _problem; // The latest reading failed for this reason.
@@ -67,7 +68,7 @@ public sealed class CertificateStore : IDisposable
     public static void Check(CertificateFiles files)
     {
         (byte[] keyStore, byte[]? trustStore) = ReadFiles(files);
-        LoadedCertificates.Load(files, keyStore, trustStore);
+        LoadedCertificates.Load(files, keyStore, trustStore).Dispose();
     }
 
     /// <summary>How to accept a connection.</summary>
@@ -141,7 +142,12 @@ public sealed class CertificateStore : IDisposable
         WarnOfExpiry();
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _former?.Dispose();
+        _current.Dispose();
+    }
 
     private static (byte[] KeyStore, byte[]? TrustStore) ReadFiles(CertificateFiles files) =>
         (Read(files.KeyStore), files.TrustStore is { } trusted ? Read(trusted) : null);
@@ -193,9 +199,12 @@ public sealed class CertificateStore : IDisposable
         if (next.WhyNotAfter(_current, _time.GetUtcNow().UtcDateTime) is { } reason)
         {
             _warning($"the new certificate in {File} is not used: {reason}");
+            next.Dispose();
             return;
         }
 
+        _former?.Dispose();
+        _former = _current;
         _current = next;
         _warnedOf = int.MaxValue;
         _info($"new connections use the new certificate in {File}, valid until {next.Expires:yyyy-MM-dd}");

@@ -8,15 +8,17 @@ using Chronik.Security;
 namespace Chronik.Broker.Tls;
 
 /// <summary>A port's certificate and trusted authorities, read once.</summary>
-internal sealed class LoadedCertificates
+internal sealed class LoadedCertificates : IDisposable
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly X509Certificate2 _own;
+    private readonly X509Certificate2Collection _chain;
 
     private LoadedCertificates(X509Certificate2 own, X509Certificate2Collection chain, X509Certificate2Collection? trusted)
     {
         _own = own;
+        _chain = chain;
         Trusted = trusted;
         Context = SslStreamCertificateContext.Create(own, chain, offline: true);
         Expires = chain.Append(own).Min(one => one.NotAfter).ToUniversalTime();
@@ -39,22 +41,23 @@ internal sealed class LoadedCertificates
     /// <exception cref="InvalidDataException">A file cannot be used; the message names it.</exception>
     public static LoadedCertificates Load(CertificateFiles files, byte[] keyStore, byte[]? trustStore)
     {
-        string file = files.KeyStore;
+        string file = files.TrustStore ?? files.KeyStore;
+        LoadedCertificates? loaded = null;
         try
         {
-            (X509Certificate2 own, X509Certificate2Collection chain) =
-                CertificateFile.ReadOwn(keyStore, files.KeyStorePassword, files.KeyPassword);
-            file = files.TrustStore ?? file;
             X509Certificate2Collection? trusted =
                 trustStore is null ? null : CertificateFile.ReadTrusted(trustStore, files.TrustStorePassword);
             file = files.KeyStore;
-            LoadedCertificates loaded = new(own, chain, trusted);
+            (X509Certificate2 own, X509Certificate2Collection chain) =
+                CertificateFile.ReadOwn(keyStore, files.KeyStorePassword, files.KeyPassword);
+            loaded = new LoadedCertificates(own, chain, trusted);
             Task.Run(() => loaded.TryAsync()).GetAwaiter().GetResult();
             return loaded;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or AuthenticationException or IOException
             or OperationCanceledException)
         {
+            loaded?.Dispose();
             throw new InvalidDataException($"{file} cannot be used: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
@@ -66,6 +69,12 @@ internal sealed class LoadedCertificates
         if (_own.NotBefore.ToUniversalTime() > now) return $"it is valid only from {_own.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm} UTC";
         List<string> missing = [.. former.Names.Except(Names, StringComparer.OrdinalIgnoreCase)];
         return missing.Count == 0 ? null : $"it lacks the name {string.Join(", ", missing)}; restart the node if that is intended";
+    }
+
+    /// <summary>Releases the private keys, which Windows keeps in files. No handshake can use this certificate afterwards.</summary>
+    public void Dispose()
+    {
+        foreach (X509Certificate2 certificate in _chain.Append(_own)) certificate.Dispose();
     }
 
     private static HashSet<string> NamesOf(X509Certificate2 certificate)

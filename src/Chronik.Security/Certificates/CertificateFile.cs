@@ -11,6 +11,7 @@ public static class CertificateFile
     private const uint JavaKeyStore = 0xFEEDFEED;
 
     /// <summary>Reads a certificate with its private key, and the certificates of its issuers.</summary>
+    /// <remarks>Dispose all of them: until then, Windows keeps their private keys as files in the user's profile.</remarks>
     /// <exception cref="CryptographicException">The file is damaged or incomplete, or the password is wrong.</exception>
     public static (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn(byte[] content, string? password, string? keyPassword)
     {
@@ -19,9 +20,7 @@ public static class CertificateFile
         if (TextOf(content) is { } text)
         {
             all.ImportFromPem(text);
-            own = keyPassword is null
-                ? X509Certificate2.CreateFromPem(text, text)
-                : X509Certificate2.CreateFromEncryptedPem(text, text, keyPassword);
+            own = ReadPem(text, keyPassword);
         }
         else
         {
@@ -29,8 +28,6 @@ public static class CertificateFile
             own = all.FirstOrDefault(one => one.HasPrivateKey) ?? throw new CryptographicException("it has no private key");
         }
 
-        // Windows does not use keys for TLS that are only in memory.
-        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
         return (own, [.. all.Where(one => one.Thumbprint != own.Thumbprint)]);
     }
 
@@ -42,6 +39,17 @@ public static class CertificateFile
         if (TextOf(content) is { } text) trusted.ImportFromPem(text);
         else trusted.AddRange(X509CertificateLoader.LoadPkcs12Collection(content, password));
         return trusted.Count > 0 ? trusted : throw new CryptographicException("it has no certificate");
+    }
+
+    private static X509Certificate2 ReadPem(string text, string? keyPassword)
+    {
+        X509Certificate2 own = keyPassword is null
+            ? X509Certificate2.CreateFromPem(text, text)
+            : X509Certificate2.CreateFromEncryptedPem(text, text, keyPassword);
+        if (!OperatingSystem.IsWindows()) return own;
+
+        // A key from PEM is only in memory, and Windows does not use such keys for TLS. Loading it as PKCS#12 stores it.
+        using (own) return X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
     }
 
     /// <summary>The text of a PEM file; null for PKCS#12.</summary>
