@@ -38,7 +38,7 @@ internal sealed class LocalCluster(string folder)
         int expect = int.Parse(File.ReadAllText(ExpectFile), CultureInfo.InvariantCulture);
         return
         [
-            "--node-id", $"{node.Id}", "--data", Path.Combine(node.Folder, "data"), "--kafka", node.Kafka, "--http", node.Http,
+            "--node-id", $"{node.Id}", "--data", node.Data, "--kafka", node.Kafka, "--http", node.Http,
             "--akka", Address(_akkaPort, node.Id),
             .. Enumerable.Range(1, expect).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
             "--bootstrap-expect", $"{expect}", "--set", $"chronik.broker.default.replication.factor={Math.Min(expect, 3)}",

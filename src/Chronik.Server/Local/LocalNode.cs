@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Chronik.Server.Configuration;
+using Chronik.Storage;
 
 namespace Chronik.Server.Local;
 
@@ -23,8 +24,11 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
 
     public string Folder { get; } = Path.Combine(cluster.Folder, id.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>The node's data folder. Absolute, because cmd.exe leaves a current folder that is a UNC path.</summary>
+    public string Data => Path.GetFullPath(Path.Combine(Folder, "data"));
+
     /// <summary>The file with the node's output.</summary>
-    public string Log => Path.Combine(Folder, "log");
+    public string Log => Path.GetFullPath(Path.Combine(Folder, "log"));
 
     /// <summary>True if the node was ever started.</summary>
     public bool Exists => Directory.Exists(Folder);
@@ -43,7 +47,8 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
     {
         Directory.CreateDirectory(Folder);
         File.Delete(PausedFile);
-        File.AppendAllText(Log, $"--- started {DateTime.Now:yyyy-MM-dd HH:mm:ss}\n");
+        // On Windows, a node that was just killed holds its log until its process has ended.
+        FileRetry.Default.Run("open", Log, () => File.AppendAllText(Log, $"--- started {DateTime.Now:yyyy-MM-dd HH:mm:ss}\n"));
         LocalProcess.Start(Log, cluster.ArgumentsOf(this)).Write(PidFile);
     }
 
@@ -77,7 +82,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
             }
         }
 
-        File.Delete(PidFile);
+        FileRetry.Default.Run("delete", PidFile, () => File.Delete(PidFile));
         File.Delete(PausedFile);
     }
 

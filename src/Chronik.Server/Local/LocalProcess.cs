@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
@@ -25,9 +26,8 @@ internal sealed partial record LocalProcess(int Id, string Began)
         string? other = Environment.GetEnvironmentVariable("CHRONIK");
         string[] node = other is { Length: > 0 } ? [other, .. arguments] : [self, .. itself, .. arguments];
         ProcessStartInfo start = OperatingSystem.IsWindows()
-            ? new ProcessStartInfo("cmd.exe", $"/s /c \"{string.Join(' ', node.Select(Quote))} >>{Quote(log)} 2>&1 <nul\"")
+            ? WindowsShell.StartInfo(node, log)
             : new ProcessStartInfo(self, [.. itself, LocalCommand.Name, Verb, log, .. node]);
-        start.CreateNoWindow = true;
         using Process process = Process.Start(start)!;
         return new LocalProcess(process.Id, BeganAt(process.Id));
     }
@@ -100,13 +100,11 @@ internal sealed partial record LocalProcess(int Id, string Began)
             using Process process = Process.GetProcessById(id);
             return process.HasExited ? "" : process.StartTime.ToFileTimeUtc().ToString(CultureInfo.InvariantCulture);
         }
-        catch (Exception e) when (e is IOException or ArgumentException or InvalidOperationException)
+        catch (Exception e) when (e is IOException or ArgumentException or InvalidOperationException or Win32Exception)
         {
-            return "";
+            return ""; // Win32Exception: the id now belongs to a process of the system or of another user.
         }
     }
-
-    private static string Quote(string text) => $"\"{text}\"";
 
     // The shell knows signals by name. Their numbers differ between systems.
     private void Signal(string name)
