@@ -41,7 +41,9 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
             string status = await wine.RunChronikAsync(["cluster", "status", "--http", $"127.0.0.1:{port + 6}"]);
             Assert.Contains(" a & b ", status, StringComparison.Ordinal);
             Assert.DoesNotContain('\r', status);
-            Assert.Contains(@"cluster Jörg\1\data", await LocalAsync("logs", "1"), StringComparison.Ordinal);
+            Assert.Contains("chronik ready: ", await LocalAsync("logs", "1"), StringComparison.Ordinal);
+            string log = await File.ReadAllTextAsync(Path.Combine(wine.Folder, "cluster Jörg", "1", "log"));
+            Assert.Contains(@"cluster Jörg\1\data", log, StringComparison.Ordinal);
         }
         finally
         {
@@ -60,9 +62,9 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
     }
 
     [WineFact]
-    public async Task The_daily_commands_work()
+    public async Task The_daily_commands_work_with_a_node_on_a_network_share()
     {
-        await using WindowsNode node = new(wine, "daily");
+        await using WindowsNode node = new(wine, $@"{WinePrefix.Share}\daily");
         await node.StartAsync();
         await node.RunAsync("topic create orders -p 1");
         Assert.Equal("orders\t1\t1\n", await node.RunAsync("topic list"));

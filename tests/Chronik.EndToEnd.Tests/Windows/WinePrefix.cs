@@ -5,6 +5,9 @@ namespace Chronik.EndToEnd.Tests.Windows;
 /// <summary>A Windows installation of Wine in a temporary folder. Disposing ends the programs of this prefix, and no others.</summary>
 public sealed class WinePrefix : IAsyncLifetime
 {
+    /// <summary>A UNC path for <see cref="Folder"/>. Wine resolves it through a link, without a network.</summary>
+    public const string Share = @"\\localhost\share";
+
     private const string BuildVariable = "CHRONIK_WINDOWS_BUILD";
 
     private static readonly string? Build = Environment.GetEnvironmentVariable(BuildVariable);
@@ -36,6 +39,8 @@ public sealed class WinePrefix : IAsyncLifetime
             wineserver --persistent
             WINEDLLOVERRIDES='mscoree,mshtml=;winemenubuilder.exe=' wine wineboot --init
             wine winecfg -v win10
+            mkdir -p prefix/dosdevices/unc/localhost
+            ln -s "$PWD" prefix/dosdevices/unc/localhost/share
             """.ReplaceLineEndings("\n")]);
         await setup.EndAsync();
     }
