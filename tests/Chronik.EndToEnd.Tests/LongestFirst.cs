@@ -1,5 +1,4 @@
 using Chronik.EndToEnd.Tests.Clusters;
-using Chronik.EndToEnd.Tests.Standalone;
 using Xunit.Abstractions;
 
 [assembly: TestCollectionOrderer("Chronik.EndToEnd.Tests.LongestFirst", "Chronik.EndToEnd.Tests")]
@@ -10,6 +9,5 @@ namespace Chronik.EndToEnd.Tests;
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderByDescending(collection => collection.DisplayName == Scenario.Collection)
-            .ThenByDescending(collection => collection.DisplayName.Contains(nameof(InstallTests), StringComparison.Ordinal));
+        testCollections.OrderByDescending(collection => collection.DisplayName == Scenario.Collection);
 }

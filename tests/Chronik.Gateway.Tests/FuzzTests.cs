@@ -7,7 +7,7 @@ namespace Chronik.Gateway.Tests;
 /// <summary>
 /// Sends damaged requests of every served API. The server must answer or close the connection, serve other clients, and release all memory.
 /// </summary>
-[Trait("Category", "Fuzz")]
+[Trait("Tier", "3")]
 public sealed class FuzzTests
 {
     private const int Connections = 8;

@@ -12,6 +12,7 @@ public sealed class KubernetesTests
     private static readonly string Chart = Path.Combine(Repository.Root, "deploy/kubernetes/chronik");
 
     [HelmTheory]
+    [Trait("Tier", "2")]
     [InlineData]
     [InlineData("replicas=1")]
     [InlineData("replicas=5", "requireDifferentMachines=true", "storage.className=fast")]
@@ -41,6 +42,7 @@ public sealed class KubernetesTests
     }
 
     [HelmTheory]
+    [Trait("Tier", "2")]
     [InlineData("replica=5", "'replica' not allowed")]
     [InlineData("storage.sise=5Gi", "'sise' not allowed")]
     [InlineData("replicas=0", "/replicas")]
@@ -55,6 +57,7 @@ public sealed class KubernetesTests
 
     /// <summary>For users without Helm. CHRONIK_UPDATE_DOCS=1 writes the manifest.</summary>
     [HelmFact]
+    [Trait("Tier", "2")]
     public void The_manifest_matches_the_chart()
     {
         string made = "# What the chart beside this file gives with its own values. Made by a test: CHRONIK_UPDATE_DOCS=1 writes it.\n"

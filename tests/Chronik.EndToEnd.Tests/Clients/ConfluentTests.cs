@@ -4,6 +4,7 @@ using Confluent.Kafka.Admin;
 namespace Chronik.EndToEnd.Tests.Clients;
 
 [Collection(BrokerCollection.Name)]
+[Trait("Tier", "2")]
 public sealed class ConfluentTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -4,6 +4,7 @@ namespace Chronik.EndToEnd.Tests.Clients;
 
 /// <summary>Apache Kafka's own tools. Each run starts a virtual machine, so each test does several things.</summary>
 [Collection(BrokerCollection.Name)]
+[Trait("Tier", "2")]
 public sealed class JavaToolsTests(BrokerFixture broker)
 {
     private const string Topics = "org.apache.kafka.tools.TopicCommand";

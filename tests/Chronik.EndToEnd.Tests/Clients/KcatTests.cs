@@ -1,6 +1,7 @@
 namespace Chronik.EndToEnd.Tests.Clients;
 
 [Collection(BrokerCollection.Name)]
+[Trait("Tier", "2")]
 public sealed class KcatTests(BrokerFixture broker)
 {
     private readonly string _topic = BrokerFixture.NewName("kcat");

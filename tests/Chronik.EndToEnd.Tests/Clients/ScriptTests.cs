@@ -2,6 +2,7 @@ namespace Chronik.EndToEnd.Tests.Clients;
 
 /// <summary>Clients in other languages. A script prints its error, and exits with a code other than 0, when it fails.</summary>
 [Collection(BrokerCollection.Name)]
+[Trait("Tier", "2")]
 public sealed class ScriptTests(BrokerFixture broker)
 {
     [ClientFact(Client.KafkaJs)]

@@ -4,6 +4,7 @@ using Confluent.Kafka;
 namespace Chronik.EndToEnd.Tests.Clients;
 
 [Collection(BrokerCollection.Name)]
+[Trait("Tier", "2")]
 public sealed class TransactionTests(BrokerFixture broker)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -7,6 +7,8 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Processes that end without warning (SIGKILL), one at a time and all at once, and one that is suspended (SIGSTOP).</summary>
 [Collection(Scenario.Collection)]
+[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class CrashTests(ITestOutputHelper output)
 {
     /// <summary>One cluster serves for all four, because starting it takes longer than a kill.</summary>

@@ -6,6 +6,8 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Lost, damaged and full disks.</summary>
 [Collection(Scenario.Collection)]
+[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class DiskTests(ITestOutputHelper output)
 {
     [Fact]

@@ -13,6 +13,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Every read that starts after an acknowledged write must return it, from any replica.</summary>
 [Collection(Scenario.Collection)]
+[Trait("Tier", "2")]
 public sealed class FollowerReadTests
 {
     private const string Topic = "reads";

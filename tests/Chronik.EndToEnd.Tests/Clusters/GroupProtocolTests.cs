@@ -10,6 +10,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Consumers of Confluent.Kafka with both protocols in one group: no partition has two owners, no record comes twice.</summary>
 [Collection(Scenario.Collection)]
+[Trait("Tier", "2")]
 public sealed class GroupProtocolTests : IAsyncLifetime
 {
     private const string Topic = "orders";

@@ -9,6 +9,8 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 /// answers.
 /// </summary>
 [Collection(Scenario.Collection)]
+[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class NetworkTests(ITestOutputHelper output)
 {
     [NetworkFact]

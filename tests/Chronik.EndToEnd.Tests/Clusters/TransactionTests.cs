@@ -11,6 +11,8 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 /// sometimes gives up. Each number must arrive once and in order, also for a reader that runs at the same time.
 /// </summary>
 [Collection(Scenario.Collection)]
+[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class TransactionTests(ITestOutputHelper output)
 {
     private const string From = "numbers";

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
@@ -6,8 +7,17 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 /// <summary>The executable as a user starts it. It keeps its ports and its folder across restarts.</summary>
 internal sealed partial class BrokerProcess : IAsyncDisposable
 {
+    private const int Interrupt = 2;
+    private const nint DefaultHandler = 0;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private Process? _process;
+
+    // A shell starts background jobs with SIGINT ignored, and their children inherit that.
+    static BrokerProcess()
+    {
+        if (!OperatingSystem.IsWindows()) SetSignalHandler(Interrupt, DefaultHandler);
+    }
 
     public string Data { get; } = Path.Combine(Directory.CreateTempSubdirectory("chronik-test-").FullName, "data");
 
@@ -100,10 +110,13 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     private static Process Launch(string file, IEnumerable<string> arguments, string cache)
     {
         ProcessStartInfo start = new(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
-        start.Environment["XDG_CACHE_HOME"] = cache;
+        start.Environment[OperatingSystem.IsWindows() ? "LOCALAPPDATA" : "XDG_CACHE_HOME"] = cache;
         return Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
     }
 
-    [GeneratedRegex(@"^chronik ready: kafka \S+, http http://\S+, data \S+ \(\d+\.\d s\)$")]
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint SetSignalHandler(int signal, nint handler);
+
+    [GeneratedRegex(@"^chronik ready: kafka \S+, http http://\S+, data .+ \(\d+\.\d s\)$")]
     private static partial Regex Ready();
 }

@@ -5,9 +5,12 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 /// <summary>
 /// The promises of docs/hosting.md to users who have a git URL and no checkout. Tests the last commit, without later changes.
 /// </summary>
+[Collection(nameof(InstallTests))]
+[CollectionDefinition(nameof(InstallTests), DisableParallelization = true)] // Compiling takes the processors that clusters need.
+[Trait("Tier", "3")]
 public sealed class InstallTests : IDisposable
 {
-    // The script compiles the whole broker. That takes two minutes of CPU time, while clusters of other tests use the same cores.
+    // The script compiles the whole broker. That takes minutes.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
     private const string AppHost = """

@@ -12,6 +12,8 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 /// producer is idempotent, and repeats open batches unchanged. The other one never repeats a batch. Every second process writes all
 /// batches directly, and the others none.
 /// </summary>
+[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class KillTests
 {
     private const int Partitions = 3;

@@ -3,6 +3,7 @@ using System.Globalization;
 namespace Chronik.EndToEnd.Tests.Standalone;
 
 /// <summary>All packages of one commit have the same version, however the commit was downloaded.</summary>
+[Trait("Tier", "3")]
 public sealed class PackageVersionTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-version-").FullName;

@@ -5,6 +5,7 @@ using Chronik.Load;
 namespace Chronik.EndToEnd.Tests.Standalone;
 
 /// <summary>The executable for an operator: one line when it is ready, one line when it refuses, exit codes, signals.</summary>
+[Trait("Tier", "2")]
 public sealed class ProcessTests
 {
     [Theory]

@@ -9,6 +9,7 @@ using ZstdSharp;
 namespace Chronik.EndToEnd.Tests.Standalone;
 
 /// <summary>This version must open the complete data folders of earlier releases.</summary>
+[Trait("Tier", "2")]
 public sealed class ReleasedDataTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);

@@ -4,6 +4,8 @@ using System.Net.NetworkInformation;
 namespace Chronik.EndToEnd.Tests.Windows;
 
 /// <summary>The self-contained build for Windows, under Wine. The tests share one prefix, and run one after another.</summary>
+[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
 {
     private const string Greeting = "Grüße aus Łódź, 世界";

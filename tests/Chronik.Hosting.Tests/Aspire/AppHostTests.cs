@@ -8,6 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Chronik.Aspire.Tests;
 
+[Trait("Tier", "2")]
 public sealed class AppHostTests
 {
     [Fact]

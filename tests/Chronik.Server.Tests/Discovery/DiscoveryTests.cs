@@ -10,6 +10,7 @@ public sealed class DiscoveryTests
     private readonly List<string> _found = [];
 
     [KnotFact]
+    [Trait("Tier", "2")]
     public async Task Nodes_find_each_other_through_a_real_server_whose_records_change()
     {
         using KnotServer dns = new();

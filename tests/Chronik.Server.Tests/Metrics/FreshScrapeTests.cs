@@ -55,6 +55,7 @@ public sealed partial class FreshScrapeTests
     }
 
     [PromtoolFact]
+    [Trait("Tier", "2")]
     public async Task Promtool_reports_only_tolerated_names()
     {
         (int _, string? said) = Promtool.Run(await ScrapeAsync(), "check", "metrics");

@@ -10,6 +10,7 @@ namespace Chronik.Server.Tests.Page;
 
 /// <summary>The console in a browser.</summary>
 [Collection(nameof(ConsoleBroker))]
+[Trait("Tier", "2")]
 public sealed class BrowserTests(ConsoleBroker broker)
 {
     private const string Script = "<script>alert(1)</script><img src=x onerror=alert(2)>\"'&/../?#%";

@@ -118,6 +118,7 @@ public sealed class TlsTests : IDisposable
     }
 
     [KcatFact]
+    [Trait("Tier", "2")]
     public async Task A_client_that_does_not_trust_the_broker_is_logged()
     {
         await using ChronikHost host = await StartAsync((KeyStore, Write("broker.pem", "CN=broker")));

@@ -1,6 +1,7 @@
 namespace Chronik.Architecture.Tests;
 
 /// <summary>Checks the files for Prometheus with its own tool; DashboardTests only checks the names in them.</summary>
+[Trait("Tier", "2")]
 public sealed class PromtoolTests
 {
     [PromtoolTheory]

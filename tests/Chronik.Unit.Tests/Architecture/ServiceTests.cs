@@ -1,6 +1,7 @@
 namespace Chronik.Architecture.Tests;
 
 /// <summary>systemd must know every line of the service; otherwise it logs a warning and ignores the line.</summary>
+[Trait("Tier", "2")]
 public sealed class ServiceTests
 {
     private static readonly ExternalTool Tool = new("systemd-analyze", "--version", "Debian's package systemd has it");

@@ -1,5 +1,6 @@
 namespace Chronik.Architecture.Tests;
 
+[Trait("Tier", "2")]
 public sealed class WorkflowTests
 {
     private static readonly ExternalTool Actionlint = new("actionlint", "--version", "conda-forge has it");

@@ -30,6 +30,7 @@ public class ConsumerSimulationTests
     [InlineData("CommitWithOldEpochs")]
     [InlineData("KeepTargets")]
     [InlineData("ForgetOwners")]
+    [Trait("Tier", "2")]
     public void A_planted_fault_is_found(string name)
     {
         GroupFault fault = Enum.Parse<GroupFault>(name);

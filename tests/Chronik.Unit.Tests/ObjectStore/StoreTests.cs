@@ -17,6 +17,7 @@ public sealed class StoreTests : IDisposable
     public void A_folder_keeps_what_was_written_first() => Check(StoreLocation.Open(_folder));
 
     [MotoFact]
+    [Trait("Tier", "2")]
     public async Task A_bucket_keeps_what_was_written_first()
     {
         using MotoServer server = await MotoServer.StartAsync();

@@ -11,6 +11,7 @@ namespace Chronik.Protocol.Tests;
 /// Damaged and random input may only cause a ProtocolException or an error code. Runs for 2 s, or for CHRONIK_FUZZ_SECONDS. A failure's
 /// message contains its seed; set CHRONIK_FUZZ_SEED to repeat it.
 /// </summary>
+[Trait("Tier", "3")]
 public class FuzzTests(ITestOutputHelper output)
 {
     private static readonly List<ApiInfo> Apis = [.. ApiCatalog.All];

@@ -41,6 +41,7 @@ public sealed class NetworkPropertyTests(ITestOutputHelper output)
     [InlineData(PlantedFault.DirectMembership, 5, 2500)]
     [InlineData(PlantedFault.RecoveringVotes, 3, 0)]
     [InlineData(PlantedFault.CountAnybody, 5, 80)]
+    [Trait("Tier", "2")]
     public void A_planted_fault_breaks_a_safety_property(object fault, int members, int first)
     {
         PlantedFault planted = (PlantedFault)fault;
