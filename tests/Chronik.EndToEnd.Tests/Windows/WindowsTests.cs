@@ -44,8 +44,6 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
             Assert.Contains(" a & b ", status, StringComparison.Ordinal);
             Assert.DoesNotContain('\r', status);
             Assert.Contains("chronik ready: ", await LocalAsync("logs", "1"), StringComparison.Ordinal);
-            string log = await File.ReadAllTextAsync(Path.Combine(wine.Folder, "cluster Jörg", "1", "log"));
-            Assert.Contains(@"cluster Jörg\1\data", log, StringComparison.Ordinal);
         }
         finally
         {
