@@ -63,6 +63,7 @@ public sealed class ProgramTests
         finally
         {
             if (!process.HasExited) process.Kill();
+            process.WaitForExit(); // Windows does not delete the current folder of a process.
             Directory.Delete(folder, recursive: true);
         }
     }

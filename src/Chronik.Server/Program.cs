@@ -4,6 +4,7 @@ using Chronik.Server;
 using Chronik.Server.Configuration;
 using Chronik.Server.Local;
 
+if (OperatingSystem.IsWindows()) RedirectedOutput.UseUtf8();
 if (args is [var command, ..] && DailyCommands.Has(command)) return DailyCommands.Run(args);
 
 // Runs the continuations of socket operations on the thread that noticed the event. They frame requests and send messages to actors, and

@@ -110,7 +110,7 @@ public sealed class LevelTests : IAsyncDisposable
         StorageException tooOld = await Assert.ThrowsAsync<StorageException>(
             () => NodeFixture.StartAsync(disk, newestLevel: FeatureLevel.Oldest));
         string refusal = $"/data/chronik.properties has cluster.level = {FeatureLevel.Newest}, this program speaks chronik.level 1 to 1";
-        Assert.Equal(refusal, tooOld.Message);
+        Assert.Equal(refusal, tooOld.Message.WithSlashes());
         await using NodeFixture again = await NodeFixture.StartAsync(disk);
         Assert.Equal(FeatureLevel.Newest, again.Node.Metadata.Level);
     }

@@ -19,8 +19,8 @@ public sealed partial class DocumentsTests
     public static TheoryData<string> Pages =>
     [
         .. Directory.EnumerateFiles(DocumentCode.Repository, "*.md", SearchOption.AllDirectories)
-            .Select(file => Path.GetRelativePath(DocumentCode.Repository, file).Replace('\\', '/'))
-            .Where(page => !page.Contains("/bin/", StringComparison.Ordinal) && !page.Contains("/obj/", StringComparison.Ordinal))
+            .Select(file => Path.GetRelativePath(DocumentCode.Repository, file).WithSlashes())
+            .Where(page => !page.Split('/').Any(folder => folder is "bin" or "obj" or "node_modules"))
             .Where(page => DocumentCode.Blocks(DocumentCode.Read(page), "csharp").Length > 0),
     ];
 

@@ -95,7 +95,7 @@ public sealed class ChronikHostTests : IDisposable
     [Fact]
     public async Task A_node_releases_its_folder_although_an_actor_does_not_end()
     {
-        StringWriter said = new();
+        StringWriter said = new() { NewLine = "\n" };
         ManualResetEventSlim goOn = new(); // Not disposed of, because the actor uses it until it ends.
         ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Synchronized(said));
         await host.Ready.WaitAsync(Eventually.Timeout);
@@ -175,7 +175,7 @@ public sealed class ChronikHostTests : IDisposable
     public async Task A_node_whose_storage_failed_is_not_ready_and_says_why()
     {
         MemoryDisk disk = new();
-        StringWriter said = new();
+        StringWriter said = new() { NewLine = "\n" };
         await using ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Synchronized(said), disk);
         await host.Ready.WaitAsync(Eventually.Timeout);
         disk.Fault = (_, operation, _) => operation == DiskOperation.Sync ? new IOException("no luck") : null;
@@ -208,7 +208,7 @@ public sealed class ChronikHostTests : IDisposable
     public async Task A_full_disk_and_its_end_are_logged_once()
     {
         MemoryDisk disk = new();
-        StringWriter said = new();
+        StringWriter said = new() { NewLine = "\n" };
         await using ChronikHost host = await ChronikHost.StartAsync(Options(), TextWriter.Synchronized(said), disk);
         await host.Ready.WaitAsync(Eventually.Timeout);
         disk.Free = 1 << 20;

@@ -19,7 +19,7 @@ namespace Chronik.Server.Tests;
 /// <summary>The log that operators read on stderr.</summary>
 public sealed class LoggingTests
 {
-    private readonly StringWriter _text = new();
+    private readonly StringWriter _text = new() { NewLine = "\n" };
     private readonly TextWriter _written; // The same writer, safe for any thread.
 
     public LoggingTests() => _written = TextWriter.Synchronized(_text);

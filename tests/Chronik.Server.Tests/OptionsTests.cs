@@ -364,7 +364,7 @@ public sealed class OptionsTests : IDisposable
     public void A_check_prints_the_resulting_configuration_and_changes_nothing()
     {
         string data = Path.Combine(_folder, "data");
-        string file = FileWith($"chronik.data = \"{data}\"");
+        string file = FileWith($"chronik.data = \"{data.WithSlashes()}\"");
         Assert.Null(CommandLine.Parse(["--check", "--config", file], out string? text));
         Assert.Equal(
             $"chronik: the configuration is valid: node 1, kafka 127.0.0.1:9092, http 127.0.0.1:9644, data {data}, from {file}", text);

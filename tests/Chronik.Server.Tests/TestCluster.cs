@@ -9,8 +9,6 @@ namespace Chronik.Server.Tests;
 /// <summary>Several nodes in this process that reach each other over loopback, like processes.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = Eventually.Timeout;
-
     private const string Seeds = "akka.cluster.seed-nodes";
     private const string AkkaPort = "akka.remote.dot-netty.tcp.port";
 
@@ -149,6 +147,4 @@ internal sealed class TestCluster : IAsyncDisposable
         foreach (ChronikHost host in Hosts) await host.StopAsync();
         Directory.Delete(_folder, recursive: true);
     }
-
-    public static Task UntilAsync(Func<Task<bool>> condition) => Eventually.TrueAsync(condition);
 }

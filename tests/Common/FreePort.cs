@@ -11,19 +11,23 @@ internal static class FreePort
     private const int Count = 22_000;
 
     // A random start keeps test processes apart.
-    private static int _last = Random.Shared.Next(Count);
+    private static int _next = Random.Shared.Next(Count);
 
     /// <summary>A port that is free for TCP and UDP, and that no other test of this process gets.</summary>
-    public static int Next()
+    /// <param name="count">So many ports in a row are free, from the result on.</param>
+    public static int Next(int count = 1)
     {
         for (int tried = 0; tried < Count; tried++)
         {
-            int port = First + (Interlocked.Increment(ref _last) % Count);
-            if (IsFree(port, SocketType.Stream, ProtocolType.Tcp) && IsFree(port, SocketType.Dgram, ProtocolType.Udp)) return port;
+            int first = First + ((Interlocked.Add(ref _next, count) - count) % Count);
+            if (Enumerable.Range(first, count).All(IsFree)) return first;
         }
 
         throw new InvalidOperationException("no port is free");
     }
+
+    private static bool IsFree(int port) =>
+        IsFree(port, SocketType.Stream, ProtocolType.Tcp) && IsFree(port, SocketType.Dgram, ProtocolType.Udp);
 
     private static bool IsFree(int port, SocketType type, ProtocolType protocol)
     {

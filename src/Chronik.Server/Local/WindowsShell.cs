@@ -7,10 +7,10 @@ namespace Chronik.Server.Local;
 internal static partial class WindowsShell
 {
     /// <param name="command">The program and its arguments.</param>
-    /// <param name="log">The output is appended to this file, as UTF-8.</param>
+    /// <param name="log">The output is appended to this file.</param>
     public static ProcessStartInfo StartInfo(IEnumerable<string> command, string log)
     {
-        string line = $"chcp 65001 >nul & {string.Join(' ', command.Select(Quote))} >>{Quote(log)} 2>&1 <nul";
+        string line = $"{string.Join(' ', command.Select(Quote))} >>{Quote(log)} 2>&1 <nul";
         return new ProcessStartInfo(Path.Combine(Environment.SystemDirectory, "cmd.exe"), $"/d /s /c \"{line}\"")
         {
             // Otherwise the program inherits this process's handles, and a script that reads our output waits until the program ends.

@@ -24,9 +24,9 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     /// <summary>The cache folder of the process.</summary>
     public string Cache => Path.Combine(Path.GetDirectoryName(Data)!, "cache");
 
-    public int KafkaPort { get; } = LoopbackPort.Hold();
+    public int KafkaPort { get; } = FreePort.Next();
 
-    public int HttpPort { get; } = LoopbackPort.Hold();
+    public int HttpPort { get; } = FreePort.Next();
 
     public string Bootstrap => $"127.0.0.1:{KafkaPort}";
 

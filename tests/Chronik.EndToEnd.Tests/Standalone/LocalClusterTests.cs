@@ -5,9 +5,9 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 public sealed class LocalClusterTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-local-").FullName;
-    private readonly string _kafka = $"{LoopbackPort.Hold()}";
-    private readonly string _akka = $"{LoopbackPort.Hold()}";
-    private readonly string _http = $"{LoopbackPort.Hold()}";
+    private readonly string _kafka = $"{FreePort.Next()}";
+    private readonly string _akka = $"{FreePort.Next()}";
+    private readonly string _http = $"{FreePort.Next()}";
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

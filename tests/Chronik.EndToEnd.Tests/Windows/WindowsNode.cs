@@ -5,7 +5,7 @@ internal sealed class WindowsNode(WinePrefix wine, string data, params string[] 
 {
     private WineProcess? _process;
 
-    public string Bootstrap { get; } = $"127.0.0.1:{LoopbackPort.Hold()}";
+    public string Bootstrap { get; } = $"127.0.0.1:{FreePort.Next()}";
 
     public async Task StartAsync()
     {

@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using System.Net.NetworkInformation;
-
 namespace Chronik.EndToEnd.Tests.Windows;
 
 /// <summary>The self-contained build for Windows, under Wine. The tests share one prefix, and run one after another.</summary>
@@ -26,7 +23,7 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
     [WineFact]
     public async Task A_local_cluster_keeps_its_records_when_a_node_is_killed_and_restarted()
     {
-        int port = FreePorts(9);
+        int port = FreePort.Next(count: 9);
         string brokers = $"127.0.0.1:{port},127.0.0.1:{port + 1},127.0.0.1:{port + 2}";
         try
         {
@@ -44,6 +41,8 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
             Assert.Contains(" a & b ", status, StringComparison.Ordinal);
             Assert.DoesNotContain('\r', status);
             Assert.Contains("chronik ready: ", await LocalAsync("logs", "1"), StringComparison.Ordinal);
+            string log = await File.ReadAllTextAsync(Path.Combine(wine.Folder, "cluster Jörg", "1", "log"));
+            Assert.Contains(@"cluster Jörg\1\data", log, StringComparison.Ordinal);
         }
         finally
         {
@@ -109,18 +108,18 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
         DirectoryInfo log = new DirectoryInfo(logs).GetDirectories().MaxBy(folder => folder.GetFiles().Sum(file => file.Length))!;
         string name = Path.Combine("scanned", "checkpoints", $"{log.Name}.checkpoint");
         string checkpoint = Path.Combine(wine.Folder, name);
-        await UntilAsync(() => File.Exists(checkpoint), "the first checkpoint is written");
+        await Eventually.TrueAsync(() => File.Exists(checkpoint), "the first checkpoint is written");
 
         await using (WineProcess scanner = wine.Start(WinePrefix.Probe, ["hold", name]))
         {
             Assert.Equal("holding", await scanner.ReadLineAsync());
             await ProduceAsync(node.Bootstrap, Lines(3_000, 3_000));
-            await UntilAsync(() => File.Exists(checkpoint + ".tmp"), "the next checkpoint waits to replace it");
+            await Eventually.TrueAsync(() => File.Exists(checkpoint + ".tmp"), "the next checkpoint waits to replace it");
             await ProduceAsync(node.Bootstrap, Lines(6_000, 100));
             await scanner.EndAsync();
         }
 
-        await UntilAsync(() => !File.Exists(checkpoint + ".tmp"), "the checkpoint is replaced");
+        await Eventually.TrueAsync(() => !File.Exists(checkpoint + ".tmp"), "the checkpoint is replaced");
         await ProduceAsync(node.Bootstrap, Lines(6_100, 100));
         await node.KillAsync();
         await node.StartAsync();
@@ -143,21 +142,4 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
 
     private static Task<string> ConsumeAsync(string brokers) =>
         Shell.RunAsync("kcat", ["-b", brokers, "-t", "orders", "-p", "0", "-C", "-o", "beginning", "-e"], null, WineProcess.Timeout);
-
-    /// <summary>The first of several free ports in a row. They lie below the ports that Linux assigns by itself.</summary>
-    private static int FreePorts(int count)
-    {
-        HashSet<int> used = [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
-        return Enumerable.Range(Random.Shared.Next(25_000, 30_000), 1_000).First(first => !used.Overlaps(Enumerable.Range(first, count)));
-    }
-
-    private static async Task UntilAsync(Func<bool> condition, string what)
-    {
-        long started = Stopwatch.GetTimestamp();
-        while (!condition())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(started) < WineProcess.Timeout, $"Timed out waiting until {what}.");
-            await Task.Delay(20);
-        }
-    }
 }

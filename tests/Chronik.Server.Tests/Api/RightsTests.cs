@@ -19,6 +19,7 @@ public sealed class RightsTests(ConsoleBroker shared)
     private const string LargestTopics = "topics?order=records&limit=5";
 
     [Fact]
+    [Trait("Tier", "2")]
     public async Task Each_route_needs_a_login_and_the_right_that_Kafka_demands()
     {
         using SecretFile password = new("first");

@@ -17,7 +17,7 @@ public sealed class BearerTests : IDisposable
     private const string Audience = "chronik";
 
     private readonly HttpListener _server = new();
-    private readonly Uri _address = new($"http://127.0.0.1:{FreePort.Next()}/keys/");
+    private readonly Uri _address = new($"http://localhost:{FreePort.Next()}/keys/"); // Windows lets every user listen under this name.
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private int _asked;
 

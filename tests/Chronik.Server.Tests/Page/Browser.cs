@@ -20,7 +20,7 @@ internal sealed class Browser : IAsyncDisposable
             TimezoneId = "Asia/Kolkata", // UTC+05:30 all year.
             ReducedMotion = ReducedMotion.Reduce,
         });
-        context.SetDefaultTimeout((float)TestCluster.Patience.TotalMilliseconds / 2);
+        context.SetDefaultTimeout((float)Eventually.Timeout.TotalMilliseconds / 2);
         Tab tab = new(await context.NewPageAsync());
         await tab.Page.GotoAsync($"{address}{path}");
         return tab;
@@ -97,7 +97,7 @@ internal sealed class Tab : IAsyncDisposable
     {
         try
         {
-            await TestCluster.UntilAsync(() => Page.EvaluateAsync<bool>(condition, argument));
+            await Eventually.TrueAsync(() => Page.EvaluateAsync<bool>(condition, argument));
         }
         catch (TimeoutException)
         {

@@ -206,7 +206,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await broker.Api.UntilAsync("groups?order=lag&limit=5", page => page.Items("rows").Any(row => row.Text("id") == Group));
         await using Tab tab = await OpenAsync("");
         await tab.Page.RouteAsync("**/api/**", _ => { }); // Requests get no answer.
-        using CancellationTokenSource patience = new(TestCluster.Patience);
+        using CancellationTokenSource patience = new(Eventually.Timeout);
         do
         {
             patience.Token.ThrowIfCancellationRequested();

@@ -9,6 +9,7 @@ namespace Chronik.Server.Tests.Page;
 
 /// <summary>The console of a cluster. One test does it all, because a cluster takes long to start.</summary>
 [Collection(nameof(ConsoleBroker))]
+[Trait("Tier", "2")]
 public sealed class ClusterConsoleTests(ConsoleBroker shared)
 {
     [Fact]

@@ -77,7 +77,7 @@ public sealed class PeerTlsTests : IDisposable
         foreach (ChronikHost host in cluster.Hosts) await host.Ready.WaitAsync(Eventually.Timeout);
         await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Metadata.LiveCount == 2));
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "t", partitions: 2, replicas: 1);
-        using X509Certificate2 own = _authority.Sign("CN=client", []);
+        using X509Certificate2 own = _authority.SignForClient("CN=client");
         SslStreamCertificateContext shown = SslStreamCertificateContext.Create(own, _authority.Chain, offline: true);
         using KafkaClient client = await KafkaClient.ConnectAsync(cluster[1].KafkaEndpoints[0], async plain =>
         {

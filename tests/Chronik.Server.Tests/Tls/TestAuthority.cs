@@ -49,6 +49,13 @@ internal sealed class TestAuthority : IDisposable
         return signed.CopyWithPrivateKey(key);
     }
 
+    /// <summary>Signs a certificate that a client in this process can show. Windows refuses a key that is only in memory.</summary>
+    public X509Certificate2 SignForClient(string subject)
+    {
+        using X509Certificate2 signed = Sign(subject, []);
+        return X509CertificateLoader.LoadPkcs12(signed.Export(X509ContentType.Pkcs12), password: null);
+    }
+
     /// <summary>A certificate with its chain and key, as PEM.</summary>
     public string Pem(X509Certificate2 certificate) =>
         $"{certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n"

@@ -68,7 +68,7 @@ public sealed class TlsTests : IDisposable
     public async Task A_client_with_the_wrong_certificate_is_refused_and_the_log_says_why(string kind, string demand, string? refusal)
     {
         TestAuthority issuer = kind == "foreign" ? _foreign : _authority;
-        using X509Certificate2 certificate = issuer.Sign("CN=client", []);
+        using X509Certificate2 certificate = issuer.SignForClient("CN=client");
         SslStreamCertificateContext? shown =
             kind == "none" ? null : SslStreamCertificateContext.Create(certificate, issuer.Chain, offline: true);
         await using ChronikHost host = await StartAsync(

@@ -17,6 +17,7 @@ public class ConsumerSimulationTests
     private const int Seeds = 150;
 
     [Fact]
+    [Trait("Tier", "2")]
     public void Random_histories_keep_owners_epochs_and_offsets_correct()
     {
         int moves = 0;

@@ -121,7 +121,8 @@ public sealed class StoreTests : IDisposable
         List<string> synced = [];
         HookedDisk disk = new(new FileDisk()) { SyncingDirectory = name => synced.Add(File.Exists(path) ? name : "too early") };
         using FolderStore store = new(_folder, disk);
-        string[] names = [Path.Combine(_folder, "a/b"), Path.Combine(_folder, "a"), _folder];
+        string top = _folder.WithSlashes();
+        string[] names = [$"{top}/a/b", $"{top}/a", top];
         Assert.True(store.TryCreate("a/b/1", new byte[1], default));
         Assert.Equal(names, synced);
         synced.Clear();
@@ -201,7 +202,7 @@ public sealed class StoreTests : IDisposable
         public FakeS3(Func<HttpListenerRequest, (int Status, string Body)> answer)
         {
             MotoServer.UseCredentials();
-            Address = new Uri($"http://127.0.0.1:{FreePort.Next()}/");
+            Address = new Uri($"http://localhost:{FreePort.Next()}/"); // Windows lets every user listen under this name.
             _listener.Prefixes.Add(Address.ToString());
             _listener.Start();
             _ = RunAsync(answer);

@@ -96,7 +96,7 @@ public sealed class FileDiskTests : IDisposable
         Make.Open(new FileDisk(), Options).Dispose();
     }
 
-    [Fact]
+    [UnixFact]
     public void An_error_names_the_directory_that_cannot_be_opened()
     {
         FileDisk disk = new();

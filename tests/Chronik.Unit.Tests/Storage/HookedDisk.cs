@@ -30,7 +30,7 @@ internal sealed class HookedDisk(IDisk disk) : IDisk
 
     public IDiskFile Open(string path, DiskOpen mode)
     {
-        Opening?.Invoke(path);
+        Opening?.Invoke(path.WithSlashes());
         return new HookedFile(this, disk.Open(path, mode));
     }
 
@@ -42,7 +42,7 @@ internal sealed class HookedDisk(IDisk disk) : IDisk
 
     public IReadOnlyList<DiskEntry> List(string directory)
     {
-        Listing?.Invoke(directory);
+        Listing?.Invoke(directory.WithSlashes());
         return disk.List(directory);
     }
 
@@ -56,7 +56,7 @@ internal sealed class HookedDisk(IDisk disk) : IDisk
 
     public void SyncDirectory(string path)
     {
-        SyncingDirectory?.Invoke(path);
+        SyncingDirectory?.Invoke(path.WithSlashes());
         disk.SyncDirectory(path);
     }
 

@@ -294,7 +294,7 @@ public class NodeStorageTests
         inner.CreateDirectory("/srv");
         HookedDisk disk = new(inner);
         List<string> synced = [];
-        disk.SyncingDirectory = synced.Add;
+        disk.SyncingDirectory = path => synced.Add(path[path.IndexOf('/')..]); // Without the drive letter of Windows.
         Make.Open(disk, Make.Small("/srv/chronik/data")).Dispose();
         Assert.Contains("/srv/chronik", synced);
         Assert.Contains("/srv", synced);
@@ -337,7 +337,7 @@ public class NodeStorageTests
         long before = disk.Operations;
         StorageException e = Assert.Throws<StorageException>(
             () => NodeStorage.Open(Make.Small(), new NodeId(node), cluster, disk, new BufferPool(), TimeProvider.System));
-        Assert.Contains(message, e.Message);
+        Assert.Contains(message, e.Message.WithSlashes());
         Assert.DoesNotContain('\n', e.Message);
         Assert.Equal(before, disk.Operations);
     }

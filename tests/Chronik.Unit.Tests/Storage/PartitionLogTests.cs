@@ -224,7 +224,7 @@ public sealed class PartitionLogTests : IDisposable
         {
             StorageException damage = Assert.Throws<StorageException>(() => found.Read(second, found.NextOffset, 10_000, true));
             Assert.True(damage.IsDamage);
-            Assert.Contains($"{path} is damaged at position {kept[0].Length}, offset", damage.Message);
+            Assert.Contains($"{path} is damaged at position {kept[0].Length}, offset", damage.Message.WithSlashes());
             foreach (KafkaOffset limit in (KafkaOffset[])[second, found.NextOffset])
             {
                 using FileRecords first = found.Read(KafkaOffset.Zero, limit, 10_000, true)!;
@@ -402,7 +402,7 @@ public sealed class PartitionLogTests : IDisposable
 
         using NodeStorage again = Make.Open(after, pool: _pool);
         StorageException e = Assert.Throws<StorageException>(() => again.OpenLog(Make.GroupA, Tiny));
-        Assert.Contains(path, e.Message);
+        Assert.Contains(path, e.Message.WithSlashes());
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public class WalDamageTests
         }
 
         StorageException e = Assert.Throws<StorageException>(() => Make.Open(disk, pool: _pool));
-        Assert.Contains(First, e.Message);
+        Assert.Contains(First, e.Message.WithSlashes());
         Assert.Contains(found, e.Message);
         Assert.Contains("this program reads types to 6, kinds to 5, version 0", e.Message);
         Assert.False(e.IsDamage); // An intact folder is never set aside.
@@ -114,7 +114,7 @@ public class WalDamageTests
             if (!writes.Any(w => position >= w.Start && position < w.Start + w.Length)) continue;
             disk.FlipBit(First, position, random.Next(8));
             StorageException e = Assert.Throws<StorageException>(() => Make.Open(disk, pool: _pool));
-            Assert.Contains(First, e.Message);
+            Assert.Contains(First, e.Message.WithSlashes());
             Assert.Contains("position", e.Message);
         }
     }
@@ -135,7 +135,7 @@ public class WalDamageTests
         disk = disk.Kill();
         disk.FlipBit(First, 20, 0);
         using NodeStorage anew = Make.Open(disk, Make.Small() with { AwaitsCluster = true }, _pool);
-        Assert.Contains(First, anew.Damage);
+        Assert.Contains(First, anew.Damage?.WithSlashes());
         Assert.NotEqual(directory, anew.Identity.DirectoryId);
         Assert.Equal(("c", 2), (anew.Identity.ClusterId, anew.Identity.MetadataVoters.Count));
         Assert.Empty(anew.Recovered);
@@ -157,7 +157,7 @@ public class WalDamageTests
 
         disk.FlipBit(First, 20, 0);
         StorageException e = Assert.Throws<StorageException>(() => Make.Open(disk, pool: _pool));
-        Assert.Contains($"{First}, which is damaged at position 0", e.Message);
+        Assert.Contains($"{First}, which is damaged at position 0", e.Message.WithSlashes());
     }
 
     [Fact]

@@ -82,7 +82,7 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Addresses on the loopback interface, with ports that stay reserved even while the node is stopped.</summary>
-    public static NodePlace OnLoopback() => new("127.0.0.1", LoopbackPort.Hold(), LoopbackPort.Hold(), LoopbackPort.Hold(), []);
+    public static NodePlace OnLoopback() => new("127.0.0.1", FreePort.Next(), FreePort.Next(), FreePort.Next(), []);
 
     private List<string> Arguments()
     {
