@@ -19,9 +19,9 @@ step() { # NAME COMMAND...
   "${@:2}" || failed_steps+=("$1")
 }
 
-# A test that hangs is named and ended after the limit, so that a result always comes.
+# A test that hangs is named and ended after the limit, and a whole run after an hour, so that a result always comes.
 run_tests() { # LIMIT OPTIONS...
-  dotnet test -c Release --nologo -v q --logger trx --results-directory "$results" \
+  timeout -k 30 60m dotnet test -c Release --nologo -v q --logger trx --results-directory "$results" \
     --blame-hang-timeout "$1" --blame-hang-dump-type none "${@:2}"
 }
 

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154 # common.sh sets root and work.
-# Installs the programs that the second and third tier need. Where that is impossible, their tests are skipped with the reason.
+# Installs the programs that the second and third tier need. Without root on Debian, the tests of missing programs are skipped with the reason.
 if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   missing=()
   for program in kcat chromium zip unzip; do command -v "$program" >/dev/null || missing+=("$program"); done
@@ -8,7 +8,7 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   /usr/bin/python3 -c 'import kafka' 2>/dev/null || missing+=(python3-kafka)
   if [ ${#missing[@]} -gt 0 ]; then
     { apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"; } \
-      >"$work/apt.log" 2>&1 || tail -3 "$work/apt.log"
+      >"$work/apt.log" 2>&1 || { tail -3 "$work/apt.log"; failed_steps+=("installing ${missing[*]}"); }
     # The tests start their own DNS server. The package's service would answer for the whole machine.
     if [[ " ${missing[*]} " = *" knot "* ]] && command -v systemctl >/dev/null; then systemctl disable --now knot >/dev/null 2>&1; fi
   fi

@@ -32,6 +32,10 @@ jobs:
       - run: |
           docker build -f deploy/compose/Dockerfile -t "chronik:${GITHUB_REF_NAME#v}" .
           docker save "chronik:${GITHUB_REF_NAME#v}" | gzip >packages/chronik-image-linux-x64.tar.gz
+      # Scripts may ask for the files under their names without a system.
+      - run: |
+          cp packages/chronik-image-linux-x64.tar.gz packages/chronik-image.tar.gz
+          for file in packages/chronik-[0-9]*-linux-x64.tar.gz; do cp "$file" "${file%-linux-x64.tar.gz}.tar.gz"; done
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes packages/*
         env:
           GH_TOKEN: ${{ github.token }}

@@ -196,7 +196,7 @@ internal static class CommandLine
             if (!Keys.ContainsKey(option) && !Others.Contains(option))
             {
                 if (option.StartsWith('-')) throw new ChronikStartException(NoOption(option));
-                throw new ChronikStartException(NoCommand(option)) { IsUnknownCommand = true };
+                throw new ChronikStartException(NoCommand(option)) { IsUnknownCommand = i == 0 };
             }
 
             string? value = equals > 0 ? args[i][(equals + 1)..] : ++i < args.Length ? args[i] : null;

@@ -15,7 +15,7 @@ public sealed class ChronikStartException : Exception
     {
     }
 
-    /// <summary>True if the command line names no known command.</summary>
+    /// <summary>True if the command line begins with an unknown command.</summary>
     internal bool IsUnknownCommand { get; init; }
 }
 
