@@ -11,7 +11,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 /// available; otherwise this version imitates it, and uses only level 1.
 /// </summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     [Fact]
