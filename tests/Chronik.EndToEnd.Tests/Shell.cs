@@ -5,7 +5,7 @@ namespace Chronik.EndToEnd.Tests;
 
 internal static class Shell
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(180);
+    public static readonly TimeSpan Patience = 2 * Eventually.Timeout;
 
     /// <summary>The repository of this build.</summary>
     public static string Repository { get; } = FindRepository();

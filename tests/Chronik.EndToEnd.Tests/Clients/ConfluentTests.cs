@@ -7,7 +7,6 @@ namespace Chronik.EndToEnd.Tests.Clients;
 [Trait("Tier", "2")]
 public sealed class ConfluentTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly string _topic = BrokerFixture.NewName("confluent");
     private readonly string _bootstrap;
 
@@ -24,7 +23,7 @@ public sealed class ConfluentTests
                 producer.Produce(_topic, Message(i));
             }
 
-            Assert.Equal(0, producer.Flush(Patience));
+            Assert.Equal(0, producer.Flush(Eventually.Timeout));
         }
 
         Assert.Equal(Enumerable.Range(0, 5000).Select(i => $"v{i}"), await ReadAsync(BrokerFixture.NewName("group"), 5000));
@@ -88,7 +87,7 @@ public sealed class ConfluentTests
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"v{i}").Order(), read.Order());
         await ProduceAsync(1);
         using IConsumer<string, string> third = Member(group);
-        Assert.Equal("v0", third.Consume(Patience).Message.Value);
+        Assert.Equal("v0", third.Consume(Eventually.Timeout).Message.Value);
         third.Close();
     }
 
@@ -143,7 +142,7 @@ public sealed class ConfluentTests
         await ProduceAsync(5);
         using IConsumer<string, string> consumer = Consumer(BrokerFixture.NewName("group"));
         TopicPartitionTimestamp asked = new(_topic, 0, new Timestamp(1003, TimestampType.CreateTime));
-        List<TopicPartitionOffset> found = consumer.OffsetsForTimes([asked], Patience);
+        List<TopicPartitionOffset> found = consumer.OffsetsForTimes([asked], Eventually.Timeout);
         Assert.Equal(3, found[0].Offset.Value);
     }
 
@@ -152,10 +151,10 @@ public sealed class ConfluentTests
     {
         await ProduceAsync(1);
         using IAdminClient admin = Admin();
-        Confluent.Kafka.Metadata metadata = admin.GetMetadata(Patience);
+        Confluent.Kafka.Metadata metadata = admin.GetMetadata(Eventually.Timeout);
         Assert.Contains(_bootstrap, metadata.Brokers.Select(broker => $"{broker.Host}:{broker.Port}"));
         Assert.Single(metadata.Topics.Single(topic => topic.Topic == _topic).Partitions);
-        Assert.Equal([_topic], admin.GetMetadata(_topic, Patience).Topics.Select(topic => topic.Topic));
+        Assert.Equal([_topic], admin.GetMetadata(_topic, Eventually.Timeout).Topics.Select(topic => topic.Topic));
     }
 
     [Theory]
@@ -173,7 +172,7 @@ public sealed class ConfluentTests
         string expression = $"^{_topic}-.*";
         using IConsumer<string, string> consumer = protocol == GroupProtocol.Consumer ? Member(group, expression) : Consumer(group);
         if (protocol == GroupProtocol.Classic) consumer.Subscribe(expression);
-        string?[] read = [consumer.Consume(Patience)?.Topic, consumer.Consume(Patience)?.Topic];
+        string?[] read = [consumer.Consume(Eventually.Timeout)?.Topic, consumer.Consume(Eventually.Timeout)?.Topic];
         Assert.True(
             topics.SequenceEqual(read.Order()), $"read [{string.Join(", ", read)}], assigned [{string.Join(", ", consumer.Assignment)}]");
         consumer.Close();
@@ -195,7 +194,7 @@ public sealed class ConfluentTests
     {
         using IConsumer<string, string> consumer = Consumer(group);
         consumer.Subscribe(_topic);
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Timeout);
         List<string> values =
             await Task.Run(() => Enumerable.Range(0, count).Select(_ => consumer.Consume(patience.Token).Message.Value).ToList());
         consumer.Commit();

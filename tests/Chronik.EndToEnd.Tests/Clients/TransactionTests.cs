@@ -7,7 +7,6 @@ namespace Chronik.EndToEnd.Tests.Clients;
 [Trait("Tier", "2")]
 public sealed class TransactionTests(BrokerFixture broker)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly string _topic = BrokerFixture.NewName("transactions");
 
     [Fact]
@@ -22,15 +21,15 @@ public sealed class TransactionTests(BrokerFixture broker)
                 producer.BeginTransaction();
                 producer.Produce(_topic, Message(i));
                 producer.Produce(_topic, Message(i));
-                if (i % 3 == 1) producer.Flush(Patience);
+                if (i % 3 == 1) producer.Flush(Eventually.Timeout);
                 producer.SendOffsetsToTransaction(
-                    [new TopicPartitionOffset(_topic, 0, i)], consumer.ConsumerGroupMetadata, Patience);
-                if (i % 3 == 1) producer.AbortTransaction(Patience);
-                else producer.CommitTransaction(Patience);
+                    [new TopicPartitionOffset(_topic, 0, i)], consumer.ConsumerGroupMetadata, Eventually.Timeout);
+                if (i % 3 == 1) producer.AbortTransaction(Eventually.Timeout);
+                else producer.CommitTransaction(Eventually.Timeout);
             }
         }
 
-        Assert.Equal(29, consumer.Committed([new TopicPartition(_topic, 0)], Patience)[0].Offset.Value);
+        Assert.Equal(29, consumer.Committed([new TopicPartition(_topic, 0)], Eventually.Timeout)[0].Offset.Value);
         consumer.Assign(new TopicPartitionOffset(_topic, 0, Offset.Beginning));
         IEnumerable<string> expected = Enumerable.Range(0, 30).Where(i => i % 3 != 1).SelectMany(i => new[] { $"{i}", $"{i}" });
         Assert.Equal(expected, Read(consumer, 40));
@@ -42,12 +41,12 @@ public sealed class TransactionTests(BrokerFixture broker)
         using IProducer<Null, string> first = Producer(_topic);
         first.BeginTransaction();
         first.Produce(_topic, Message(1));
-        first.Flush(Patience);
+        first.Flush(Eventually.Timeout);
         using IProducer<Null, string> second = Producer(_topic);
-        Assert.ThrowsAny<KafkaException>(() => first.CommitTransaction(Patience));
+        Assert.ThrowsAny<KafkaException>(() => first.CommitTransaction(Eventually.Timeout));
         second.BeginTransaction();
         second.Produce(_topic, Message(2));
-        second.CommitTransaction(Patience);
+        second.CommitTransaction(Eventually.Timeout);
         using IConsumer<Ignore, string> consumer = Consumer(BrokerFixture.NewName("group"));
         consumer.Assign(new TopicPartitionOffset(_topic, 0, Offset.Beginning));
         Assert.Equal(["2"], Read(consumer, 1));
@@ -63,20 +62,20 @@ public sealed class TransactionTests(BrokerFixture broker)
         using IProducer<Null, string> producer = Producer(_topic);
         producer.BeginTransaction();
         producer.Produce(_topic, Message(1));
-        producer.CommitTransaction(Patience);
+        producer.CommitTransaction(Eventually.Timeout);
         producer.BeginTransaction();
         producer.Produce(_topic, Message(2));
-        producer.Flush(Patience);
+        producer.Flush(Eventually.Timeout);
         Assert.Matches($@"{_topic}\s+\d+\s+\d+\s+Ongoing", await ToolAsync("TransactionsCommand", "list"));
         string described = await ToolAsync("TransactionsCommand", "describe-producers", "--topic", _topic, "--partition", "0");
         Assert.Matches(@"\s2\s*$", described.TrimEnd('\n')); // The start of the open transaction: after a record and its marker.
         string hanging = await ToolAsync("TransactionsCommand", "find-hanging", "--broker-id", "1");
         Assert.DoesNotContain(_topic, hanging, StringComparison.Ordinal);
-        producer.AbortTransaction(Patience);
+        producer.AbortTransaction(Eventually.Timeout);
         Assert.Matches($@"{_topic}\s+\d+\s+\d+\s+CompleteAbort", await ToolAsync("TransactionsCommand", "list"));
         producer.BeginTransaction();
         producer.Produce(_topic, Message(3));
-        producer.CommitTransaction(Patience);
+        producer.CommitTransaction(Eventually.Timeout);
         string read = await ToolAsync(
             "consumer.ConsoleConsumer", "--topic", _topic, "--from-beginning", "--isolation-level", "read_committed",
             "--max-messages", "2", "--timeout-ms", "30000");
@@ -88,7 +87,7 @@ public sealed class TransactionTests(BrokerFixture broker)
     private static List<string> Read(IConsumer<Ignore, string> consumer, int count)
     {
         List<string> values = [];
-        while (values.Count < count && consumer.Consume(Patience) is { } result)
+        while (values.Count < count && consumer.Consume(Eventually.Timeout) is { } result)
             if (!result.IsPartitionEOF) values.Add(result.Message.Value);
         return values;
     }
@@ -104,7 +103,7 @@ public sealed class TransactionTests(BrokerFixture broker)
     {
         IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = broker.Bootstrap, TransactionalId = id, LingerMs = 1 }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(Eventually.Timeout);
         return producer;
     }
 

@@ -22,7 +22,6 @@ public sealed class TransactionTests(ITestOutputHelper output)
     private const int CopiedAtOnce = 200;
 
     private static readonly TimeSpan KillEvery = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     /// <summary>A copier whose call takes longer starts over, while the reader still waits.</summary>
     private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(25);
@@ -78,7 +77,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
             if (++next % FedAtOnce == 0) Thread.Sleep(100);
         }
 
-        Assert.Equal(0, producer.Flush(Patience));
+        Assert.Equal(0, producer.Flush(Eventually.Timeout));
         return next;
     }
 
@@ -149,7 +148,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
         DateTime last = DateTime.UtcNow;
         while (!feeding.IsCompleted || read < feeding.Result)
         {
-            Assert.True(DateTime.UtcNow - last < Patience, $"nothing more is copied behind {read} numbers");
+            Assert.True(DateTime.UtcNow - last < Eventually.Timeout, $"nothing more is copied behind {read} numbers");
             if (consumer.Consume(100) is not { } result) continue;
             int partition = result.Partition.Value;
             Assert.Equal(next[partition].ToString(CultureInfo.InvariantCulture), result.Message.Value);

@@ -10,7 +10,6 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     private const int Interrupt = 2;
     private const nint DefaultHandler = 0;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private Process? _process;
 
     // A shell starts background jobs with SIGINT ignored, and their children inherit that.
@@ -43,7 +42,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     {
         _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache);
         Task<string> errors = _process.StandardError.ReadToEndAsync();
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Timeout);
         while (await _process.StandardOutput.ReadLineAsync(patience.Token) is { } line)
         {
             if (Ready().IsMatch(line))
@@ -60,7 +59,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments)
     {
         using Process process = Launch(Shell.Chronik, arguments, cache: "/dev/null");
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Timeout);
         Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
         Task<string> error = process.StandardError.ReadToEndAsync(patience.Token);
         try
@@ -88,7 +87,7 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     {
         long start = Stopwatch.GetTimestamp();
         await Shell.RunAsync("/bin/kill", [$"-{signal}", $"{_process!.Id}"]);
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Timeout);
         await _process.WaitForExitAsync(patience.Token);
         (int ExitCode, TimeSpan) result = (_process.ExitCode, Stopwatch.GetElapsedTime(start));
         _process.Dispose();

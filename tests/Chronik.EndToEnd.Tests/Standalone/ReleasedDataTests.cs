@@ -12,8 +12,6 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 [Trait("Tier", "2")]
 public sealed class ReleasedDataTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-
     /// <summary>The release's own result: the number of records, and their <see cref="Digest"/>.</summary>
     private const int Records = 41_053;
     private const string Expected = "4C3256BC8E8BB2399F7A3A7FED2820ABC7A9F1D4";
@@ -35,7 +33,7 @@ public sealed class ReleasedDataTests
         }).Build();
 
         Assert.Equal((Records, Expected), Digest(consumer));
-        List<TopicPartitionOffset> committed = consumer.Committed([new TopicPartition("plain", 2)], Patience);
+        List<TopicPartitionOffset> committed = consumer.Committed([new TopicPartition("plain", 2)], Eventually.Timeout);
         Assert.Equal(300, committed.Single().Offset.Value);
     }
 
@@ -67,7 +65,7 @@ public sealed class ReleasedDataTests
                 }));
             Assert.Contains("upgrade --feature chronik.level=3", altered.Results[0].Error.Reason, StringComparison.Ordinal);
             using IProducer<string, string> early = Producer(broker, "early");
-            Assert.ThrowsAny<KafkaException>(() => early.InitTransactions(Patience));
+            Assert.ThrowsAny<KafkaException>(() => early.InitTransactions(Eventually.Timeout));
             using IProducer<string, string> plain = Producer(broker, null);
             await plain.ProduceAsync("new", new() { Key = "k", Value = "v" });
         }
@@ -76,10 +74,10 @@ public sealed class ReleasedDataTests
         await admin.CreateTopicsAsync([compacted]);
         using (IProducer<string, string> producer = Producer(broker, "t"))
         {
-            producer.InitTransactions(Patience);
+            producer.InitTransactions(Eventually.Timeout);
             producer.BeginTransaction();
             producer.Produce("compacted", new() { Key = "k", Value = "v" });
-            producer.CommitTransaction(Patience);
+            producer.CommitTransaction(Eventually.Timeout);
         }
 
         await broker.SignalAsync("TERM");
@@ -92,7 +90,7 @@ public sealed class ReleasedDataTests
         }).Build();
         Assert.Equal((Records, Expected), Digest(consumer));
         consumer.Assign(new TopicPartitionOffset("compacted", 0, Offset.Beginning));
-        Assert.Equal("v"u8.ToArray(), consumer.Consume(Patience)?.Message.Value);
+        Assert.Equal("v"u8.ToArray(), consumer.Consume(Eventually.Timeout)?.Message.Value);
 
         async Task RaiseAsync(int level)
         {
@@ -122,7 +120,7 @@ public sealed class ReleasedDataTests
         foreach (TopicPartition partition in all)
         {
             consumer.Assign(new TopicPartitionOffset(partition, Offset.Beginning));
-            while (consumer.Consume(Patience) is { IsPartitionEOF: false } record)
+            while (consumer.Consume(Eventually.Timeout) is { IsPartitionEOF: false } record)
             {
                 IEnumerable<string> headers =
                     record.Message.Headers.Select(header => $"{header.Key}={Convert.ToHexString(header.GetValueBytes() ?? [])}");

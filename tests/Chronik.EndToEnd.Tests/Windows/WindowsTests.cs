@@ -138,8 +138,8 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
         string.Concat(Enumerable.Range(first, count).Select(number => $"{number}".PadRight(500, '.') + "\n"));
 
     private static Task<string> ProduceAsync(string brokers, string lines) => Shell.RunAsync(
-        "kcat", ["-b", brokers, "-t", "orders", "-p", "0", "-P", "-X", "enable.idempotence=true"], lines, WineProcess.Timeout);
+        "kcat", ["-b", brokers, "-t", "orders", "-p", "0", "-P", "-X", "enable.idempotence=true"], lines, Eventually.Timeout);
 
     private static Task<string> ConsumeAsync(string brokers) =>
-        Shell.RunAsync("kcat", ["-b", brokers, "-t", "orders", "-p", "0", "-C", "-o", "beginning", "-e"], null, WineProcess.Timeout);
+        Shell.RunAsync("kcat", ["-b", brokers, "-t", "orders", "-p", "0", "-C", "-o", "beginning", "-e"], null, Eventually.Timeout);
 }

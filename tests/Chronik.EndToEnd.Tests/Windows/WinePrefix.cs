@@ -17,7 +17,9 @@ public sealed class WinePrefix : IAsyncLifetime
     /// <summary>Why the tests cannot run here; null if they can.</summary>
     public static string? WhyNot { get; } = string.IsNullOrEmpty(Build)
         ? $"{BuildVariable} is not set"
-        : Installed.Missing("wine", "wine", "--version") ?? Installed.WhyNot(Client.Kcat);
+        : Installed.Missing("wine", "wine", "--version")
+            ?? Installed.Missing("script", "script", "--version")
+            ?? Installed.WhyNot(Client.Kcat);
 
     public static string Chronik => Path.GetFullPath(Path.Combine(Build!, "chronik", "chronik.exe"));
 

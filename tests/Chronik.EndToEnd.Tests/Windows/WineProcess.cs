@@ -7,8 +7,6 @@ namespace Chronik.EndToEnd.Tests.Windows;
 /// <summary>A running program whose input and output are pipes of the test. Disposing kills it.</summary>
 internal sealed class WineProcess : IAsyncDisposable
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
-
     private readonly ConcurrentQueue<string?> _errors = new();
     private readonly Process _process;
 
@@ -42,8 +40,8 @@ internal sealed class WineProcess : IAsyncDisposable
     /// <remarks>WaitForExitAsync would also wait for the end of the errors.</remarks>
     public async Task<int> ExitCodeAsync()
     {
-        bool hasEnded = await Task.Factory.StartNew(() => _process.WaitForExit(Timeout), TaskCreationOptions.LongRunning);
-        return hasEnded ? _process.ExitCode : throw Failure($"did not end within {Timeout}");
+        bool hasEnded = await Task.Factory.StartNew(() => _process.WaitForExit(Eventually.Timeout), TaskCreationOptions.LongRunning);
+        return hasEnded ? _process.ExitCode : throw Failure($"did not end within {Eventually.Timeout}");
     }
 
     public async ValueTask DisposeAsync()
@@ -57,11 +55,11 @@ internal sealed class WineProcess : IAsyncDisposable
     {
         try
         {
-            return await read().WaitAsync(Timeout);
+            return await read().WaitAsync(Eventually.Timeout);
         }
         catch (TimeoutException)
         {
-            throw Failure($"did not deliver its output within {Timeout}");
+            throw Failure($"did not deliver its output within {Eventually.Timeout}");
         }
     }
 

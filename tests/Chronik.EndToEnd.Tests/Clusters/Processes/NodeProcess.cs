@@ -12,7 +12,6 @@ namespace Chronik.EndToEnd.Tests.Clusters.Processes;
 /// </summary>
 internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Func<IReadOnlyList<string>> clusterArguments)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     private static readonly string? OldBuild = Environment.GetEnvironmentVariable("CHRONIK_OLD_BUILD");
@@ -80,7 +79,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     /// <summary>Waits until the process ends by itself; returns its exit code.</summary>
     public async Task<int> EndedAsync()
     {
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource patience = new(Eventually.Timeout);
         await _process!.WaitForExitAsync(patience.Token);
         return _process.ExitCode;
     }

@@ -11,7 +11,6 @@ namespace Chronik.EndToEnd.Tests.Clusters.Wire;
 internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     // Longer than the broker's own timeout, so that the broker can report it; short, because a suspended broker never answers.
     private static readonly TimeSpan AdminPatience = TimeSpan.FromSeconds(8);
@@ -34,7 +33,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
                 Volatile.Write(ref _preferred, at);
                 return response;
             }
-            catch (RetryException) when (Environment.TickCount64 - start < Patience.TotalMilliseconds)
+            catch (RetryException) when (Environment.TickCount64 - start < Eventually.Timeout.TotalMilliseconds)
             {
                 await Task.Delay(Pause);
             }
