@@ -25,6 +25,9 @@ run_tests() { # LIMIT OPTIONS...
     --blame-hang-timeout "$1" --blame-hang-dump-type none "${@:2}"
 }
 
+# Prints this machine's runtime identifier, such as linux-x64.
+this_system() { dotnet msbuild src/Chronik.Server -getProperty:NETCoreSdkPortableRuntimeIdentifier; }
+
 # Tests of processes then run the program of a Linux release.
 use_linux_release() { # ARCHIVE
   mkdir "$work/linux" && tar -xzf "$1" -C "$work/linux" --strip-components=1 && export CHRONIK_BUILD=$work/linux/program/chronik
