@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 
 namespace Chronik.Server.Hosting;
 
@@ -24,10 +25,14 @@ internal sealed record InProcessConnection(Stream Requests, Stream Answers)
 
     private static async Task ServeAsync(Func<ConnectionContext, Task> serve, Task stopped, DefaultConnectionContext connection)
     {
+        // Kestrel tells its connections when the broker stops. Without that, a late one would wait for ever for its actor.
+        using Lifetime lifetime = new();
+        connection.Features.Set<IConnectionLifetimeNotificationFeature>(lifetime);
         try
         {
             Task served = serve(connection);
             await Task.WhenAny(served, stopped).ConfigureAwait(false);
+            lifetime.RequestClose();
             connection.Transport.Input.CancelPendingRead();
             await served.ConfigureAwait(false);
         }
@@ -36,6 +41,19 @@ internal sealed record InProcessConnection(Stream Requests, Stream Answers)
             await connection.Transport.Input.CompleteAsync().ConfigureAwait(false);
             await connection.Transport.Output.CompleteAsync().ConfigureAwait(false);
         }
+    }
+
+    private sealed class Lifetime : IConnectionLifetimeNotificationFeature, IDisposable
+    {
+        private readonly CancellationTokenSource _closing = new();
+
+        public Lifetime() => ConnectionClosedRequested = _closing.Token;
+
+        public CancellationToken ConnectionClosedRequested { get; set; }
+
+        public void RequestClose() => _closing.Cancel();
+
+        public void Dispose() => _closing.Dispose();
     }
 
     private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
