@@ -29,7 +29,7 @@ public sealed class ClusterHostTests : IAsyncLifetime
         Assert.Equal(3, third.Node!.Metadata.Topics["at-once"].ReplicationFactor);
         Assert.Single(hosts.Select(host => host.Node!.ClusterId).Distinct());
         await Eventually.TrueAsync(() => hosts.All(host => host.Node!.Metadata.LiveCount == 3));
-        await ControllerAsync(hosts);
+        await TestCluster.ControllerAsync(hosts);
 
         // Each node changes the metadata through the controller, and sees its own change at once.
         for (int i = 0; i < 3; i++)
@@ -65,7 +65,7 @@ public sealed class ClusterHostTests : IAsyncLifetime
         Assert.Equal(3, first.Node!.Metadata.Topics[TopicNames.ConsumerOffsets].ReplicationFactor);
 
         // The controller stops, and another node takes over.
-        ChronikHost controller = await ControllerAsync(hosts);
+        ChronikHost controller = await TestCluster.ControllerAsync(hosts);
         List<ChronikHost> others = hosts.Where(host => host != controller).ToList();
         NodeId former = controller.Node!.Id;
         await _cluster.StopAsync(former.Value);
@@ -107,7 +107,7 @@ public sealed class ClusterHostTests : IAsyncLifetime
 
         // The node that leads the metadata and a third of the partitions dies. A new leader and a new controller must detect and record
         // that.
-        ChronikHost dead = await ControllerAsync(hosts);
+        ChronikHost dead = await TestCluster.ControllerAsync(hosts);
         NodeId id = dead.Node!.Id;
         await _cluster.StopAsync(id.Value);
         hosts.Remove(dead);
@@ -143,22 +143,10 @@ public sealed class ClusterHostTests : IAsyncLifetime
         ChronikHost second = await _cluster.BeginAsync(2, 1);
         await second.Ready.WaitAsync(Eventually.Timeout);
         Assert.Equal(first.Node!.ClusterId, second.Node!.ClusterId);
-        Assert.Equal(first, await ControllerAsync([first, second]));
+        Assert.Equal(first, await TestCluster.ControllerAsync([first, second]));
         await TestCluster.CreateTopicAsync(second.Node, "t", partitions: 4, replicas: 2);
         await Eventually.TrueAsync(() => first.Node.Metadata.Topics.ContainsKey("t"));
     }
 
     private static IEnumerable<PartitionImage> Partitions(ChronikHost host) => host.Node!.Metadata.Topics["t"].Partitions;
-
-    /// <summary>The controller, once all nodes name the same one.</summary>
-    private static async Task<ChronikHost> ControllerAsync(IReadOnlyList<ChronikHost> hosts)
-    {
-        NodeId controller = NodeId.None;
-        await Eventually.TrueAsync(() =>
-        {
-            controller = hosts[0].Node!.Controller;
-            return controller.IsSome && hosts.All(host => host.Node!.Controller == controller);
-        });
-        return hosts.Single(host => host.Node!.Id == controller);
-    }
 }

@@ -40,7 +40,7 @@ public sealed class MembershipTests
     public async Task A_removed_broker_without_a_link_to_the_controller_learns_of_it_from_another_node()
     {
         await using TestCluster cluster = await TestCluster.StartAsync(3);
-        ChronikHost controller = cluster[cluster[1].Node!.Controller.Value];
+        ChronikHost controller = await TestCluster.ControllerAsync(cluster.Hosts);
         ChronikHost removed = cluster.Hosts.First(host => host != controller);
         TestCluster.SetLink(controller, removed, isBroken: true);
         await UnregisterAsync(controller, removed.Node!.Id);

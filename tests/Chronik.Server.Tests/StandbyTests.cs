@@ -30,8 +30,9 @@ public sealed class StandbyTests
         {
             await Eventually.TrueAsync(() => PartitionOn(cluster[Standby.Value], topic) is { View: { IsRecovering: false } view }
                 && view.HighWatermark.Value == count);
-            Assert.DoesNotContain(Standby, LeaderOf(cluster, topic).View.Replicas);
-            Assert.DoesNotContain(Standby, LeaderOf(cluster, topic).View.Isr);
+            Partition led = PartitionOn(await cluster.LeaderAsync(topic), topic)!;
+            Assert.DoesNotContain(Standby, led.View.Replicas);
+            Assert.DoesNotContain(Standby, led.View.Isr);
         }
 
         await CommitAsync(cluster, 4);
@@ -123,8 +124,7 @@ public sealed class StandbyTests
 
     private static async Task ProduceAsync(TestCluster cluster, string topic, int count)
     {
-        await Eventually.TrueAsync(() => cluster.Hosts.Any(host => PartitionOn(host, topic) is { View.IsLeader: true }));
-        ChronikHost leader = cluster.Hosts.First(host => PartitionOn(host, topic) is { View.IsLeader: true });
+        ChronikHost leader = await cluster.LeaderAsync(topic);
         using KafkaClient client = await KafkaClient.ConnectAsync(leader.KafkaEndpoints[0]);
         for (int i = 0; i < count; i++)
         {
@@ -132,9 +132,6 @@ public sealed class StandbyTests
             Assert.Equal(0, answer.Responses[0].PartitionResponses[0].ErrorCode);
         }
     }
-
-    private static Partition LeaderOf(TestCluster cluster, string topic) =>
-        cluster.Hosts.Select(host => PartitionOn(host, topic)).First(partition => partition is { View.IsLeader: true })!;
 
     private static Partition? PartitionOn(ChronikHost host, string topic) => host.Node!.Find(new TopicPartition(topic, 0));
 }

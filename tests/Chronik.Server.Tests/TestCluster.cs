@@ -71,6 +71,28 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The setting of the port for other nodes.</summary>
     public static (string Key, string Value) AkkaAt(int? port) => (AkkaPort, $"{port}");
 
+    /// <summary>The controller, once all nodes name the same one.</summary>
+    public static async Task<ChronikHost> ControllerAsync(IReadOnlyList<ChronikHost> hosts)
+    {
+        NodeId controller = NodeId.None;
+        await Eventually.TrueAsync(() =>
+        {
+            controller = hosts[0].Node!.Controller;
+            return controller.IsSome && hosts.All(host => host.Node!.Controller == controller);
+        });
+        return hosts.Single(host => host.Node!.Id == controller);
+    }
+
+    /// <summary>The node that leads a topic's first partition, once there is one.</summary>
+    public async Task<ChronikHost> LeaderAsync(string topic)
+    {
+        ChronikHost? leader = null;
+        await Eventually.TrueAsync(() => (leader = Hosts.FirstOrDefault(Leads)) is not null);
+        return leader!;
+
+        bool Leads(ChronikHost host) => host.Node!.Find(new TopicPartition(topic, 0)) is { View.IsLeader: true };
+    }
+
     /// <summary>Cuts the links between a node and all others, or restores them.</summary>
     public void CutOff(ChronikHost node, bool isBroken = true)
     {

@@ -112,7 +112,7 @@ public sealed class MetricsTests
             cluster[1].Node!, "strict", partitions: 1, replicas: 3, KeyValuePair.Create<string, string?>("min.insync.replicas", "3"));
         TopicId topic = cluster[1].Node!.Metadata.Topics["t"].Id;
         await Eventually.TrueAsync(() => cluster.Hosts.All(host => host.Node!.Locate(topic, 0)!.Leader.IsSome));
-        ChronikHost leader = cluster[cluster[1].Node!.Locate(topic, 0)!.Leader.Value];
+        ChronikHost leader = await cluster.LeaderAsync("t");
         await WorkAsync(leader, recorder);
         recorder.Observe();
 
