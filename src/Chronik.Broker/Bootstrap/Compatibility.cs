@@ -48,11 +48,12 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
 
         if (facts.Id == Identity.NodeId)
             return ($"node id {facts.Id} is taken by the node at {setup.Self.Host}:{setup.Self.Port}", false);
+        ClusterMembers members = met.Members;
         foreach (NodeFacts other in met.Facts)
         {
             if (other.Id != facts.Id || other.Address == facts.Address) continue;
             // This node has replaced the other one, which will learn that soon.
-            if (met.Members.Has(facts) && !met.Members.Has(other)) continue;
+            if (members.Has(facts) && !members.Has(other)) continue;
             if (setup.Node.Peers.IsAlive(other.Id) || !Identity.IsFormed)
                 return ($"node id {facts.Id} is taken by the node at {other.HostPort()}", false);
         }
@@ -74,7 +75,8 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
         // Both belong to one cluster: the node that is too old for it exits.
         if (self.IsFormed && self.ClusterId == other.ClusterId && other.Protocol.Max < Identity.Level) return false;
         // Both have the same id: the registered one stays.
-        if (met.Members.Find(self.Id) is not null && !met.Members.Has(self)) return true;
+        ClusterMembers members = met.Members;
+        if (members.Find(self.Id) is not null && !members.Has(self)) return true;
         int order = (self.IsFormed, self.AgeMs).CompareTo((other.IsFormed, other.AgeMs));
         return order < 0 || (order == 0 && string.CompareOrdinal(self.Address, other.Address) > 0);
     }

@@ -36,14 +36,10 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
     }
 
     /// <summary>The newer one of <see cref="OwnMembers"/> and the latest list from another node.</summary>
-    public ClusterMembers Members
-    {
-        get
-        {
-            ClusterMembers own = OwnMembers;
-            return _told is { } told && told.End > own.End ? told : own;
-        }
-    }
+    public ClusterMembers Members => NewerOf(OwnMembers);
+
+    /// <summary>The newer one of this list and the latest list from another node.</summary>
+    public ClusterMembers NewerOf(ClusterMembers own) => _told is { } told && told.End > own.End ? told : own;
 
     public void Take(ClusterMembers told)
     {

@@ -267,18 +267,21 @@ internal sealed class NodeBootstrap : IFounder
         if (!Identity.IsFormed || facts.ClusterId != Identity.ClusterId || facts.Members is not { IsWhole: true } members) return false;
         Met.Take(members);
         NodeFacts self = Facts();
-        if (Met.Members.Has(self)) return false;
-        bool hasSuccessor = Met.Members.Find(self.Id) is not null;
+        // Read once: if the node's first registration were applied between two readings, it would look like a removal.
+        ClusterMembers own = Met.OwnMembers;
+        ClusterMembers newest = Met.NewerOf(own);
+        if (newest.Has(self)) return false;
+        bool hasSuccessor = newest.Find(self.Id) is not null;
         if (_setup.Node.Metadata.Image.ClusterId.Length == 0)
         {
-            bool wasIn = Met.Members.End > _setup.Stored.End && (_setup.Stored.Has(self) || Met.OwnMembers.Has(self));
+            bool wasIn = newest.End > _setup.Stored.End && (_setup.Stored.Has(self) || own.Has(self));
             if (!wasIn || hasSuccessor || _saidRemoved) return false;
             _outside.Warn("this node was removed from its cluster while it was away: it joins again as an empty node");
             _saidRemoved = true;
             return false;
         }
 
-        if (!Met.OwnMembers.Has(self)) return false; // This node has read of its removal in the log: see ControllerActor.
+        if (!own.Has(self)) return false; // This node has read of its removal in the log: see ControllerActor.
         string successor = hasSuccessor ? ", and another node has its id now" : "";
         _outside.Warn($"this node was removed from its cluster while it was away{successor}");
         End();
