@@ -99,7 +99,7 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
         await Eventually.TrueAsync(() =>
         {
             client.Consume(TimeSpan.Zero); // The client joins only while it polls.
-            return client.Assignment.Count > 0;
+            return client.Assignment.Count is 1 or 2; // With all three, the subscription has yet to join.
         });
         for (int n = 0; n < 20; n++) await shop.OrderAsync($"customer {n}", new Order("tea", n));
         long own = client.Assignment.Sum(partition => client.QueryWatermarkOffsets(partition, Eventually.Timeout).High.Value);
@@ -131,7 +131,7 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
             Enumerable.Range(1, 19).Select(n => first.OrderAsync($"customer {n}", new Order("tea", n))));
         await using Shop second = await OpenAsync(addresses[1], 1);
         await ordering;
-        List<int> got = [];
+        HashSet<int> got = []; // When a partition moves to the second shop, the records since the last commit come again.
         while (got.Count < 20)
         {
             Shop next = await await Task.WhenAny(first.PeekAsync(), second.PeekAsync());
