@@ -1,16 +1,19 @@
 namespace Chronik.Storage;
 
-/// <summary>Rules of direct writes that a test switches off, to show that the simulator notices. Never set outside of tests.</summary>
+/// <summary>Rules of the log that a test switches off, to show that the simulator notices. Never set outside of tests.</summary>
 internal enum StorageFault
 {
     None,
     ReferBeforeSync, // A reference is written although its segment was not synced.
     ReferBeforeName, // A reference is written although the name of its segment was not synced.
+    ReadSyncEndLate, // Batches that are placed during a sync count as synced.
     OvertakeDirect, // A write does not wait for an earlier direct write of its partition.
     OverwritePlaced, // After a truncation, the log continues in the same file.
     DeleteReferenced, // A checkpoint deletes files that later entries refer to.
     PublishUnchecked, // Placed batches are published although others were committed.
     CutReferenced, // A start removes all bytes that no checkpoint lists.
+    CopyReferenced, // A start writes referenced batches a second time.
     IgnoreReferenced, // Referenced bytes do not count towards the size of the WAL.
     IgnoreFailedSync, // A failed sync of a segment is repeated.
+    RemoveEmptySegment, // A deletion removes an empty last segment, whose name the next append uses again.
 }

@@ -20,7 +20,7 @@ public sealed class PartitionLog
     private readonly Ballast _ballast;
     private readonly StorageOptions _storage;
     private readonly RemovedSegments _removed;
-    private readonly IReadOnlyList<ReferencedFile> _referenced; // At the start. A new segment must not replace these files.
+    private readonly ReferencedFiles? _referenced; // Null if the WAL referred to no file at the start.
     private string? _directory;
     private PlacedBatches? _placed;
     private long _durableTo;
@@ -41,7 +41,7 @@ public sealed class PartitionLog
         _ballast = ballast;
         _storage = storage;
         _removed = new RemovedSegments(storage.PlantedFault);
-        _referenced = storage.PlantedFault == StorageFault.CutReferenced ? [] : found.Referenced;
+        if (found.Referenced.Count > 0 && storage.PlantedFault != StorageFault.CutReferenced) _referenced = new(found.Referenced);
         Group = group;
         _options = options;
         _disk = disk;
@@ -134,6 +134,7 @@ public sealed class PartitionLog
     {
         // An empty segment must not be sealed: the next one would have the same base offset.
         if (_segments is not [.., { Bytes: > 0, IsSealed: false } active] || _latch.Failure is not null) return null;
+        if (!HasPlaced && active.HasBytesBehindEnd) return null; // The last process placed them, and the WAL refers to them.
         try
         {
             _placed ??= new PlacedBatches(_storage.PlantedFault);
@@ -170,10 +171,10 @@ public sealed class PartitionLog
             if (HasPlaced) batches = batches[PublishPlaced(batches)..];
             while (!batches.IsEmpty)
             {
-                Segment segment = SegmentFor(batches[0]);
-                int count = SegmentRolling.CountThatFit(segment, batches, _options, _appendedMs);
-                segment.Log.Write(batches[..count], segment.Bytes);
-                Publish(segment, batches[..count], areCold);
+                ReadOnlySpan<BufferSlice> part = batches[..(_referenced?.CountBeforeNextFile(batches, _next) ?? batches.Length)];
+                int count = _referenced is null ? 0 : FindInPlace(part);
+                if (count == 0) count = Write(part);
+                Publish(_segments[^1], batches[..count], areCold);
                 batches = batches[count..];
             }
         }
@@ -198,6 +199,9 @@ public sealed class PartitionLog
         if (start <= _logStart) return;
         int drop = 0;
         while (drop < _segments.Length && EndOf(_segments, drop) <= start) drop++;
+
+        // An empty last segment stays. The next append would create a file of its name, which the checkpoint would then delete.
+        if (drop > 0 && _segments[drop - 1].BaseOffset == start && _storage.PlantedFault != StorageFault.RemoveEmptySegment) drop--;
         Volatile.Write(ref _logStart, start); // First, so that a reader who misses a segment sees that it was deleted.
         Drop(drop);
     }
@@ -296,6 +300,46 @@ public sealed class PartitionLog
     /// <summary>Stops the storage after a failed write.</summary>
     private StorageException Fail(Exception failure) => new($"cannot append to {Directory}: {failure.Message}", _latch.Fail(failure));
 
+    /// <summary>Writes the first batches behind the end of the last segment, or of a new one. Returns how many.</summary>
+    private int Write(ReadOnlySpan<BufferSlice> batches)
+    {
+        Segment segment = SegmentFor(batches[0]);
+        int count = SegmentRolling.CountThatFit(segment, batches, _options, _appendedMs);
+        segment.Log.Write(batches[..count], segment.Bytes);
+        return count;
+    }
+
+    /// <summary>Returns how many of the first batches the last process has left in the file that is the last segment afterwards.</summary>
+    private int FindInPlace(ReadOnlySpan<BufferSlice> batches)
+    {
+        if (_storage.PlantedFault != StorageFault.CopyReferenced && _segments is not [.., { Bytes: 0 }])
+        {
+            foreach (Segment unlisted in _removed.UnlistedAt(_next))
+            {
+                int found = ReferencedFiles.CountInPlace(unlisted, batches, _pool);
+                if (found == 0) continue;
+                ContinueIn(unlisted);
+                return found;
+            }
+        }
+
+        if (_segments is not [.., { IsSealed: false, HasBytesBehindEnd: true } active]) return 0;
+        int count = ReferencedFiles.CountInPlace(active, batches, _pool);
+        if (count == 0) _removed.Seal(active);
+        return count;
+    }
+
+    private void ContinueIn(Segment unlisted)
+    {
+        Segment? last = _segments is [.., var one] ? one : null;
+        if (last is { Dirty: true }) last.Index.Flush(last.IndexFile);
+        unlisted.CreateIndexFile(); // After this, nothing can fail for lack of space.
+        if (last is { IsSealed: false, HasBytesBehindEnd: true }) _removed.Seal(last);
+        _removed.TakeBack(unlisted);
+        _segments = [.. _segments, unlisted];
+        _namesChanged = true;
+    }
+
     private Segment SegmentFor(BufferSlice batch)
     {
         Segment[] segments = _segments;
@@ -318,7 +362,7 @@ public sealed class PartitionLog
             _directoryMade = true;
         }
 
-        bool isTaken = _referenced.Any(file => file.Name.BaseOffset == _next);
+        bool isTaken = _referenced?.HasFileAt(_next) == true;
         Segment segment = Segment.Create(_disk, Directory, _next, _appendedMs, isTaken ? Compaction.NextNumber() : 0);
         _namesChanged = true;
         _segments = [.. _segments, segment];
@@ -380,27 +424,31 @@ public sealed class PartitionLog
     private void Recover(StoredCheckpoint? stored)
     {
         _next = _durableTo = stored?.Checkpoint.LogEndOffset.Value ?? 0;
-        _segments = SegmentRecovery.Open(_disk, Directory, stored, _referenced, _options.IndexIntervalBytes);
+        IReadOnlyList<ReferencedFile> referenced = _referenced?.All ?? [];
+        _segments = SegmentRecovery.Open(_disk, Directory, stored, referenced, _options.IndexIntervalBytes);
         _directoryMade = _segments.Length > 0;
         _logStart = Math.Max(stored?.Checkpoint.LogStartOffset.Value ?? 0, _segments is [var first, ..] ? first.BaseOffset : _next);
         Compaction.Recover(
-            stored?.Cleaning ?? CleaningState.None, _segments.Select(one => one.Name).Concat(_referenced.Select(file => file.Name)));
-        foreach (ReferencedFile file in _referenced) Keep(file);
+            stored?.Cleaning ?? CleaningState.None, _segments.Select(one => one.Name).Concat(referenced.Select(file => file.Name)));
+        foreach (ReferencedFile file in referenced) Keep(file);
     }
 
-    /// <summary>Keeps a file unchanged that the WAL refers to. The replica appends its batches again, to a new segment.</summary>
+    /// <summary>Keeps the bytes of a file that the WAL refers to, for <see cref="FindInPlace"/>.</summary>
     private void Keep(ReferencedFile file)
     {
         Segment segment = Array.Find(_segments, listed => listed.Name == file.Name)
-            ?? Segment.Recover(_disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, 0, 0, 0, file.Name.Rewritten));
+            ?? Segment.Recover(
+                _disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, _appendedMs, 0, 0, file.Name.Rewritten));
         segment.Placed(file.End, file.Last);
-        if (segment.Bytes > 0)
+        if (segment.HasBytesBehindEnd && segment.Log.Length > file.End) segment.Log.Truncate(file.End);
+        if (segment.Bytes == 0)
+        {
+            _segments = [.. _segments.Where(listed => listed != segment)];
+            _removed.Add(segment);
+        }
+        else if (segment != _segments[^1] || !segment.HasBytesBehindEnd || _storage.PlantedFault == StorageFault.CopyReferenced)
         {
             _removed.Seal(segment);
-            return;
         }
-
-        _segments = [.. _segments.Where(listed => listed != segment)];
-        _removed.Add(segment);
     }
 }

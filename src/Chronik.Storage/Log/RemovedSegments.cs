@@ -18,6 +18,15 @@ internal sealed class RemovedSegments(StorageFault fault)
         _removed.Add(segment);
     }
 
+    /// <summary>The files that the WAL refers to and no checkpoint lists, and that begin at an offset. The newest comes first.</summary>
+    public IEnumerable<Segment> UnlistedAt(long baseOffset) => _removed.Count == 0
+        ? []
+        : _removed.Where(segment => segment.BaseOffset == baseOffset && segment is { Bytes: 0, HasBytesBehindEnd: true })
+            .OrderByDescending(segment => segment.Rewritten);
+
+    /// <summary>Gives the reference to a segment back to the log, which needs it after all.</summary>
+    public void TakeBack(Segment segment) => Invariant.Require(_removed.Remove(segment));
+
     public void Seal(Segment segment)
     {
         segment.IsSealed = true;

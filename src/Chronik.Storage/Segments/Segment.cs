@@ -55,6 +55,9 @@ internal sealed class Segment
     /// <summary>The end of the last placed batch (<see cref="PlacedBatches"/>); 0 if none was placed here.</summary>
     public long PlacedTo => Volatile.Read(ref _placedTo);
 
+    /// <summary>True if placed batches follow the published ones.</summary>
+    public bool HasBytesBehindEnd => PlacedTo > Bytes;
+
     /// <summary>No entry after this one refers to the file. Only the writer uses it.</summary>
     public LogIndex LastPlaced { get; private set; }
 
@@ -122,6 +125,15 @@ internal sealed class Segment
     public IDiskFile IndexFile => Opened(ref _indexFile, IndexPath);
 
     public SegmentInfo Info => new(BaseOffset, _bytes, MaxTimestamp, CreatedMs, Index.FileEntries, MaxTimestampPosition, Rewritten);
+
+    /// <summary>Gives an empty segment, whose file exists already, a new index. Only the writer calls this.</summary>
+    public void CreateIndexFile()
+    {
+        _indexFile?.Dispose();
+        _indexFile = null;
+        _indexFile = _disk.Open(IndexPath, DiskOpen.Replace);
+        IndexedTo = -1;
+    }
 
     public bool TryAcquire()
     {
