@@ -109,14 +109,15 @@ internal sealed class Elections(
         else if (members.Quorum.CannotBeElected) GiveUp();
     }
 
-    public void Follow(in RaftMessage message)
+    /// <returns>True if the message has renewed the loyalty to its sender.</returns>
+    public bool Follow(in RaftMessage message)
     {
         Invariant.Require(!state.IsLeader);
         state.Recover(message);
         if (members.Find(message.From) is { IsLost: true })
         {
             if (state.Role == RaftRole.Candidate) state.BecomeFollower(state.Term, NodeId.None);
-            return; // A late message: its content is welcome, but it is no sign of life.
+            return false; // A late message: its content is welcome, but it is no sign of life.
         }
 
         stickiness.LeaderSpeaks(message);
@@ -130,6 +131,7 @@ internal sealed class Elections(
 
         timer.Postpone();
         stickiness.Heard(message.From);
+        return true;
     }
 
     public void PeerLost(NodeId node)

@@ -11,8 +11,8 @@ internal sealed class MessageReceiver(
 
     public void Receive(in RaftMessage message)
     {
-        if (message.To != state.Self || message.From == state.Self) return;
-        if (!IsLateReply(message)) quiescence.Wake(speak: false);
+        if (message.To != state.Self || message.From == state.Self || IsLateReply(message)) return;
+        quiescence.Wake(speak: false);
         HearFrom(message.From);
         if (message.Term > state.Term && !AdoptsTerm(message)) return;
         switch (message.Kind)
@@ -41,12 +41,10 @@ internal sealed class MessageReceiver(
                 elections.CountVote(message);
                 break;
             case MessageKind.Append:
-                elections.Follow(message);
-                followerLog.TakeEntries(message);
+                followerLog.TakeEntries(elections.Follow(message) ? message : WithoutPromise(message));
                 break;
             case MessageKind.Heartbeat:
-                elections.Follow(message);
-                followerLog.TakeHeartbeat(message);
+                followerLog.TakeHeartbeat(elections.Follow(message) ? message : WithoutPromise(message));
                 break;
             case MessageKind.AppendReply:
                 leader.TakeAppendReply(message);
@@ -89,6 +87,11 @@ internal sealed class MessageReceiver(
         }
     }
 
+    /// <summary>An answer to a round, or to a request to sleep, promises loyalty. The leader's lease rests on that.</summary>
+    private static RaftMessage WithoutPromise(in RaftMessage message) =>
+        message with { Round = 0, Flags = message.Flags & ~(MessageFlags.Sleep | MessageFlags.Quiesce) };
+
+    /// <summary>A sleeping leader ignores these. Any message in return would release a follower that its lease still counts on.</summary>
     private bool IsLateReply(in RaftMessage message) =>
         state.IsAsleep && state.IsLeader && message.Term == state.Term && message.Round < rounds.Latest
         && message.Kind is (MessageKind.HeartbeatReply or MessageKind.AppendReply);

@@ -15,6 +15,8 @@ internal enum ReplicaFault
     InstallAtOnce, // A snapshot becomes durable before the entries that contradict it are gone.
     KeepProducers, // A snapshot does not replace the producers.
     TrustOneFollower, // A sleeping leader trusts a single follower instead of a majority.
+    TrustAllVoters, // A sleeping leader also trusts voters that never agreed to sleep.
+    KeepContact, // A follower gives up its sleeping leader, and its node's pings still support that leader's lease.
     DropTombstones, // Compaction drops tombstones although other members may still have the deleted records.
     ForgetAborted, // A snapshot's receiver forgets aborted transactions that the sender has compacted away.
     CompactUncopied, // Compaction removes records although the records that replace them are not in the object store yet.

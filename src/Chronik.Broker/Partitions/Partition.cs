@@ -116,8 +116,12 @@ public sealed class Partition
     public Task<QuorumState> DescribeQuorumAsync() => Replica.Ask<QuorumState>(DescribeQuorum.Instance, LocalAsk.Timeout);
 
     /// <summary>Returns the view as clients may see it now: without the leader's role once the lease has expired.</summary>
-    internal PartitionView Shown(PartitionView view) =>
-        !view.IsLeader || Lease is null or { IsValid: true } ? view : view with { IsLeader = false, Leader = NodeId.None };
+    internal PartitionView Shown(PartitionView view)
+    {
+        if (!view.IsLeader || Lease is null or { IsValid: true }) return view;
+        if (Lease.TakeWakeUp()) Replica.Tell(new TaskDue(ReplicaTask.RenewLease), ActorRefs.NoSender);
+        return view with { IsLeader = false, Leader = NodeId.None };
+    }
 
     /// <summary>Replaces the view and wakes the readers that it concerns.</summary>
     internal void Publish(PartitionView view)

@@ -17,9 +17,12 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(1);
 
+    // A process that ends loses all connections at once. An earlier close was that of a connection which the node had replaced.
+    internal static readonly TimeSpan EndsWithin = TimeSpan.FromMilliseconds(200);
+
     private readonly TaskCompletionSource<IAssociationEventListener> _upstream = new();
     private readonly List<(PeerConnection Connection, string Node)> _connections = []; // With the other node's public address.
-    private readonly HashSet<string> _closedByNode = []; // Nodes that have closed a connection since their latest one was opened.
+    private readonly Dictionary<string, long> _closedAt = []; // When a node closed a connection, since its latest one was opened.
     private readonly CancellationTokenSource _ending = new();
     private readonly ILoggingAdapter _log;
     private readonly Strangers _strangers;
@@ -46,6 +49,8 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         _broken = BrokenLinks.Of(system);
         _broken.Broken += Disconnect;
     }
+
+    internal TimeProvider Time { get; set; } = TimeProvider.System;
 
     /// <summary>Opens the port. Connections wait until Akka.Remote is ready.</summary>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
@@ -165,7 +170,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         lock (_connections)
         {
             _connections.Add((connection, node));
-            _closedByNode.Remove(node);
+            _closedAt.Remove(node);
         }
 
         if (_broken.Has(node)) connection.Disassociate("the link is broken", _log);
@@ -183,8 +188,9 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             node = _connections[at].Node;
             _connections.RemoveAt(at);
             isLast = !_connections.Exists(opened => opened.Node == node);
-            if (failure is null) _closedByNode.Add(node);
-            wasClosed = isLast && _closedByNode.Remove(node);
+            long now = Time.GetTimestamp();
+            if (failure is null) _closedAt[node] = now;
+            wasClosed = isLast && _closedAt.Remove(node, out long closedAt) && Time.GetElapsedTime(closedAt, now) <= EndsWithin;
         }
 
         _bare.Remove(node, connection.WriteBare);

@@ -11,8 +11,8 @@ namespace Chronik.Replication;
 /// <remarks>
 /// A follower that hears from its leader elects no other one for an election timeout. So the lease starts when the leader sends a message
 /// that a majority answers, and lasts for a part of that timeout. While the group is awake, this message is a heartbeat. While the group
-/// sleeps, it is a ping between the nodes: members stand by their leader as long as their nodes are in contact with the leader's. Only
-/// <see cref="IsValid"/> is thread-safe; everything else belongs to the replica.
+/// sleeps, it is a ping between the nodes: members that agreed to sleep stand by their leader as long as their nodes are in contact with
+/// the leader's. Only <see cref="IsValid"/> and <see cref="TakeWakeUp"/> are thread-safe; everything else belongs to the replica.
 /// </remarks>
 /// <param name="length">Length of the lease, as a difference of timestamps.</param>
 internal sealed class LeaderLease(INodes nodes, long length)
@@ -29,9 +29,9 @@ internal sealed class LeaderLease(INodes nodes, long length)
     private long _ticks;
     private long _until;
     private Sleepers? _sleepers;
+    private bool _mayBeWoken; // True from the start of a sleep until somebody is told to end it.
 
-    /// <summary>Set by a test: <see cref="ReplicaFault.TrustOneFollower"/>.</summary>
-    public bool TrustsOne { get; init; }
+    public ReplicaFault PlantedFault { get; init; }
 
     public bool IsValid
     {
@@ -42,6 +42,12 @@ internal sealed class LeaderLease(INodes nodes, long length)
         }
     }
 
+    /// <summary>
+    /// True, once for each sleep, if no ping can give the sleeping leader a lease. The caller must wake it: requests that find no lease do
+    /// not reach the replica. Pings that are only late are no reason, or an overloaded node would wake all its groups.
+    /// </summary>
+    public bool TakeWakeUp() => Volatile.Read(ref _mayBeWoken) && SleepersUntil() == 0 && Interlocked.Exchange(ref _mayBeWoken, false);
+
     public void Tick() => _tickTimes[++_ticks % TicksRemembered] = nodes.Now;
 
     /// <summary>Steps the core. The lease is correct again before any message of this step leaves.</summary>
@@ -50,7 +56,12 @@ internal sealed class LeaderLease(INodes nodes, long length)
         long slept = core.IsAsleep ? nodes.Now : 0;
         core.Step(input, effects);
         if (!core.HasCommittedInTerm || core.MayBeReplaced || effects.MembershipChanged) End();
-        if (!core.HasCommittedInTerm) return;
+        if (core.HasCommittedInTerm) Renew(core, effects, slept);
+        if (effects.AwakeChanged) Volatile.Write(ref _mayBeWoken, core.IsAsleep);
+    }
+
+    private void Renew(RaftCore core, RaftEffects effects, long slept)
+    {
         if (effects.AwakeChanged && !core.IsAsleep) Wake(slept);
         ImmutableArray<NodeId> voters = core.Membership.Voters;
         bool isAlone = voters.Length == 1 && voters[0] == nodes.Self && !core.Membership.IsJoint;
@@ -59,7 +70,7 @@ internal sealed class LeaderLease(INodes nodes, long length)
         {
             if (!core.IsAsleep) Extend(answeredSince + length);
             else if (effects.AwakeChanged && TimeOf(core.AskedToSleepTicks) is { } asked)
-                Volatile.Write(ref _sleepers, new Sleepers(voters, asked));
+                Volatile.Write(ref _sleepers, new Sleepers(Agreed(core), voters.Length, asked));
         }
     }
 
@@ -75,6 +86,9 @@ internal sealed class LeaderLease(INodes nodes, long length)
         Volatile.Write(ref _until, 0);
     }
 
+    private ImmutableArray<NodeId> Agreed(RaftCore core) => core.Membership.Voters.RemoveAll(
+        voter => voter != nodes.Self && !core.HasAgreedToSleep(voter) && PlantedFault != ReplicaFault.TrustAllVoters);
+
     private long? TimeOf(long ticksAgo) =>
         ticksAgo >= 0 && ticksAgo < Math.Min(TicksRemembered, _ticks) ? _tickTimes[(_ticks - ticksAgo) % TicksRemembered] : null;
 
@@ -89,15 +103,15 @@ internal sealed class LeaderLease(INodes nodes, long length)
     private long SleepersUntil()
     {
         if (Volatile.Read(ref _sleepers) is not { } sleepers) return 0;
-        ImmutableArray<NodeId> voters = sleepers.Voters;
-        Span<long> confirmed = stackalloc long[voters.Length];
-        for (int i = 0; i < voters.Length; i++)
-            confirmed[i] = voters[i] == nodes.Self ? long.MaxValue : nodes.ConfirmedAt(voters[i], sleepers.Since);
+        (ImmutableArray<NodeId> agreed, int voters, long since) = sleepers;
+        Span<long> confirmed = stackalloc long[voters];
+        for (int i = 0; i < voters; i++)
+            confirmed[i] = i >= agreed.Length ? 0 : agreed[i] == nodes.Self ? long.MaxValue : nodes.ConfirmedAt(agreed[i], since);
         confirmed.Sort();
-        long majority = confirmed[TrustsOne ? Math.Max(0, voters.Length - 2) : (voters.Length - 1) / 2];
+        long majority = confirmed[PlantedFault == ReplicaFault.TrustOneFollower ? Math.Max(0, voters - 2) : (voters - 1) / 2];
         return majority == 0 ? 0 : majority + length; // No overflow: this node alone is no majority.
     }
 
-    /// <summary>The voters, and a moment after which all of them agreed to sleep.</summary>
-    private sealed record Sleepers(ImmutableArray<NodeId> Voters, long Since);
+    /// <summary>The voters that agreed to sleep, the number of all voters, and a moment before the first of them agreed.</summary>
+    private sealed record Sleepers(ImmutableArray<NodeId> Agreed, int Voters, long Since);
 }

@@ -180,7 +180,11 @@ internal sealed class SnapshotInstallation(
         }
 
         if (members is null) return "its state names no members";
+        int level = ReplicaState.LevelOfParts(end.State);
+        if (level > group.Node.Level()) return $"its state needs feature level {level}, of which this node has not heard yet";
         PartitionLog log = machine.Log;
+        if (log.LogStartOffset > point.LogEnd)
+            return $"it ends at offset {point.LogEnd}, and an earlier leader has deleted the records up to {log.LogStartOffset} here";
         bool isAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
         if (isAhead && group.Node.Level() < FeatureLevel.Operable)
             return $"it ends at offset {point.NextOffset} and this replica's log at {log.NextOffset}, which needs feature level 2";

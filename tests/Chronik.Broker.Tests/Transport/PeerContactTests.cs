@@ -30,6 +30,20 @@ public sealed class PeerContactTests
         Assert.Equal(539, _contact.ConfirmedAt(since: 530));
     }
 
+    [Theory]
+    [InlineData(99)] // The peer has got no ping since.
+    [InlineData(101)]
+    public void A_new_number_ends_older_leases_with_the_ping_that_reports_it(long echo)
+    {
+        _contact.Hear(now: 100);
+        _contact.Take(sentAt: 50, echo: 99, number: 5, now: 100);
+        Assert.Equal(ContactChange.Renewed, _contact.Take(sentAt: 52, echo, number: 6, now: 102));
+        Assert.Equal(0, _contact.ConfirmedAt(since: 101));
+        Assert.Equal(ContactChange.None, _contact.Take(sentAt: 54, echo: 103, number: 6, now: 104));
+        Assert.Equal(0, _contact.ConfirmedAt(since: 101));
+        Assert.Equal(103, _contact.ConfirmedAt(since: 103));
+    }
+
     [Fact]
     public void A_delayed_ping_is_ignored()
     {

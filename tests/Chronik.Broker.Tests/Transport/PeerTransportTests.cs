@@ -6,6 +6,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote.Transport;
 using Chronik.Broker.Transport;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Transport;
@@ -268,6 +269,34 @@ public sealed class PeerTransportTests : IAsyncLifetime
         Task<object> NextAsync() => heard.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
     }
 
+    [Fact]
+    public async Task The_close_of_a_replaced_connection_does_not_make_a_later_reset_an_end()
+    {
+        FakeTimeProvider time = new();
+        _one.Transport.Time = time;
+        Channel<object> heard = Channel.CreateUnbounded<object>();
+        IActorRef listener = _one.Transport.System.ActorOf(Props.Create(() => new Listener(heard)));
+        _one.Transport.System.EventStream.Subscribe(listener, typeof(NodeDisconnected));
+        _one.Transport.System.EventStream.Subscribe(listener, typeof(NodeEnded));
+        using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
+        Address node = _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port);
+        (Socket replaced, TransportEnd.End replacedEnd) = await ConnectAsync(port, node);
+        using Socket successor = await ConnectWithoutFlagsAsync(port, node);
+        replaced.Close();
+        await replacedEnd.Received.Completion.WaitAsync(Eventually.Timeout);
+        time.Advance(2 * PeerTransport.EndsWithin);
+
+        port.Dispose();
+        successor.LingerState = new LingerOption(enable: true, seconds: 0);
+        successor.Close();
+        Assert.Equal(new NodeDisconnected(node.WithProtocol($"akka.{node.Protocol}")), await NextAsync());
+        Address closed = await LoseNodeAsync(closes: true);
+        Assert.Equal(new NodeDisconnected(closed), await NextAsync());
+        Assert.Equal(new NodeEnded(closed), await NextAsync());
+
+        Task<object> NextAsync() => heard.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
+    }
+
     private const string TooOld =
         "runs a release that cannot form a cluster with this one: stop all nodes, then start all of them on the same version "
         + "(docs/operations.md)";
@@ -293,15 +322,16 @@ public sealed class PeerTransportTests : IAsyncLifetime
     }
 
     /// <summary>Connects to a port, and answers there with the greeting of a node of level 3. Returns that node's end.</summary>
-    private async Task<Socket> ConnectWithoutFlagsAsync(Socket port, Address node)
+    private async Task<Socket> ConnectWithoutFlagsAsync(Socket port, Address node) => (await ConnectAsync(port, node)).Theirs;
+
+    private async Task<(Socket Theirs, TransportEnd.End Ours)> ConnectAsync(Socket port, Address node)
     {
         Task<AssociationHandle> connecting = _one.Transport.Associate(node);
         Socket connection = await port.AcceptAsync();
         await connection.ReceiveAsync(new byte[1_000]);
         byte[] welcome = [.. "AkRemote"u8, 2, 0, 4, 0, 0, 0, 0, 0];
         await connection.SendAsync(welcome);
-        _ = new TransportEnd.End(await connecting, reads: true);
-        return connection;
+        return (connection, new TransportEnd.End(await connecting, reads: true));
     }
 
     private async Task<TcpClient> ClientAsync()

@@ -288,6 +288,63 @@ public sealed class QuiescenceTests
         Assert.False(network[2].Core.IsCalm);
     }
 
+    /// <summary>The follower is no longer loyal, so an answer to the round would give the leader a lease that nobody keeps.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_leader_that_counts_as_lost_gets_no_answer_to_its_round(bool isAppend)
+    {
+        Network network = new(3);
+        Member leader = network.Elect();
+        if (isAppend) leader.Propose(1);
+        else leader.Step(RaftInput.ReadIndex(1));
+        Member follower = network[2];
+        follower.Step(RaftInput.PeerLost(leader.Id));
+        RaftMessage late = leader.Outbox.Single(message => message.To == follower.Id);
+        Assert.True(late.Round > 0);
+        follower.Step(RaftInput.Receive(late));
+        follower.FinishAllWrites();
+        Assert.Equal(isAppend ? [0UL] : [], follower.Outbox.Select(reply => reply.Round));
+    }
+
+    [Fact]
+    public void A_follower_does_not_fall_asleep_under_a_leader_that_counts_as_lost()
+    {
+        Network network = new(3, options => options with { QuiesceTicks = 20 });
+        Member leader = network.Elect();
+        Member follower = network[2];
+        RaftMessage request = AskToSleep(network, follower);
+        follower.Step(RaftInput.PeerLost(leader.Id));
+        follower.Step(RaftInput.Receive(request));
+        Assert.False(follower.Core.IsAsleep);
+    }
+
+    [Fact]
+    public void A_late_answer_makes_a_sleeping_leader_send_nothing()
+    {
+        Network network = Asleep();
+        Member leader = network[1];
+
+        // It says that the follower has nothing, which an awake leader would answer with a probe.
+        leader.Step(RaftInput.Receive(
+            new RaftMessage { Kind = MessageKind.HeartbeatReply, From = new NodeId(2), To = leader.Id, Term = leader.Core.Term, Round = 1 }));
+        Assert.True(leader.Core.IsAsleep);
+        Assert.Empty(leader.Outbox);
+    }
+
+    /// <summary>Ticks the leader until it asks a follower to sleep, and returns that request.</summary>
+    private static RaftMessage AskToSleep(Network network, Member follower)
+    {
+        Member leader = network.Leader!;
+        while (!leader.Outbox.Exists(message => message.Has(MessageFlags.Sleep)))
+        {
+            network.Settle();
+            leader.Tick();
+        }
+
+        return leader.Outbox.Single(message => message.To == follower.Id);
+    }
+
     private static Network Asleep()
     {
         Network network = new(3, options => options with { QuiesceTicks = 20 });

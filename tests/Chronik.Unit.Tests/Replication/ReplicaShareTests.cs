@@ -6,6 +6,8 @@ namespace Chronik.Replication.Tests;
 /// <summary>Share groups on a replica.</summary>
 public sealed class ReplicaShareTests : ReplicaRig
 {
+    private static readonly ShareChange Begun = new(ShareChangeKind.Start, "g") { Epoch = new LeaderEpoch(1), Start = KafkaOffset.Zero };
+
     [Fact]
     public void An_order_about_a_share_group_survives_a_transfer_that_fails()
     {
@@ -40,6 +42,59 @@ public sealed class ReplicaShareTests : ReplicaRig
         Restart();
         Assert.Equal([KafkaError.FencedStateEpoch], Order(ShareOrderKind.Delete, epoch: 5));
         Assert.Equal([KafkaError.None], Order(ShareOrderKind.Delete, epoch: 7));
+    }
+
+    [Fact]
+    public void A_leader_that_gets_its_settings_last_knows_its_share_groups()
+    {
+        LeadAlone();
+        Order(ShareOrderKind.Begin, epoch: 7);
+        Reopen();
+        TopicConfig configured = Config;
+        Config = GroupContext.UntilConfigured;
+        Start(Self);
+        _replica.Tick();
+        CompleteWrites();
+        Assert.Equal([KafkaError.NotLeaderOrFollower], Order(ShareOrderKind.Begin, epoch: 7));
+        _replica.Configure(configured);
+        Assert.Equal([KafkaError.FencedStateEpoch], Order(ShareOrderKind.Begin, epoch: 5));
+    }
+
+    [Fact]
+    public void A_follower_stores_nothing_about_share_groups_before_its_folder_has_level_4()
+    {
+        Level = FeatureLevel.Compacting;
+        Start(Other, Self, new NodeId(3));
+        Replicate();
+        Assert.Equal(LogIndex.Zero, _replica.Core.LastIndex);
+        Level = FeatureLevel.Secured;
+        Replicate();
+        Assert.Equal(new LogIndex(1), _replica.Core.LastIndex);
+        CompleteWrites();
+
+        void Replicate() => Receive(new RaftMessage
+        {
+            Kind = MessageKind.Append,
+            From = Other,
+            To = Self,
+            Term = new Term(1),
+            Entries = [new LogEntry(new LogIndex(1), new Term(1), EntryKind.Share, KafkaOffset.Zero, _buffers.Copy(Begun.ToBytes()))],
+        });
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.Compacting, 0)]
+    [InlineData(FeatureLevel.Secured, 1)]
+    public void A_snapshot_with_share_groups_needs_level_4(int level, int checkpoints)
+    {
+        Level = level;
+        Start(Other, Self, new NodeId(3));
+        SnapshotPoint point = new(new LogIndex(1), new Term(1), KafkaOffset.Zero, KafkaOffset.Zero);
+        _replica.Receive(new SnapshotMessage { Group = Group, Part = SnapshotPart.Offer, From = Other, Transfer = 1, Point = point });
+        byte[] state = ReplicaState.Write(
+            _replica.Core.Membership, EpochHistory.Empty, new ProducerStates(10), shares: ShareStates.Empty.With(Begun));
+        _replica.Receive(new SnapshotEnding(Other, 1, new SnapshotEnd(point, state)));
+        Assert.Equal(checkpoints, _outside.Checkpoints.Count);
     }
 
     /// <summary>The pool keeps all buffers that were in use at a time.</summary>
