@@ -1,5 +1,6 @@
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Replication;
 
 namespace Chronik.Simulation;
 
@@ -59,6 +60,21 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         if (Someone(group) is { } replica) replica.Node.Do(() => replica.Produce(records, bytes));
     }
 
+    /// <summary>Writes a batch to a partition that a node leads. The replica proposes it before this returns.</summary>
+    public void ProduceAtOnce(Node node)
+    {
+        if (_stopped || sim.Now < _restUntil || sim.Groups.Count == 1) return;
+        if (node.Replicas[1 + random.Next(sim.Groups.Count - 1)] is not { IsLeading: true, IsHanging: false } replica) return;
+        replica.Produce(1, (int)random.Between(8, sim.Parameters.ValueBytesMax));
+        replica.Input(() => replica.Replica.TaskDue(ReplicaTask.Propose));
+    }
+
+    /// <summary>Deletes all records, which is the usual way to make room on a full disk.</summary>
+    public void DeleteAll()
+    {
+        for (int group = 1; group < sim.Groups.Count; group++) Delete(group, part: 1);
+    }
+
     private void Send(SimProducer producer, int group)
     {
         if (Someone(group) is not { } replica) return;
@@ -75,8 +91,12 @@ internal sealed class Clients(Simulation sim, SimRandom random)
     /// <summary>Deletes some of a partition's first records.</summary>
     private void Delete()
     {
-        if (sim.Groups.Count == 1) return;
-        if (Someone(1 + random.Next(sim.Groups.Count - 1)) is { } replica) replica.Node.Do(() => replica.DeleteRecords(random.Unit()));
+        if (sim.Groups.Count > 1) Delete(1 + random.Next(sim.Groups.Count - 1), random.Unit());
+    }
+
+    private void Delete(int group, double part)
+    {
+        if (!_stopped && Someone(group) is { IsShownAsLeader: true } replica) replica.Node.Do(() => replica.DeleteRecords(part));
     }
 
     private void Administer()
@@ -111,7 +131,7 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         for (int i = 0; i < sim.Nodes.Count; i++)
         {
             Node node = sim.Nodes[(start + i) % sim.Nodes.Count];
-            if (node.Replicas[group] is not { } replica) continue;
+            if (node.Replicas[group] is not { IsHanging: false } replica) continue;
             if (anybody || replica.IsLeading) return replica;
         }
 

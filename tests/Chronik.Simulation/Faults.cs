@@ -11,6 +11,7 @@ namespace Chronik.Simulation;
 /// </summary>
 internal sealed class Faults(Simulation sim, SimRandom random)
 {
+    private readonly NetworkFaults _network = new(sim, random.Fork());
     private bool _stopped;
 
     public void Begin()
@@ -23,9 +24,14 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Repeat(p.BitFlipEvery, FlipBit);
         Repeat(p.WipeEvery, Wipe);
         Repeat(p.CrashAllEvery, CrashAll);
-        Repeat(p.PartitionEvery, Cut);
-        Repeat(p.DisconnectEvery, Disconnect);
+        Repeat(p.FullDiskEvery, FillDisk);
+        Repeat(p.PartitionEvery, _network.Cut);
+        Repeat(p.DisconnectEvery, _network.Disconnect);
+        Repeat(p.BrokenLinkEvery, _network.BreakLink);
+        Repeat(p.NewContactEvery, _network.BreakContact);
+        Repeat(p.FalseEndEvery, _network.EndProxy);
         Repeat(p.PauseEvery, Pause);
+        Repeat(p.HangEvery, Hang);
         // A node that returns to a group with an old log may have missed deletions of keys. In production it is restored; here it is not.
         if (p.CompactEvery == 0 || p.IsPlaced) Repeat(p.MembershipEvery, ChangeMembers);
         Repeat(p.TransferEvery, Transfer);
@@ -93,7 +99,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
 
     private void CrashAll()
     {
-        int[] order = Shuffled(sim.Nodes.Count);
+        int[] order = random.Shuffled(sim.Nodes.Count);
         foreach (Node node in sim.Nodes) node.Crash(random.Chance(0.7) ? CrashKind.PowerLoss : CrashKind.Kill);
         for (int i = 0; i < order.Length; i++)
         {
@@ -127,68 +133,33 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         int incarnation = node.Incarnation;
         sim.After(random.Between(10_000, sim.Parameters.PauseMax), () =>
         {
-            if (node.Incarnation == incarnation) node.Resume();
+            if (node.Incarnation == incarnation) node.Resume(losesMessages: random.Chance(0.5));
+
+            // A second fault is most dangerous while the groups have not recovered from the first.
+            if (sim.Parameters.BrokenLinkEvery > 0 && random.Chance(0.5)) sim.After(random.Between(0, 1_000_000), BreakLink);
         });
-    }
 
-    private void Disconnect()
-    {
-        if (Anyone() is not { } node || sim.Nodes.Count == 1) return;
-        int peer = (node.Id + 1 + random.Next(sim.Nodes.Count - 1)) % sim.Nodes.Count;
-        node.Do(() => node.Contacts.Disconnect(peer));
-    }
-
-    private void Cut()
-    {
-        List<(int From, int To)> cuts = [];
-        int count = sim.Nodes.Count;
-        int victim = random.Next(count);
-        switch (random.Next(6))
+        void BreakLink()
         {
-            case 0: // One node cannot receive, cannot send, or both.
-                bool hears = random.Chance(0.33);
-                bool speaks = !hears && random.Chance(0.5);
-                for (int other = 0; other < count; other++)
-                {
-                    if (other == victim) continue;
-                    if (!hears) cuts.Add((other, victim));
-                    if (!speaks) cuts.Add((victim, other));
-                }
-
-                break;
-            case 1: // Two halves.
-                int[] order = Shuffled(count);
-                int half = 1 + random.Next(count - 1);
-                for (int a = 0; a < half; a++)
-                    for (int b = half; b < count; b++) cuts.AddRange([(order[a], order[b]), (order[b], order[a])]);
-                break;
-            case 2: // A ring: each node reaches only its neighbours.
-                for (int a = 0; a < count; a++)
-                    for (int b = 0; b < count; b++)
-                        if (a != b && (a + 1) % count != b && (b + 1) % count != a) cuts.Add((a, b));
-                if (count == 3) cuts.AddRange([(0, 1), (1, 2), (2, 0)]);
-                break;
-            case 3: // A single pair, or one direction of it.
-            case 4:
-                if (count == 1) return;
-                int peer = (victim + 1 + random.Next(count - 1)) % count;
-                cuts.Add((victim, peer));
-                if (random.Chance(0.3)) cuts.Add((peer, victim));
-                break;
-            default: // Random directions.
-                for (int a = 0; a < count; a++)
-                    for (int b = 0; b < count; b++)
-                        if (a != b && random.Chance(0.3)) cuts.Add((a, b));
-                break;
+            if (!_stopped) _network.BreakLink();
         }
+    }
 
-        foreach ((int from, int to) in cuts) sim.Network.Cut(from, to);
-        if (sim.Trace.IsOn) sim.Trace.Line(sim.Now, $"cut: {string.Join(' ', cuts.Select(c => $"{c.From}>{c.To}"))}");
-        sim.After(random.Between(100_000, sim.Parameters.PartitionMax), () =>
-        {
-            foreach ((int from, int to) in cuts) sim.Network.Restore(from, to);
-            if (sim.Trace.IsOn) sim.Trace.Line(sim.Now, "cut undone");
-        });
+    private void Hang()
+    {
+        int group = random.Next(sim.Groups.Count);
+        if ((random.Chance(0.7) ? sim.Leader(group) : random.Pick(sim.Nodes).Replicas[group]) is not { } replica) return;
+        replica.Hang();
+        sim.After(random.Between(10_000, sim.Parameters.HangMax), () => replica.Node.Do(replica.Resume));
+    }
+
+    private void FillDisk()
+    {
+        NodeSpace space = random.Pick(sim.Nodes).Disk.Space;
+        long micros = random.Between(100_000, sim.Parameters.FullDiskMax);
+        space.Fill(refusesCheckpoints: random.Chance(0.5), isKnown: random.Chance(0.3));
+        if (!sim.Parameters.HasCoordinator && random.Chance(0.7)) sim.After(random.Between(0, micros), sim.Clients.DeleteAll);
+        sim.After(micros, space.Free);
     }
 
     private void ChangeMembers()
@@ -199,7 +170,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         bool damages = sim.Parameters.WipeEvery > 0 || sim.Parameters.BitFlipEvery > 0;
         List<NodeId> nodes =
         [
-            .. Shuffled(sim.Nodes.Count).Select(id => sim.Nodes[id])
+            .. random.Shuffled(sim.Nodes.Count).Select(id => sim.Nodes[id])
                 .Where(node => !node.Hosted.IsRecovering(group) && !sim.IsStandby(node)).Select(node => node.Self),
         ];
         int least = damages ? 3 : 1;
@@ -286,7 +257,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         }
 
         int partition = random.Next(sim.Groups.Count - 1);
-        NodeId[] nodes = [.. Shuffled(sim.Nodes.Count).Select(id => new NodeId(id))];
+        NodeId[] nodes = [.. random.Shuffled(sim.Nodes.Count).Select(id => new NodeId(id))];
         // With fewer than three voters, none of them may lose its disk.
         bool damages = sim.Parameters.WipeEvery > 0 || sim.Parameters.BitFlipEvery > 0;
         int replicas = (int)random.Between(damages ? Math.Min(3, nodes.Length) : 1, nodes.Length);
@@ -311,18 +282,6 @@ internal sealed class Faults(Simulation sim, SimRandom random)
     {
         Node node = random.Pick(sim.Nodes);
         return node.IsUp ? node : null;
-    }
-
-    private int[] Shuffled(int count)
-    {
-        int[] order = [.. Enumerable.Range(0, count)];
-        for (int i = count - 1; i > 0; i--)
-        {
-            int j = random.Next(i + 1);
-            (order[i], order[j]) = (order[j], order[i]);
-        }
-
-        return order;
     }
 
     private void Repeat(long mean, Action action)

@@ -25,8 +25,16 @@ internal static class LogMaintenance
         if (host.HasEnded || !host.IsCompacted || host.Replica.MayCompact() is not { } terms) return;
         if (host.Sim.Trace.IsOn) host.Line($"compacts; {host.Log.Cleaning}, tombstones may go to {terms.TombstonesTo}");
         using CleaningPass pass = host.Log.Clean(terms with { MemoryBytes = host.Sim.Random.Between(100, 10_000) });
-        foreach (RewrittenSegments rewritten in pass.Run())
-            using (rewritten) host.Input(() => host.Replica.ReplaceSegments(rewritten));
+        try
+        {
+            foreach (RewrittenSegments rewritten in pass.Run())
+                using (rewritten) host.Input(() => host.Replica.ReplaceSegments(rewritten));
+        }
+        catch (StorageException shortage) when (shortage.IsShortage)
+        {
+            return; // The next pass tries again.
+        }
+
         if (pass.Result is { } result) host.Input(() => host.Replica.CompactionEnded(result));
         if (!host.Node.Disk.IsSuspect) host.CheckValues();
     }

@@ -18,6 +18,7 @@ internal static class LogReaders
     /// <summary>Reads without a confirmation, if this replica shows itself as the leader.</summary>
     public static void ReadAsLeader(this ReplicaHost host)
     {
+        if (host.Sim.Leases.IsVoid(host.Node)) return;
         if (!host.IsLeading || !(host.Replica.Lease.IsValid || host.Sim.Plant.Shell == ShellFault.EndlessLease)) return;
         host.Check.ShowsAsCurrent(host.Node.Id, host.Replica.View.LogStartOffset, host.Replica.View.HighWatermark);
     }

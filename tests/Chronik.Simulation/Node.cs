@@ -252,11 +252,14 @@ internal sealed class Node
         if (_sim.Trace.IsOn) Log("paused");
     }
 
-    public void Resume()
+    /// <param name="losesMessages">True if its connections were replaced meanwhile.</param>
+    public void Resume(bool losesMessages = false)
     {
         if (!IsPaused) return;
         IsPaused = false;
         if (_sim.Trace.IsOn) Log("resumed");
+        if (losesMessages) _deferred.RemoveAll(waiting => waiting.Kind == EventKind.Message);
+        _sim.Leases.Excuse(this);
         foreach (Event waiting in _deferred) _sim.Queue.Plan(_sim.Now, waiting);
         _deferred.Clear();
         Writes.Plan();
@@ -287,6 +290,8 @@ internal sealed class Node
         PlanTick(_tickMicros);
         Take(Contacts.Tick);
         foreach (ReplicaHost? replica in Replicas) replica?.Tick();
+        foreach (ReplicaHost? replica in Replicas)
+            if (replica is not null && Processors is null) _sim.Leases.Ask(replica); // Overloaded nodes may lack their leases.
         Take(Metadata.Report);
     }
 

@@ -5,7 +5,7 @@ using Chronik.Storage.Testing;
 
 namespace Chronik.Simulation;
 
-/// <summary>A node's disk with its faults: power failures, failed syncs and flipped bits.</summary>
+/// <summary>A node's disk with its faults: power failures, failed syncs, flipped bits and a lack of space.</summary>
 internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
 {
     private const string WalDirectory = Node.DataDirectory + "/wal";
@@ -17,6 +17,8 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
 
     public MemoryDisk Current { get; private set; } = new(random.Next(int.MaxValue));
 
+    public NodeSpace Space { get; } = new(sim, node);
+
     /// <summary>True while a flipped bit was not detected.</summary>
     public bool IsSuspect => _flipped.Count > 0;
 
@@ -27,6 +29,8 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
     {
         IsPowerLost = false;
         Current.Fault = OnOperation;
+        Current.LosesNewFolders = true;
+        Space.Report();
     }
 
     /// <summary>Decides which writes survive when the node goes down.</summary>
@@ -93,8 +97,16 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
     public void RunStorage()
     {
         WalPosition before = node.Storage!.Wal.End;
+        Current.Synced = WorkMeanwhile;
         node.Storage!.RunQueued(isWalSlow: random.Chance(0.3));
+        Current.Synced = null;
         if (node.Storage.Wal.End != before) _walBefore = before;
+    }
+
+    /// <summary>The replicas have their own threads, which go on while a thread of the storage waits for a sync.</summary>
+    private void WorkMeanwhile()
+    {
+        if (!node.IsPaused && !IsPowerLost && random.Chance(sim.Parameters.WorkDuringSyncs)) sim.Clients.ProduceAtOnce(node);
     }
 
     private void Collect(string directory, List<(string Path, long Length)> files)
@@ -130,7 +142,7 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
             return new IOException("power is lost");
         }
 
-        if (!_failSync || operation != DiskOperation.Sync) return null;
+        if (!_failSync || operation != DiskOperation.Sync) return Space.Refuse(operation, path);
         _failSync = false;
         return new IOException($"sync of {path} failed");
     }

@@ -8,11 +8,8 @@ namespace Chronik.Simulation;
 /// <summary>
 /// The properties of one run, drawn from its seed. Times are in microseconds of virtual time. Faults with the interval 0 do not happen.
 /// </summary>
-internal sealed record Parameters
+internal sealed partial record Parameters
 {
-    /// <summary>Tests name the lower seeds that find rare faults. So only seeds from this one on draw what was added later.</summary>
-    public const ulong FirstFreeSeed = 10_000;
-
     public required ulong Seed { get; init; }
 
     public int Nodes { get; init; } = 3;
@@ -46,6 +43,9 @@ internal sealed record Parameters
     /// </summary>
     public long LeaseMicros =>
         (long)(TickMicros * Math.Min(LeaderLease.Caution * ElectionTicks, (ElectionTicks - 1) * (1 - Skew) / (1 + Skew)));
+
+    /// <summary>False if a lease may end before the answer that gives it has arrived. A leader then seldom has one.</summary>
+    public bool HasLeases => LeaseMicros > 3 * (TickMicros + DelayMax);
 
     public long Duration { get; init; } = 20_000_000;
 
@@ -161,6 +161,9 @@ internal sealed record Parameters
     /// <summary>The longest pause of all clients, in which groups may fall asleep; 0 for none.</summary>
     public long RestMax { get; init; }
 
+    /// <summary>The chance that a node gets a batch while its disk syncs a file.</summary>
+    public double WorkDuringSyncs { get; init; }
+
     public int MinInsyncReplicas { get; init; } = 1;
 
     /// <summary>The chance that a producer uses acks=1.</summary>
@@ -207,7 +210,21 @@ internal sealed record Parameters
     /// <summary>Mean time between broken connections that only one side notices.</summary>
     public long DisconnectEvery { get; init; }
 
+    /// <summary>Mean time between links that break in both directions, which one side notices at once.</summary>
+    public long BrokenLinkEvery { get; init; }
+
+    /// <summary>Mean time between new contact numbers, as when a partition that is not simulated gives up its leader.</summary>
+    public long NewContactEvery { get; init; }
+
     public long PauseEvery { get; init; }
+
+    /// <summary>Mean time between replicas that take no message and no tick for a while, although their node pings.</summary>
+    public long HangEvery { get; init; }
+
+    /// <summary>Mean time between connections that are closed and refused while the process runs on, as when a proxy ends.</summary>
+    public long FalseEndEvery { get; init; }
+
+    public long FullDiskEvery { get; init; }
 
     public long MembershipEvery { get; init; }
 
@@ -230,6 +247,10 @@ internal sealed record Parameters
 
     public long PauseMax { get; init; } = 3_000_000;
 
+    public long HangMax { get; init; } = 12_000_000;
+
+    public long FullDiskMax { get; init; } = 6_000_000;
+
     /// <summary>Without faults, the cluster must make progress within this virtual time.</summary>
     public long ProgressWithin { get; init; } = 120_000_000;
 
@@ -244,119 +265,4 @@ internal sealed record Parameters
         ReadEvery = 0,
         CommandEvery = 0,
     };
-
-    /// <summary>Adds a transactional producer, with at least two partitions for it. Its coordinator's log is never deleted.</summary>
-    public Parameters WithTransactions() =>
-        this with { HasTransactions = true, Partitions = Math.Max(3, Partitions), DeleteEvery = 0, RetentionEvery = 0 };
-
-    /// <summary>Adds groups with members. Their coordinator takes the place of that of transactions.</summary>
-    public Parameters WithMembers() =>
-        this with { HasMembers = true, HasShares = true, HasTransactions = false, DeleteEvery = 0, RetentionEvery = 0 };
-
-    /// <summary>Adds a standby, which must continue alone at the end.</summary>
-    public Parameters WithStandby() =>
-        this with { IsPlaced = false, MayRelax = false, HasStandby = true, Nodes = Nodes + 1 };
-
-    /// <summary>Adds an object store, from which another cluster restores everything at the end.</summary>
-    public Parameters WithStore() => this with
-    {
-        RetentionEvery = RetentionEvery > 0 ? RetentionEvery : 1_000_000,
-        Store = StoreParameters.Draw(Seed),
-    };
-
-    /// <summary>Makes sure that logs are compacted.</summary>
-    public Parameters WithCompaction() => this with { CompactEvery = CompactEvery > 0 ? CompactEvery : 300_000 };
-
-    /// <summary>Makes sure that batches are written directly, always or only now and then.</summary>
-    public Parameters WithDirectWrites()
-    {
-        SimRandom random = new(~Seed);
-        long bytes = random.Chance(0.5) ? 1 : random.Logarithmic(100, 2_000);
-        return this with { DirectBytes = bytes, DirectQueueBytes = random.Chance(0.7) ? 0 : 2 * bytes, MayRelax = false };
-    }
-
-    /// <summary>Draws a run. Each kind of fault is missing in some runs, so that no kind hides the effects of another.</summary>
-    public static Parameters Draw(ulong seed)
-    {
-        SimRandom random = new(seed);
-        int nodes = random.Chance(0.6) ? 3 : 5;
-        long delayMin = random.Logarithmic(50, 5_000);
-        long diskMin = random.Logarithmic(50, 2_000);
-        bool quiet = random.Chance(0.25);
-        Parameters drawn = new()
-        {
-            Seed = seed,
-            Nodes = nodes,
-            Partitions = (int)random.Between(1, 3),
-            Replicas = 3,
-            ElectionTicks = (int)random.Between(5, 15),
-            HeartbeatTicks = (int)random.Between(1, 3),
-            MessageBytes = (int)random.Logarithmic(200, 64 << 10),
-            InflightMessages = (int)random.Between(1, 32),
-            Skew = random.Chance(0.5) ? random.Unit() * 0.4 : 0,
-            Duration = random.Between(5_000_000, 30_000_000),
-            DelayMin = delayMin,
-            DelayMax = delayMin + random.Logarithmic(100, 60_000),
-            Loss = random.Chance(0.6) ? random.Unit() * 0.1 : 0,
-            Duplication = random.Chance(0.5) ? random.Unit() * 0.05 : 0,
-            Reorders = random.Chance(0.5),
-            NoticesDeath = random.Chance(0.5),
-            DiskMin = diskMin,
-            DiskMax = diskMin + random.Logarithmic(100, 30_000),
-            WalFileBytes = random.Chance(0.7) ? 64 << 10 : 24 << 10,
-            WalFillAheadBytes = random.Chance(0.3) ? 16 << 10 : 0,
-            CheckpointBytes = (int)random.Logarithmic(2 << 10, 64 << 10),
-            SegmentBytes = (int)random.Logarithmic(1 << 10, 64 << 10),
-            ProduceEvery = random.Logarithmic(5_000, 200_000),
-            IdempotentEvery = Maybe(0.5, 10_000, 300_000),
-            RecordsMax = (int)random.Between(1, 6),
-            ValueBytesMax = (int)random.Logarithmic(16, 1_000),
-            ReadEvery = random.Logarithmic(20_000, 400_000),
-            CommandEvery = random.Logarithmic(200_000, 2_000_000),
-            RestMax = quiet ? random.Between(5_000_000, 20_000_000) : 0,
-            PowerLossEvery = Maybe(0.5, 2_000_000, 15_000_000),
-            KillEvery = Maybe(0.4, 2_000_000, 15_000_000),
-            TornWriteEvery = Maybe(0.4, 2_000_000, 15_000_000),
-            FailedSyncEvery = Maybe(0.15, 5_000_000, 20_000_000),
-            BitFlipEvery = Maybe(0.25, 4_000_000, 20_000_000),
-            WipeEvery = Maybe(0.25, 4_000_000, 20_000_000),
-            CrashAllEvery = Maybe(0.25, 5_000_000, 20_000_000),
-            PartitionEvery = Maybe(0.6, 1_000_000, 10_000_000),
-            PauseEvery = Maybe(0.4, 1_000_000, 10_000_000),
-            MembershipEvery = Maybe(0.35, 1_000_000, 8_000_000),
-            TransferEvery = Maybe(0.35, 1_000_000, 8_000_000),
-            CheckpointEvery = Maybe(0.5, 200_000, 4_000_000),
-            VoterCrashes = random.Chance(0.3) ? 0.2 : 0,
-            DownMax = random.Logarithmic(200_000, 8_000_000),
-            PartitionMax = random.Logarithmic(500_000, 8_000_000),
-            PauseMax = random.Logarithmic(200_000, 5_000_000),
-        };
-        drawn = drawn with
-        {
-            ChunkBytes = (int)random.Logarithmic(2 << 10, 16 << 10),
-            ChunksUnderWay = (int)random.Between(1, 8),
-            InSyncMicros = random.Logarithmic(500_000, 5_000_000),
-            PlannedStopEvery = Maybe(0.35, 2_000_000, 10_000_000),
-            IsPlaced = random.Chance(0.5),
-            MoveEvery = Maybe(0.7, 1_000_000, 8_000_000),
-            LagEvery = Maybe(0.5, 500_000, 8_000_000),
-            LagMax = random.Logarithmic(200_000, 20_000_000),
-            DisconnectEvery = Maybe(0.4, 500_000, 8_000_000),
-            MinInsyncReplicas = (int)random.Between(1, 3),
-            LeaderAcks = random.Chance(0.3) ? random.Unit() * 0.5 : 0,
-            DeleteEvery = Maybe(0.3, 500_000, 8_000_000),
-            RetentionEvery = Maybe(0.3, 500_000, 4_000_000),
-            RetentionBytes = random.Logarithmic(2 << 10, 64 << 10),
-            MayRelax = random.Chance(0.7),
-            CompactEvery = Maybe(0.4, 200_000, 4_000_000),
-            Keys = (int)random.Logarithmic(4, 100),
-        };
-        if (random.Chance(0.25)) drawn = drawn.WithTransactions();
-        bool isFree = seed >= FirstFreeSeed;
-        if (isFree && random.Chance(0.5)) drawn = drawn.WithDirectWrites();
-        drawn = drawn with { SilenceTimes = isFree && random.Chance(0.7) ? SilenceLimit.Times : 1 };
-        return drawn with { IsCrowded = isFree && random.Chance(0.4), RelaysPings = isFree };
-
-        long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;
-    }
 }

@@ -65,6 +65,8 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby
+        : Replica is ReplicaFault.TrustAllVoters or ReplicaFault.KeepContact ? RunKind.Idle
+        : Storage == StorageFault.RemoveEmptySegment ? RunKind.Full
         : Storage != StorageFault.None ? RunKind.Direct
         : Shell == ShellFault.RememberDecisions ? RunKind.Rights
         : RunKind.Usual;

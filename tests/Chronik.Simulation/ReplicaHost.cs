@@ -24,8 +24,9 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     private readonly MetadataState? _metadata;
     private ImmutableArray<NodeId> _others = [];
     private readonly Queue<(KafkaOffset End, bool Truncates)> _writes = new(); // The running writes, with the log's end after each.
-    private readonly Partition? _partition; // The partition as the object store's worker sees it.
+    private readonly Partition? _partition; // As the gateway and the object store's worker see it.
     private readonly Action _tick;
+    private Queue<Action>? _mailbox; // Set while the replica hangs.
     private bool _needsTicks;
     private bool _hasTick;
     private long _ticks;
@@ -56,7 +57,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         {
             if (info.IsMetadata) _metadata = new MetadataState(Log, sim, node);
             _replica.Start();
-            _partition = node.Store?.Add(this);
+            _partition = ReplicaGateway.PartitionOf(this);
+            node.Store?.Add(_partition);
         }
         catch
         {
@@ -101,6 +103,11 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     /// <summary>True when the replica accepts appends and shows itself as leader.</summary>
     public bool IsLeading => !HasEnded && _replica.View.IsLeader;
 
+    /// <summary>True when the gateway's check of the lease lets requests for a leader pass. Asking is such a request.</summary>
+    public bool IsShownAsLeader => IsLeading && (!_sim.Parameters.HasLeases || _partition!.View.IsLeader);
+
+    public bool IsHanging => _mailbox is not null;
+
     /// <summary>True after the replica has left this node, or its process has ended.</summary>
     public bool HasEnded { get; private set; }
 
@@ -119,7 +126,26 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         && !(_sim.Parameters.HasCoordinator && _group == CoordinatorHost.LogGroup);
 
     /// <summary>Queues an input for the replica.</summary>
-    public void Take(Action input) => _node.Take(input, isReplicas: _group > 0);
+    public void Take(Action input)
+    {
+        if (_mailbox is null) _node.Take(input, isReplicas: _group > 0);
+        else _mailbox.Enqueue(input);
+    }
+
+    /// <summary>From now on, ticks, messages and finished writes wait.</summary>
+    public void Hang()
+    {
+        if (_sim.Trace.IsOn) Line("hangs");
+        _mailbox ??= new Queue<Action>();
+    }
+
+    public void Resume()
+    {
+        if (_mailbox is not { } waiting || HasEnded) return;
+        if (_sim.Trace.IsOn) Line("hangs no longer");
+        _mailbox = null;
+        foreach (Action input in waiting) Take(input);
+    }
 
     /// <summary>A tick, unless the previous one still waits.</summary>
     public void Tick()
@@ -277,12 +303,19 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         if (checkpoint.Index > Core.AppliedIndex && _writes.Any(write => write.Truncates))
             throw new SimulationFailure($"node {_node.Id} may keep entries that contradict the snapshot that it makes durable");
         _node.Storage!.Checkpoint(
-            _id, checkpoint, failure => _node.Writes.Complete(this, failure, () =>
+            _id, checkpoint, failure =>
             {
-                _node.Writes.Stores(_group, checkpoint.LogEndOffset);
-                Input(() => _replica.CheckpointEnded(failure: null));
-            }));
+                if (failure is StorageException { IsShortage: true }) _node.Writes.Complete(this, null, () => Ended(failure));
+                else _node.Writes.Complete(this, failure, () => Ended(null));
+            });
         _node.Writes.Plan();
+
+        void Ended(Exception? shortage)
+        {
+            ReferenceCheck.RequireFiles(this);
+            if (shortage is null) _node.Writes.Stores(_group, checkpoint.LogEndOffset);
+            Input(() => _replica.CheckpointEnded(shortage));
+        }
     }
 
     void IReplicaEffects.Publish(PartitionView view)

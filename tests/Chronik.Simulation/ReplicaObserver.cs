@@ -51,13 +51,19 @@ internal sealed class ReplicaObserver
         {
             (_role, _term) = (_host.Core.Role, _host.Core.Term);
             if (_role == RaftRole.Leader)
+            {
                 _host.Check.Elected(_host.Node.Id, _term, _host.Core.LastIndex, _host.Core.FirstIndex, _host.Core.TermAt);
+                _host.Sim.Leases.Elected(_host);
+            }
+
             if (_host.Sim.Trace.IsOn) _host.Line(_host.Core.Leader.IsSome ? $"leader is {_host.Core.Leader}" : "no leader");
         }
 
         LogIndex covered = _host.Core.FirstIndex.Previous;
         if (covered > _applied) ObserveInstalled(covered);
         while (_applied < _host.Core.AppliedIndex) ObserveApplied(_applied.Next);
+        if (_applied < _host.Core.CommitIndex && _entries.TryGetValue(_host.Core.CommitIndex, out (LogEntry Entry, byte[]? Payload) last))
+            _host.Check.AwaitsSpace(last.Entry);
     }
 
     /// <summary>Records what a message reveals about its sender.</summary>

@@ -35,7 +35,8 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
             Go();
             int group = 1 + _random.Next(sim.Groups.Count - 1);
             if (sim.Members?.IsShared(sim.Groups[group].Id) == false) return;
-            ReplicaHost[] leaders = [.. sim.Nodes.Select(node => node.Replicas[group]).Where(host => host is { IsLeading: true })!];
+            ReplicaHost[] leaders =
+                [.. sim.Nodes.Select(node => node.Replicas[group]).Where(host => host is { IsShownAsLeader: true })!];
             if (leaders.Length > 0) new Fetch(this, _random.Pick(leaders), new ShareMember("m", ++_connections)).Begin();
         });
     }
@@ -83,6 +84,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
 
         private void Read(KafkaOffset from)
         {
+            if (host.Sim.Leases.IsVoid(host.Node)) return;
             List<FoundBatch> found = [];
             try
             {

@@ -51,6 +51,19 @@ internal sealed class SimRandom
 
     public T Pick<T>(IReadOnlyList<T> items) => items[Next(items.Count)];
 
+    /// <summary>The numbers below <paramref name="count"/>, in a random order.</summary>
+    public int[] Shuffled(int count)
+    {
+        int[] order = [.. Enumerable.Range(0, count)];
+        for (int i = count - 1; i > 0; i--)
+        {
+            int j = Next(i + 1);
+            (order[i], order[j]) = (order[j], order[i]);
+        }
+
+        return order;
+    }
+
     /// <summary>A separate generator, so that additional draws in one part do not change another.</summary>
     public SimRandom Fork() => new(NextULong());
 

@@ -87,6 +87,7 @@ internal sealed class Simulation
         Faults = new Faults(this, Random.Fork());
         Placement = new PlacementCheck(this);
         Recovery = new RecoveryCheck(this);
+        Leases = new LeaseCheck(this);
         if (parameters.HasStandby) Standby = new Standby(this, new SimRandom(parameters.Seed ^ 0x5B));
         if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
         if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
@@ -142,6 +143,8 @@ internal sealed class Simulation
     public PlacementCheck Placement { get; }
 
     public RecoveryCheck Recovery { get; }
+
+    public LeaseCheck Leases { get; }
 
     /// <summary>The transactional producer, or null.</summary>
     public TransactionClient? Transactions { get; }
@@ -219,9 +222,7 @@ internal sealed class Simulation
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");
         if (Store is not null) Store.IsAway = false;
-        // Checks the state on the disks alone.
-        foreach (Node node in Nodes) node.Crash(Parameters.IsRelaxed ? CrashKind.Kill : CrashKind.PowerLoss);
-        Start();
+        Recovery.RestartOnFullDisks(); // Checks the state on the disks alone.
         Recovery.RequireProgress("after a crash of all nodes");
         Recovery.Finish();
         Store?.Check.Finish();
@@ -272,8 +273,10 @@ internal sealed class Simulation
         foreach (Node node in Nodes)
         {
             node.Resume();
+            node.Do(() => Array.ForEach(node.Replicas, replica => replica?.Resume()));
             node.Metadata.Lag(0);
             node.Disk.Spare();
+            node.Disk.Space.Free();
             if (node.IsUp && node.Disk.IsSuspect) node.Crash(CrashKind.Kill); // A restart checks its files again.
             node.Start();
             if (node.Disk.IsSuspect) node.Do(node.Scrub);

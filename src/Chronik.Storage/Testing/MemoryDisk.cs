@@ -42,6 +42,12 @@ public sealed class MemoryDisk : IDisk
 
     public long Free { get; set; } = 1L << 40;
 
+    /// <summary>Called when a file is synced, before the caller learns of it. The disk is not locked meanwhile.</summary>
+    internal Action? Synced { get; set; }
+
+    /// <summary>True if a power failure may lose a new folder whose parent was not synced. Otherwise only their content is lost.</summary>
+    internal bool LosesNewFolders { get; set; }
+
     /// <summary>Returns the disk as it is after a power failure. This one then refuses all operations.</summary>
     /// <param name="losesAll">True to lose all unsynced data, false to lose a random part of it.</param>
     public MemoryDisk Crash(bool losesAll = false)
@@ -50,10 +56,11 @@ public sealed class MemoryDisk : IDisk
         {
             _dead = true;
             MemoryDisk after = new(_random.Next());
+            string[] lost = [.. _directories.Where(one => !one.Value.Durable && _random.Next(2) == 0).Select(one => one.Key + '/')];
             foreach ((string path, MemoryDirectory directory) in _directories)
             {
                 Dictionary<string, MemoryFile> names = directory.AfterPowerLoss(_random);
-                if (!directory.Durable) continue;
+                if (lost.Any(folder => (path + '/').StartsWith(folder, StringComparison.Ordinal))) continue;
                 MemoryDirectory kept = after._directories[path] = new MemoryDirectory { Durable = true };
                 foreach ((string name, MemoryFile file) in names)
                     kept.Restore(name, new MemoryFile(file.AfterPowerLoss(_random, losesAll)));
@@ -95,8 +102,7 @@ public sealed class MemoryDisk : IDisk
             for (string at = Normal(path); at.Length > 0; at = Parent(at))
             {
                 if (_directories.ContainsKey(at)) break;
-                // Folders always survive a power failure, unlike their content: there are only a few, and they are created early.
-                _directories.Add(at, new MemoryDirectory { Durable = true });
+                _directories.Add(at, new MemoryDirectory { Durable = !LosesNewFolders || Parent(at).Length == 0 });
             }
         }
     }
@@ -194,6 +200,8 @@ public sealed class MemoryDisk : IDisk
             }
             Operate(DiskOperation.SyncDirectory, path);
             directory.Sync();
+            foreach ((string inner, MemoryDirectory folder) in _directories)
+                if (!folder.Durable && Parent(inner) == Normal(path)) folder.Durable = true;
         }
     }
 
@@ -329,6 +337,8 @@ public sealed class MemoryDisk : IDisk
 
                 file.Sync();
             }
+
+            disk.Synced?.Invoke();
         }
 
         public void Dispose()

@@ -141,7 +141,7 @@ internal sealed class MemoryDirectory
 
     public Dictionary<string, MemoryFile> Names { get; } = new(StringComparer.Ordinal);
 
-    public bool Durable { get; init; }
+    public bool Durable { get; set; }
 
     public void Restore(string name, MemoryFile file)
     {

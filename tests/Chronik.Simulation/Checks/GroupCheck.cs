@@ -16,6 +16,7 @@ internal sealed class GroupCheck
     private readonly long[] _damagedAt;
     private long _acknowledgedEnd;
     private long _deletedEnd;
+    private long _unappliedEnd;
     private long _readEnd;
 
     /// <param name="name">The group's name.</param>
@@ -142,13 +143,17 @@ internal sealed class GroupCheck
         Commits?.Invoke(entry, payload);
     }
 
+    /// <summary>Records a committed entry that a node cannot apply yet, for lack of space. It may show some of the entries before.</summary>
+    public void AwaitsSpace(in LogEntry entry) => _unappliedEnd = Math.Max(_unappliedEnd, entry.NextOffset.Value);
+
     /// <summary>Checks the high watermark that a node shows. It must not sink while the process runs.</summary>
     public void Shows(int node, KafkaOffset watermark)
     {
         if (watermark.Value < _watermark[node])
             throw Wrong($"node {node} shows high watermark {watermark} after {_watermark[node]}");
         _watermark[node] = watermark.Value;
-        if (watermark.Value > CommittedEnd) throw Wrong($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
+        if (watermark.Value > Math.Max(CommittedEnd, _unappliedEnd))
+            throw Wrong($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
     }
 
     /// <summary>Records the offset in an answer to a producer.</summary>

@@ -43,6 +43,32 @@ internal sealed class RecoveryCheck(Simulation sim)
         }
     }
 
+    /// <summary>Crashes all nodes. Logs that had applied everything must get a leader again without more space than they had.</summary>
+    public void RestartOnFullDisks()
+    {
+        List<int> leaderless = [.. Enumerable.Range(0, sim.Groups.Count).Where(HasAppliedAll)];
+        foreach (Node node in sim.Nodes)
+        {
+            node.Disk.Space.Limit(leaderless.Select(group => sim.Groups[group].Id));
+            node.Crash(sim.Parameters.IsRelaxed ? CrashKind.Kill : CrashKind.PowerLoss);
+        }
+
+        sim.Start();
+        if (!sim.RunUntil(HaveAllLed, sim.Parameters.ProgressWithin))
+        {
+            throw new SimulationFailure(
+                $"group {sim.Groups[leaderless[0]].Check.Name} has no leader after a restart on full disks: {Describe(leaderless[0])}");
+        }
+
+        foreach (Node node in sim.Nodes) node.Disk.Space.Free();
+
+        bool HaveAllLed()
+        {
+            leaderless.RemoveAll(group => sim.Leader(group) is not null);
+            return leaderless.Count == 0;
+        }
+    }
+
     /// <summary>At the end: every member must have all acknowledged records, byte for byte, and the same state besides.</summary>
     public void Finish()
     {
@@ -78,6 +104,8 @@ internal sealed class RecoveryCheck(Simulation sim)
             }
         }
     }
+
+    private bool HasAppliedAll(int group) => IsCaughtUp(group) && sim.Nodes.All(node => !node.Disk.IsSuspect);
 
     private bool IsCaughtUp(int group)
     {

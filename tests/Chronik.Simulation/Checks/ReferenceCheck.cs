@@ -3,9 +3,18 @@ using Chronik.Storage;
 
 namespace Chronik.Simulation.Checks;
 
-/// <summary>Checks at the start of a node that every batch in its WAL can be read, also where the WAL only refers to it.</summary>
+/// <summary>Checks that the files are there which the WAL and the logs refer to.</summary>
 internal static class ReferenceCheck
 {
+    /// <summary>Records in a file without a name would be lost at the next start.</summary>
+    public static void RequireFiles(ReplicaHost host)
+    {
+        foreach (Segment segment in host.Log.Segments)
+            if (!host.Node.Disk.Current.FileExists(segment.LogPath))
+                throw new SimulationFailure($"node {host.Node.Id} has deleted {segment.LogPath}, which its log still uses");
+    }
+
+    /// <summary>At the start of a node, every batch in its WAL must be readable, also where the WAL only refers to it.</summary>
     /// <returns>The size of all entries after the checkpoints.</returns>
     public static long ReadAll(NodeStorage storage)
     {

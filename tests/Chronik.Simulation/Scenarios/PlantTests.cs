@@ -7,61 +7,69 @@ namespace Chronik.Simulation.Scenarios;
 /// </summary>
 public sealed class PlantTests
 {
-    /// <summary>Every planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
+    /// <summary>The planted faults that a scenario finds.</summary>
+    public static readonly string[] OwnPlants = [.. LeaseTests.OwnPlants, MoveTests.OwnPlant, .. DirectWriteTests.OwnPlants];
+
+    /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
     public static TheoryData<string, int, int> Budgets => new()
     {
-        { "AcknowledgeBeforeFsync", 1, 200 },
-        { "CommitOldTerms", 948, 1_000 },
+        { "AcknowledgeBeforeFsync", 2, 200 },
+        { "CommitOldTerms", 52, 1_000 },
         { "SkipTruncation", 1, 100 },
-        { "LeaderCountsUnsynced", 1, 400 },
+        { "LeaderCountsUnsynced", 4, 400 },
         { "VoteForAnyLog", 1, 100 },
         { "ReadWithoutRound", 9, 400 },
-        { "DirectMembership", 203, 400 },
-        { "RecoveringVotes", 28, 200 },
-        { "CountAnybody", 81, 400 },
+        { "DirectMembership", 51, 400 },
+        { "RecoveringVotes", 11, 200 },
+        { "CountAnybody", 4, 400 },
         { "SkipSync", 1, 100 },
-        { "ForgetRecovering", 1, 400 },
-        { "EndlessLease", 8, 400 },
+        { "ForgetRecovering", 28, 400 },
+        { "EndlessLease", 2, 400 },
         { "AdmitUninformed", 1423, 3_000 },
-        { "LeaveTransactionsOpen", 23, 100 },
-        { "AbortTransactions", 44, 1_000 },
+        { "LeaveTransactionsOpen", 2, 100 },
+        { "AbortTransactions", 2, 1_000 },
         { "RememberDecisions", 1, 20 },
-        { "ReplyBeforeWrite", 1, 100 },
+        { "ReplyBeforeWrite", 2, 100 },
         { "AnswerBeforeCommit", 1, 100 },
-        { "AnswerBeforeWrite", 1, 200 },
-        { "IgnoreMinInsync", 1, 100 },
+        { "AnswerBeforeWrite", 4, 200 },
+        { "IgnoreMinInsync", 2, 100 },
         { "ReadBeforeApplied", 1, 100 },
         { "ForgetVote", 592, 4_000 },
-        { "RelaxVotes", 1, 200 },
+        { "RelaxVotes", 5, 200 },
         { "SkipLogStart", 1, 200 },
-        { "InstallAtOnce", 44, 400 },
-        { "KeepProducers", 22, 400 },
-        { "DropTombstones", 9, 4_000 },
-        { "ForgetAborted", 86, 1_000 },
-        { "CompactUncopied", 5, 100 },
+        { "InstallAtOnce", 12, 400 },
+        { "KeepProducers", 12, 400 },
+        { "TrustAllVoters", 58, 1_000 },
+        { "KeepContact", 7, 200 },
+        { "DropTombstones", 4, 4_000 },
+        { "ForgetAborted", 2, 1_000 },
+        { "CompactUncopied", 4, 100 },
         { "DeliverHeld", 1, 100 },
-        { "DeliverWithoutLease", 50, 1_000 },
+        { "DeliverWithoutLease", 38, 1_000 },
         { "AcceptBeforeCommit", 1, 400 },
-        { "ForgetRevoked", 1, 100 },
-        { "TrustSilence", 1, 100 },
+        { "ForgetRevoked", 2, 100 },
+        { "TrustSilence", 2, 100 },
         { "CommitWithOldEpochs", 1, 100 },
         { "KeepTargets", 1, 100 },
-        { "ForgetOwners", 3, 100 },
+        { "ForgetOwners", 15, 100 },
         { "RunAhead", 1, 100 },
         { "RejoinAsNew", 2, 100 },
         { "AnswerAtOnce", 1, 100 },
         { "SkipTombstones", 1, 100 },
-        { "ShareActiveTasks", 3, 100 },
+        { "ShareActiveTasks", 1, 100 },
         { "IgnoreProcesses", 1, 100 },
         { "AssignWithoutTopics", 1, 100 },
         { "ArchiveAtOnce", 1, 100 },
         { "BeginAgain", 1, 100 },
         { "ReferBeforeSync", 3, 100 },
         { "ReferBeforeName", 3, 100 },
-        { "OvertakeDirect", 3, 100 },
-        { "DeleteReferenced", 4, 100 },
+        { "ReadSyncEndLate", 35, 400 },
+        { "OvertakeDirect", 4, 100 },
+        { "DeleteReferenced", 3, 100 },
         { "PublishUnchecked", 3, 100 },
         { "CutReferenced", 3, 100 },
+        { "CopyReferenced", 4, 100 },
+        { "RemoveEmptySegment", 58, 1_000 },
     };
 
     [Theory]
@@ -78,6 +86,5 @@ public sealed class PlantTests
     [Fact]
     public void Every_planted_fault_has_a_budget_or_its_own_test() => Assert.Equal(
         Plant.All.Select(plant => plant.Name).Order(),
-        Budgets.Select(row => (string)row[0]).Concat(LeaseTests.OwnPlants).Append(MoveTests.OwnPlant)
-            .Concat(DirectWriteTests.OwnPlants).Order());
+        Budgets.Select(row => (string)row[0]).Concat(OwnPlants).Order());
 }

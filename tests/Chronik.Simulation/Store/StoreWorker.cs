@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
@@ -29,14 +28,7 @@ internal sealed class StoreWorker : IReplicaCalls
         _thread = new NodeThread(node, Run);
     }
 
-    /// <summary>Adds a replica, and returns the partition that it publishes to.</summary>
-    public Partition Add(ReplicaHost host)
-    {
-        TopicPartition name = new(host.Check.Name, 0);
-        Partition partition = new(name, host.Id, ActorRefs.Nobody, host.View, host.Replica.Lease, host.Replica.Statistics);
-        _partitions.Add(partition);
-        return partition;
-    }
+    public void Add(Partition partition) => _partitions.Add(partition);
 
     public void Remove(PartitionId group) => _partitions.Remove(group);
 

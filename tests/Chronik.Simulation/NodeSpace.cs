@@ -1,0 +1,64 @@
+using Chronik.Model;
+using Chronik.Storage;
+using Chronik.Storage.Testing;
+
+namespace Chronik.Simulation;
+
+/// <summary>The free space on a node's disk. The WAL always has some: it reuses its files, and has the ballast.</summary>
+internal sealed class NodeSpace(Simulation sim, Node node)
+{
+    private const string Logs = Node.DataDirectory + "/logs/";
+    private const string Checkpoints = Node.DataDirectory + "/checkpoints/";
+
+    private readonly Dictionary<string, long> _limits = []; // Bytes of segments, by the folder of their log.
+    private bool _isFull;
+    private bool _refusesCheckpoints;
+    private bool _isKnown;
+
+    /// <summary>Another program takes all space.</summary>
+    /// <param name="refusesCheckpoints">False if small files still fit.</param>
+    /// <param name="isKnown">False if the file system still reports free space, as with a quota.</param>
+    public void Fill(bool refusesCheckpoints, bool isKnown)
+    {
+        if (sim.Trace.IsOn) node.Log("the disk is full");
+        (_isFull, _refusesCheckpoints, _isKnown) = (true, refusesCheckpoints, isKnown);
+        Report();
+    }
+
+    /// <summary>The segments of these logs cannot grow beyond their present size.</summary>
+    public void Limit(IEnumerable<PartitionId> logs)
+    {
+        foreach (string folder in logs.Select(log => Logs + log)) _limits[folder] = SegmentBytes(folder);
+    }
+
+    public void Free()
+    {
+        if (!_isFull && _limits.Count == 0) return;
+        if (sim.Trace.IsOn) node.Log("the disk has space");
+        (_isFull, _refusesCheckpoints, _isKnown) = (false, false, false);
+        _limits.Clear();
+        Report();
+        if (node.IsUp) node.Writes.Plan(); // The storage's thread would try again by itself.
+    }
+
+    /// <summary>Sets the free bytes that the file system reports.</summary>
+    public void Report() => node.Disk.Current.Free = _isKnown ? 0 : 1L << 40;
+
+    /// <summary>The error of a write that finds no space; otherwise null.</summary>
+    public StorageException? Refuse(DiskOperation operation, string path) =>
+        operation == DiskOperation.Write && !Fits(path) ? new StorageException($"{path}: no space left") { IsShortage = true } : null;
+
+    private bool Fits(string path)
+    {
+        if (path.StartsWith(Checkpoints, StringComparison.Ordinal)) return !_refusesCheckpoints;
+        if (!path.StartsWith(Logs, StringComparison.Ordinal)) return true;
+        if (_isFull) return false;
+        if (_limits.Count == 0 || !IsSegment(path)) return true;
+        string folder = path[..path.LastIndexOf('/')];
+        return !_limits.TryGetValue(folder, out long limit) || SegmentBytes(folder) < limit;
+    }
+
+    private static bool IsSegment(string name) => name.EndsWith(".log", StringComparison.Ordinal);
+
+    private long SegmentBytes(string folder) => node.Disk.Current.List(folder).Where(file => IsSegment(file.Name)).Sum(file => file.Length);
+}
