@@ -18,6 +18,9 @@ internal sealed class CreateDelegationTokenHandler(GatewayServices services)
             : new Principal(body.OwnerPrincipalType ?? Principal.UserType, body.OwnerPrincipalName);
         if (owner != client.Principal && !Services.Access.Allows(client, AclOperation.CreateTokens, AclResourceType.User, owner.Text))
             return Failure(KafkaError.DelegationTokenAuthorizationFailed);
+
+        // The controller checks this, too, unless it has an older version.
+        if (owner.Type != Principal.UserType) return Failure(KafkaError.InvalidPrincipalType);
         long now = NowMs;
 
         // Only new tokens make the list longer, so this is the time to shorten it.

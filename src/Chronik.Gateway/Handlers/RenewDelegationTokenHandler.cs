@@ -6,14 +6,14 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>RenewDelegationToken: lets a token live longer, at most until its last moment.</summary>
+/// <summary>RenewDelegationToken: lets a token live for at most one more expiry time, and not beyond its last moment.</summary>
 internal sealed class RenewDelegationTokenHandler(GatewayServices services)
     : TokenHandler<RenewDelegationTokenRequest, RenewDelegationTokenResponse>(services, ApiKey.RenewDelegationToken)
 {
     protected override async Task<RenewDelegationTokenResponse> ServeAsync(RenewDelegationTokenRequest body, Client client)
     {
         if (Find(body.Hmac) is not { } id) return Failure(KafkaError.DelegationTokenNotFound);
-        long period = body.RenewPeriodMs < 0 ? Settings.ExpiryMs : body.RenewPeriodMs;
+        long period = body.RenewPeriodMs > 0 ? Math.Min(body.RenewPeriodMs, Settings.ExpiryMs) : Settings.ExpiryMs;
         ItemResult result = await SubmitAsync(new ExtendToken(id, client.Principal.Text, NowMs, period)).ConfigureAwait(false);
         return new RenewDelegationTokenResponse
         {

@@ -14,6 +14,9 @@ namespace Chronik.Metadata;
 public sealed record DelegationToken(
     string Owner, string Requester, ImmutableArray<string> Renewers, long IssuedMs, long MaxMs, long ExpiresMs)
 {
+    /// <summary>Whether a principal can own or renew tokens. Other types are the broker's own, and no ACL restricts them.</summary>
+    public static bool IsUser(string principal) => principal.StartsWith("User:", StringComparison.Ordinal);
+
     /// <summary>Whether a principal may renew the token or let it expire.</summary>
     public bool MayChange(string principal) => Owner == principal || Renewers.Contains(principal);
 }

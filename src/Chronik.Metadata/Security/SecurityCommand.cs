@@ -58,7 +58,7 @@ public sealed record CreateToken(string Id, DelegationToken Token) : SecurityCom
 /// <param name="Id">The token.</param>
 /// <param name="Principal">The principal that asks.</param>
 /// <param name="NowMs">The time of the request.</param>
-/// <param name="ForMs">How long it is to live from now on, at most until its last moment; negative: it is deleted at once.</param>
+/// <param name="ForMs">How long it is to live from now on, at most until its last moment; negative: it is deleted, even if expired.</param>
 public sealed record ExtendToken(string Id, string Principal, long NowMs, long ForMs) : SecurityCommand;
 
 /// <summary>Delete the tokens that have expired. Answered by one <see cref="ItemResult"/>.</summary>

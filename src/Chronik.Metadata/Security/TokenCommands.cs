@@ -8,8 +8,8 @@ internal static class TokenCommands
     public static ItemResult Create(Draft draft, CreateToken create)
     {
         if (draft.Requires(FeatureLevel.Secured, "A delegation token") is { } tooLow) return tooLow.ToResult();
-        if (create.Token.Renewers.FirstOrDefault(renewer => !renewer.StartsWith("User:", StringComparison.Ordinal)) is { } other)
-            return new ItemResult(KafkaError.InvalidPrincipalType, $"{other} cannot renew a token: only principals of type User can.");
+        if (create.Token.Renewers.Prepend(create.Token.Owner).FirstOrDefault(one => !DelegationToken.IsUser(one)) is { } other)
+            return new ItemResult(KafkaError.InvalidPrincipalType, $"{other} cannot own or renew a token: only a User can.");
         if (draft.Image.Security.Tokens.ContainsKey(create.Id))
             return new ItemResult(KafkaError.DuplicateResource, $"There is a token with the id {create.Id}.");
         draft.Add(new TokenChanged(create.Id, create.Token));
@@ -21,15 +21,15 @@ internal static class TokenCommands
         if (draft.Requires(FeatureLevel.Secured, "A delegation token") is { } tooLow) return new(tooLow.Error, tooLow.Message, -1);
         if (!draft.Image.Security.Tokens.TryGetValue(extend.Id, out DelegationToken? token))
             return new(KafkaError.DelegationTokenNotFound, "Delegation Token is not found on server.", -1);
-        if (token.ExpiresMs < extend.NowMs) return new(KafkaError.DelegationTokenExpired, "Delegation Token is expired.", -1);
         if (!token.MayChange(extend.Principal))
             return new(KafkaError.DelegationTokenOwnerMismatch, "Specified Principal is not valid Owner/Renewer.", -1);
         if (extend.ForMs < 0)
         {
             draft.Add(new TokenChanged(extend.Id, null));
-            return new(KafkaError.None, null, extend.ForMs);
+            return new(KafkaError.None, null, extend.NowMs);
         }
 
+        if (token.ExpiresMs < extend.NowMs) return new(KafkaError.DelegationTokenExpired, "Delegation Token is expired.", -1);
         long expires = Math.Min(token.MaxMs, extend.NowMs + Math.Min(extend.ForMs, token.MaxMs));
         if (expires != token.ExpiresMs) draft.Add(new TokenChanged(extend.Id, token with { ExpiresMs = expires }));
         return new(KafkaError.None, null, expires);

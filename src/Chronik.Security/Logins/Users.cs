@@ -49,6 +49,9 @@ public sealed class Users(SecurityImage image, LoginKeys keys, long nowMs)
     {
         if (keys.Tokens is null || !image.Tokens.TryGetValue(id, out DelegationToken? token) || token.ExpiresMs < NowMs)
             return (Invent(id, mechanism), null);
+
+        // Earlier versions stored tokens for any type of owner.
+        if (!DelegationToken.IsUser(token.Owner)) return (Invent(id, mechanism), null);
         return (Scram.CredentialOf(mechanism, Convert.ToBase64String(TokenHmac(keys.Tokens, id)), SaltOf(id)), token);
     }
 

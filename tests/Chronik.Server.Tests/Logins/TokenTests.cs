@@ -9,6 +9,8 @@ namespace Chronik.Server.Tests.Logins;
 /// <summary>Users hand out tokens, with which other programs log in for them.</summary>
 public sealed class TokenTests
 {
+    private const long Day = 86_400_000;
+
     private static readonly (string, string) Secret = ("chronik.broker.delegation.token.secret.key", "k3y");
 
     [Fact]
@@ -21,8 +23,8 @@ public sealed class TokenTests
         CreateDelegationTokenResponse created = await alice.CallAsync(
             new CreateDelegationTokenRequest { Renewers = [new() { PrincipalType = "User", PrincipalName = "bob" }] }, 3);
         Assert.Equal((0, "alice", "alice"), (created.ErrorCode, created.PrincipalName, created.TokenRequesterPrincipalName));
-        Assert.Equal(7 * 86_400_000L, created.MaxTimestampMs - created.IssueTimestampMs);
-        Assert.Equal(86_400_000L, created.ExpiryTimestampMs - created.IssueTimestampMs);
+        Assert.Equal(7 * Day, created.MaxTimestampMs - created.IssueTimestampMs);
+        Assert.Equal(Day, created.ExpiryTimestampMs - created.IssueTimestampMs);
 
         string password = Convert.ToBase64String(created.Hmac.Span);
         ScramClient token = new(ScramMechanism.Sha256, created.TokenId, password) { IsToken = true };
@@ -37,10 +39,18 @@ public sealed class TokenTests
         DescribeDelegationTokenResponse described = await alice.CallAsync(new DescribeDelegationTokenRequest { Owners = null }, 3);
         DescribeDelegationTokenResponse.DescribedDelegationToken one = Assert.Single(described.Tokens);
         Assert.Equal((created.TokenId, "bob"), (one.TokenId, Assert.Single(one.Renewers).PrincipalName));
-        RenewDelegationTokenResponse renewed =
-            await alice.CallAsync(new RenewDelegationTokenRequest { Hmac = created.Hmac, RenewPeriodMs = 2 * 86_400_000L }, 2);
-        Assert.Equal(0, renewed.ErrorCode);
-        Assert.InRange(renewed.ExpiryTimestampMs - created.IssueTimestampMs, 2 * 86_400_000L, 2 * 86_400_000L + 60_000);
+
+        // No renewal gives more than delegation.token.expiry.time.ms.
+        foreach ((long asked, long given) in new[] { (Day / 2, Day / 2), (6 * Day, Day), (0, Day), (-1, Day) })
+        {
+            RenewDelegationTokenResponse renewed =
+                await alice.CallAsync(new RenewDelegationTokenRequest { Hmac = created.Hmac, RenewPeriodMs = asked }, 2);
+            Assert.Equal(0, renewed.ErrorCode);
+            Assert.InRange(renewed.ExpiryTimestampMs - created.IssueTimestampMs, given, given + 60_000);
+        }
+
+        CreateDelegationTokenRequest forBroker = new() { OwnerPrincipalType = "Process", OwnerPrincipalName = "self" };
+        Assert.Equal((short)KafkaError.InvalidPrincipalType, (await alice.CallAsync(forBroker, 3)).ErrorCode);
         Assert.Equal(
             (short)KafkaError.DelegationTokenNotFound,
             (await alice.CallAsync(new RenewDelegationTokenRequest { Hmac = new byte[64] }, 2)).ErrorCode);

@@ -220,10 +220,13 @@ public sealed class SecurityTests
         Assert.Empty(_world.Do(new RemoveExpiredTokens(1000)).Records);
         Assert.Equal([new TokenChanged("id", null)], _world.Do(new RemoveExpiredTokens(1001)).Records);
         _world.Do(new CreateToken("id", token));
-        Assert.Equal(-1, Extend("id", "User:alice", 0, -1).ExpiresMs);
+        World.Refused(Extend("id", "User:bob", 101, -1), KafkaError.DelegationTokenOwnerMismatch);
+        Assert.Equal(101, Extend("id", "User:alice", 101, -1).ExpiresMs); // It has expired, and is deleted nevertheless.
         Assert.Empty(Image.Tokens);
         ItemResult refused = _world.Do(new CreateToken("id", token with { Renewers = ["Group:x"] })).Results.Single();
         World.Refused(refused, KafkaError.InvalidPrincipalType, "Group:x");
+        refused = _world.Do(new CreateToken("id", token with { Owner = "Process:self" })).Results.Single();
+        World.Refused(refused, KafkaError.InvalidPrincipalType, "Process:self");
 
         TokenResult Extend(string id, string principal, long nowMs, long forMs) =>
             (TokenResult)_world.Do(new ExtendToken(id, principal, nowMs, forMs)).Results.Single();

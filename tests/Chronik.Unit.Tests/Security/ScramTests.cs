@@ -121,6 +121,16 @@ public sealed class ScramTests
         Assert.NotNull(new ScramExchange(ScramMechanism.Sha256, "server").Next([0xFF, 0xFE], Book.At(0)).Failure);
 
     [Fact]
+    public void A_stored_token_whose_owner_is_no_user_does_not_log_in()
+    {
+        DelegationToken token = new("Process:self", "User:a", [], 0, 9, 9);
+        MetadataImage image = MetadataImage.Empty.Apply(new TokenChanged("id1", token));
+        ScramClient client = new(ScramMechanism.Sha512, "id1", Convert.ToBase64String(Users.TokenHmac("key", "id1"))) { IsToken = true };
+        Users users = new(image.Security, new LoginKeys("cluster", "key"), nowMs: 0);
+        Assert.NotNull(client.LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), users).Failure);
+    }
+
+    [Fact]
     public void A_client_with_a_delegation_token_is_its_owner_until_the_token_expires()
     {
         UserBook book = new();
