@@ -10,12 +10,16 @@ namespace Chronik.Gateway.Tests;
 /// <summary>A client that sends exactly the bytes of a test.</summary>
 internal sealed class KafkaClient : IDisposable
 {
+    private const string UsualId = "test";
+
     private readonly Queue<(ApiKey Api, short Version, int CorrelationId)> _asked = new();
     private int _correlationId;
 
     private KafkaClient(Socket socket, Stream? stream) => (Socket, Stream) = (socket, stream);
 
     public Socket Socket { get; }
+
+    public string ClientId { get; set; } = UsualId;
 
     /// <summary>The stream of the connection, such as TLS; null for the plain socket.</summary>
     public Stream? Stream { get; }
@@ -30,14 +34,14 @@ internal sealed class KafkaClient : IDisposable
     }
 
     public static byte[] Frame(
-        short api, short version, int correlationId, Action<KafkaWriter> body, short headerVersion = 1)
+        short api, short version, int correlationId, Action<KafkaWriter> body, short headerVersion = 1, string clientId = UsualId)
     {
         using KafkaWriter writer = new();
         int start = writer.BeginFrame();
         writer.WriteInt16(api);
         writer.WriteInt16(version);
         writer.WriteInt32(correlationId);
-        writer.WriteNullableString("test", false, nullable: true, "ClientId");
+        writer.WriteNullableString(clientId, false, nullable: true, "ClientId");
         if (headerVersion == 2) writer.WriteUnsignedVarint(0);
         body(writer);
         writer.EndFrame(start);
@@ -45,9 +49,10 @@ internal sealed class KafkaClient : IDisposable
     }
 
     /// <summary>A request, with additional bytes after its last field.</summary>
-    public static byte[] Frame(IRequestMessage message, short version, int correlationId, int surplus = 0)
+    public static byte[] Frame(IRequestMessage message, short version, int correlationId, int surplus = 0, string clientId = UsualId)
     {
-        return Frame((short)message.ApiKey, version, correlationId, Write, ApiCatalog.Get(message.ApiKey).RequestHeaderVersion(version));
+        short headerVersion = ApiCatalog.Get(message.ApiKey).RequestHeaderVersion(version);
+        return Frame((short)message.ApiKey, version, correlationId, Write, headerVersion, clientId);
 
         void Write(KafkaWriter writer)
         {
@@ -89,7 +94,7 @@ internal sealed class KafkaClient : IDisposable
     {
         int id = ++_correlationId;
         if (expectsAnswer) _asked.Enqueue((message.ApiKey, version, id));
-        return SendRawAsync(Frame(message, version, id, surplus));
+        return SendRawAsync(Frame(message, version, id, surplus, ClientId));
     }
 
     /// <summary>The next response, which must belong to the oldest open request.</summary>

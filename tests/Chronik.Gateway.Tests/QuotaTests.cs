@@ -199,6 +199,20 @@ public sealed class QuotaTests
         Assert.True(seen[("chronik.client.request.time", "Request,ANONYMOUS,test")] > 0);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_client_id_of_brokers_has_no_quota_only_where_brokers_forward(bool forwards)
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(settings: new GatewaySettings { Forward = forwards });
+        host.Node.CreateTopic("t");
+        Set(host, Anonymous, QuotaKeys.ProducerByteRate, 1_000);
+        using KafkaClient client = await host.ConnectAsync();
+        client.ClientId = "chronik-forwarded-by-9";
+        ProduceResponse answer = await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch(new string('x', 20_000))), 9);
+        Assert.Equal(forwards, answer.ThrottleTimeMs == 0);
+    }
+
     private static void Set(GatewayHost host, QuotaEntity entity, string key, double? limit) =>
         host.Node.Apply(new QuotaChanged(entity, key, limit));
 }

@@ -26,7 +26,8 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         access.Filter(
             body.Groups, AclOperation.Describe, group => AclResource.Group(group.GroupId),
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
-        foreach (OffsetFetchRequest.OffsetFetchRequestGroup group in body.Groups) AuthorizeTopics(group, access);
+        if (body.Groups.Exists(group => group.Topics is null)) access.Change(answer => HideTopics(answer, access));
+        for (int place = 0; place < body.Groups.Count; place++) AuthorizeTopics(body.Groups[place], place, access);
     }
 
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest body, Request request)
@@ -78,23 +79,25 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         });
     }
 
-    private static void AuthorizeTopics(OffsetFetchRequest.OffsetFetchRequestGroup group, RequestAccess<OffsetFetchResponse> access)
+    // Looks at every group of the answer, because a request may name a group twice. Topics with an unknown id have no name.
+    private static void HideTopics(OffsetFetchResponse answer, RequestAccess<OffsetFetchResponse> access)
     {
-        if (group.Topics is null)
-        {
-            ChangeGroup(answered => answered.Topics.RemoveAll(topic => !Sees(access, topic.Name)));
-            return;
-        }
+        foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer.Groups)
+            group.Topics.RemoveAll(topic => topic.Name.Length > 0 && !Sees(access, topic.Name));
+    }
 
+    // The group has the same place in the request and in the answer.
+    private static void AuthorizeTopics(
+        OffsetFetchRequest.OffsetFetchRequestGroup group, int place, RequestAccess<OffsetFetchResponse> access)
+    {
+        if (group.Topics is null) return;
         bool hasIds = access.Version >= FirstVersionWithTopicIds;
         List<OffsetFetchResponse.OffsetFetchResponseTopics> refused = access
             .Take(group.Topics, AclOperation.Describe, topic => hasIds ? access.Topic(topic.TopicId) : AclResource.Topic(topic.Name))
             .ConvertAll(denied => Refused(denied.Item, denied.Error));
-        ChangeGroup(answered => answered.Topics.AddRange(refused));
-
-        void ChangeGroup(Action<OffsetFetchResponse.OffsetFetchResponseGroup> change) => access.Change(answer =>
+        access.Change(answer =>
         {
-            if (answer.Groups.Find(one => one.GroupId == group.GroupId) is { ErrorCode: (short)KafkaError.None } answered) change(answered);
+            if (answer.Groups.ElementAtOrDefault(place) is { ErrorCode: (short)KafkaError.None } part) part.Topics.AddRange(refused);
         });
     }
 

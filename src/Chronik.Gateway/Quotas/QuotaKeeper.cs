@@ -97,13 +97,14 @@ internal sealed class QuotaKeeper(GatewayServices services)
         : _clients.Record(Quotas, key, request.Connection.Principal.Name, request.ClientId, amount, NowMs);
 
     /// <summary>
-    /// The broker's own process has no quota. What another broker forwards was counted there. Where rights are checked, a client cannot
-    /// pretend to be a broker.
+    /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only
+    /// where brokers forward and rights are not checked.
     /// </summary>
     private bool IsExempt(Request request)
     {
         KafkaConnection connection = request.Connection;
         if (connection.Principal == InProcess.Principal) return true;
+        if (!services.Settings.Forward) return false;
         return Forwarder.IsForwarded(request.ClientId) && connection.Listener.Name == services.Settings.InterBrokerListener
             && services.Access.Allows(
                 connection.Client, AclOperation.ClusterAction, AclResourceType.Cluster, AclRule.ClusterName, isAudited: false);
