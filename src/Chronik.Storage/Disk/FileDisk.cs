@@ -16,7 +16,8 @@ public sealed class FileDisk : IDisk
     {
         try
         {
-            Directory.CreateDirectory(path);
+            if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);
+            else Directory.CreateDirectory(path, PrivateFolders.OwnerOnly);
         }
         catch (IOException failure) when (Posix.IsShortage(failure))
         {
