@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Chronik.Security;
 
 namespace Chronik.Broker.Tls;
 
@@ -46,6 +47,7 @@ public sealed class CertificateStore : IDisposable
         (byte[] keyStore, byte[]? trustStore) = ReadFiles(files);
         _current = LoadedCertificates.Load(files, keyStore, trustStore);
         _used = _seen = HashOf(keyStore, trustStore);
+        foreach (string problem in _current.Skipped) warning($"{problem}; the rest of the file is used");
         WarnOfExpiry();
         _timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
     }
@@ -53,16 +55,23 @@ public sealed class CertificateStore : IDisposable
     /// <summary>The file of the certificate.</summary>
     public string File => _files.KeyStore;
 
-    /// <summary>Days until the certificate, or one of its chain, expires. Negative after that.</summary>
-    public double DaysLeft => (_current.Expires - _time.GetUtcNow().UtcDateTime).TotalDays;
+    /// <summary>Days until the certificate, or an authority that connections depend on, expires. Negative after that.</summary>
+    public double DaysLeft => (_current.FirstExpiry.Time - _time.GetUtcNow().UtcDateTime).TotalDays;
 
-    /// <summary>A remark for operators when the certificate expires soon; null otherwise.</summary>
-    public string? Remark => DaysLeft switch
+    /// <summary>A remark for operators when that is soon; null otherwise.</summary>
+    public string? Remark
     {
-        > NoticeDays => null,
-        <= 0 => $"the certificate in {File} expired on {_current.Expires:yyyy-MM-dd}",
-        double left => $"the certificate in {File} expires in {Math.Ceiling(left):0} days, on {_current.Expires:yyyy-MM-dd}",
-    };
+        get
+        {
+            (string what, DateTime time) = _current.FirstExpiry;
+            return DaysLeft switch
+            {
+                > NoticeDays => null,
+                <= 0 => $"{what} expired on {time:yyyy-MM-dd}",
+                double left => $"{what} expires in {Math.Ceiling(left):0} days, on {time:yyyy-MM-dd}",
+            };
+        }
+    }
 
     /// <exception cref="InvalidDataException">A file cannot be used; the message names it.</exception>
     public static void Check(CertificateFiles files)
@@ -78,6 +87,7 @@ public sealed class CertificateStore : IDisposable
     {
         LoadedCertificates current = _current;
         bool asks = settings.Clients != ClientCertificates.None;
+        bool isOptional = settings.Clients == ClientCertificates.Requested;
         return new SslServerAuthenticationOptions
         {
             ServerCertificateContext = current.Context,
@@ -88,7 +98,8 @@ public sealed class CertificateStore : IDisposable
             AllowTlsResume = !asks,
             CertificateChainPolicy = asks ? PolicyOf(current) : null,
             RemoteCertificateValidationCallback = asks
-                ? (_, certificate, chain, errors) => Accepts(settings.Clients, certificate, chain, errors, refused)
+                ? (_, certificate, chain, errors) =>
+                    (certificate is null && isOptional) || Accepts(current, certificate, chain, errors, refused)
                 : null,
         };
     }
@@ -107,12 +118,7 @@ public sealed class CertificateStore : IDisposable
             EnabledSslProtocols = settings.Protocols,
             AllowTlsResume = false,
             CertificateChainPolicy = PolicyOf(current),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-            {
-                if (errors == SslPolicyErrors.None) return true;
-                refused(WhyRefused(certificate, chain, errors));
-                return false;
-            },
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Accepts(current, certificate, chain, errors, refused),
         };
     }
 
@@ -167,31 +173,25 @@ public sealed class CertificateStore : IDisposable
     private static byte[] HashOf(byte[] keyStore, byte[]? trustStore) =>
         [.. SHA256.HashData(keyStore), .. SHA256.HashData(trustStore ?? [])];
 
-    private static X509ChainPolicy PolicyOf(LoadedCertificates current)
-    {
-        X509ChainPolicy policy = new() { RevocationMode = X509RevocationMode.NoCheck };
-        if (current.Trusted is not { } trusted) return policy;
-        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-        policy.CustomTrustStore.AddRange(trusted);
-        policy.DisableCertificateDownloads = true;
-        return policy;
-    }
+    private static X509ChainPolicy PolicyOf(LoadedCertificates current) =>
+        current.Trusted?.NewPolicy() ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
 
     private static string WhyRefused(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is null) return "it has no certificate";
-        string reason = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-            ? "it is for another host"
-            : string.Join("; ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim()).Distinct());
+        bool isForOtherHost = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
+        string reason = isForOtherHost ? "it is for another host" : TrustStore.ProblemsOf(chain);
         return $"its certificate {certificate.Subject} is refused: {reason}";
     }
 
     private static bool Accepts(
-        ClientCertificates clients, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, Action<string> refused)
+        LoadedCertificates current, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, Action<string> refused)
     {
-        if (errors == SslPolicyErrors.None || (certificate is null && clients == ClientCertificates.Requested)) return true;
-        refused(WhyRefused(certificate, chain, errors));
-        return false;
+        bool isAccepted = errors == SslPolicyErrors.None
+            || (errors == SslPolicyErrors.RemoteCertificateChainErrors && current.Trusted?.TrustsBelowRoot(chain) == true);
+        if (!isAccepted) refused(WhyRefused(certificate, chain, errors));
+        else if (chain is not null) current.NoteAccepted(chain);
+        return isAccepted;
     }
 
     private void Replace(LoadedCertificates next)
@@ -207,7 +207,7 @@ public sealed class CertificateStore : IDisposable
         _former = _current;
         _current = next;
         _warnedOf = int.MaxValue;
-        _info($"new connections use the new certificate in {File}, valid until {next.Expires:yyyy-MM-dd}");
+        _info($"new connections use the new certificate in {File}, valid until {next.FirstExpiry.Time:yyyy-MM-dd}");
     }
 
     /// <summary>Warns once at each limit.</summary>

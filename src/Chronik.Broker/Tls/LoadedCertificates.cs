@@ -10,18 +10,26 @@ namespace Chronik.Broker.Tls;
 /// <summary>A port's certificate and trusted authorities, read once.</summary>
 internal sealed class LoadedCertificates : IDisposable
 {
+    private const int NamedBytesMax = 16_000; // Clients refuse handshakes with much longer lists of authorities.
+
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(10);
 
+    private readonly CertificateFiles _files;
     private readonly X509Certificate2 _own;
     private readonly X509Certificate2Collection _chain;
+    private readonly X509Certificate2[] _shown; // The certificate and the issuers that handshakes send with it.
+    private readonly Lock _lock = new();
+    private volatile Expiry _firstExpiry;
 
-    private LoadedCertificates(X509Certificate2 own, X509Certificate2Collection chain, X509Certificate2Collection? trusted)
+    private LoadedCertificates(CertificateFiles files, X509Certificate2 own, X509Certificate2Collection chain, TrustStore? trusted)
     {
+        _files = files;
         _own = own;
         _chain = chain;
         Trusted = trusted;
-        Context = SslStreamCertificateContext.Create(own, chain, offline: true);
-        Expires = chain.Append(own).Min(one => one.NotAfter).ToUniversalTime();
+        Context = SslStreamCertificateContext.Create(own, chain, offline: true, AuthoritiesToName());
+        _shown = [own, .. Context.IntermediateCertificates.Where(one => !TrustStore.IsRoot(one))];
+        _firstExpiry = FindExpiries().MinBy(expiry => expiry.Time)!;
         Names = NamesOf(own);
     }
 
@@ -29,13 +37,18 @@ internal sealed class LoadedCertificates : IDisposable
     public SslStreamCertificateContext Context { get; }
 
     /// <summary>The trusted authorities; null: those of the system.</summary>
-    public X509Certificate2Collection? Trusted { get; }
+    public TrustStore? Trusted { get; }
 
-    /// <summary>When the first certificate of the chain expires.</summary>
-    public DateTime Expires { get; }
+    /// <summary>Of the certificates that connections depend on, the first to expire.</summary>
+    public Expiry FirstExpiry => _firstExpiry;
+
+    /// <summary>The blocks of the files that cannot be used, each with its file and the reason.</summary>
+    public required IReadOnlyList<string> Skipped { get; init; }
 
     /// <summary>The host names and addresses that the certificate is for.</summary>
     public HashSet<string> Names { get; }
+
+    private X509Certificate2? LastAuthority => Trusted?.Certificates.MaxBy(one => one.NotAfter);
 
     /// <summary>Reads the files, and tries the certificate in a handshake.</summary>
     /// <exception cref="InvalidDataException">A file cannot be used; the message names it.</exception>
@@ -43,30 +56,50 @@ internal sealed class LoadedCertificates : IDisposable
     {
         string file = files.TrustStore ?? files.KeyStore;
         LoadedCertificates? loaded = null;
+        List<string> skipped = [];
         try
         {
-            X509Certificate2Collection? trusted =
-                trustStore is null ? null : CertificateFile.ReadTrusted(trustStore, files.TrustStorePassword);
+            TrustStore? trusted = trustStore is null ? null : CertificateFile.ReadTrusted(trustStore, files.TrustStorePassword, Skip);
             file = files.KeyStore;
             (X509Certificate2 own, X509Certificate2Collection chain) =
-                CertificateFile.ReadOwn(keyStore, files.KeyStorePassword, files.KeyPassword);
-            loaded = new LoadedCertificates(own, chain, trusted);
+                CertificateFile.ReadOwn(keyStore, files.KeyStorePassword, files.KeyPassword, Skip);
+            loaded = new LoadedCertificates(files, own, chain, trusted) { Skipped = skipped };
             Task.Run(() => loaded.TryAsync()).GetAwaiter().GetResult();
             return loaded;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or AuthenticationException or IOException
-            or OperationCanceledException)
+            or OperationCanceledException or InvalidOperationException)
         {
             loaded?.Dispose();
-            throw new InvalidDataException($"{file} cannot be used: {e.Message.ReplaceLineEndings(" ")}", e);
+            throw new InvalidDataException(
+                string.Join("; ", skipped.Prepend($"{file} cannot be used: {e.Message.ReplaceLineEndings(" ")}")), e);
+        }
+
+        void Skip(string problem) => skipped.Add($"{file}: {problem}");
+    }
+
+    /// <summary>
+    /// Counts the authority of an accepted certificate for <see cref="FirstExpiry"/>. A truststore may have many that nobody uses.
+    /// </summary>
+    public void NoteAccepted(X509Chain chain)
+    {
+        if (Trusted?.AnchorOf(chain) is not { } anchor) return;
+        Expiry expiry = Expiry.OfAuthority(anchor, _files.TrustStore!);
+        lock (_lock)
+        {
+            if (expiry.Time < _firstExpiry.Time) _firstExpiry = expiry;
         }
     }
 
     /// <summary>Why this certificate must not take the place of another one; null if it may.</summary>
     public string? WhyNotAfter(LoadedCertificates former, DateTime now)
     {
-        if (Expires <= now) return $"it expired on {Expires:yyyy-MM-dd}";
-        if (_own.NotBefore.ToUniversalTime() > now) return $"it is valid only from {_own.NotBefore.ToUniversalTime():yyyy-MM-dd HH:mm} UTC";
+        if (Skipped.Count > former.Skipped.Count) return string.Join("; ", Skipped);
+        DateTime until = _shown.Min(one => one.NotAfter).ToUniversalTime();
+        if (until <= now) return $"it expired on {until:yyyy-MM-dd}";
+        DateTime from = _shown.Max(one => one.NotBefore).ToUniversalTime();
+        if (from > now) return $"it is valid only from {from:yyyy-MM-dd HH:mm} UTC";
+        if (former.TrustsSomebody(now) && !TrustsSomebody(now)) return $"all certificates in {_files.TrustStore} have expired";
         List<string> missing = [.. former.Names.Except(Names, StringComparer.OrdinalIgnoreCase)];
         return missing.Count == 0 ? null : $"it lacks the name {string.Join(", ", missing)}; restart the node if that is intended";
     }
@@ -85,6 +118,44 @@ internal sealed class LoadedCertificates : IDisposable
             : [.. names.EnumerateDnsNames(), .. names.EnumerateIPAddresses().Select(address => $"{address}")];
     }
 
+    private bool TrustsSomebody(DateTime now) => LastAuthority?.NotAfter.ToUniversalTime() > now;
+
+    /// <summary>What every connection depends on: the certificate, its issuers, and at least one trusted authority.</summary>
+    private IEnumerable<Expiry> FindExpiries()
+    {
+        yield return Expiry.OfOwn(_own, _files.KeyStore);
+        foreach (X509Certificate2 issuer in _shown.Skip(1)) yield return ExpiryOf(issuer);
+
+        // Clients have the root themselves. A copy in our files is all that tells when it expires.
+        IEnumerable<X509Certificate2> known = _chain.Concat(Trusted?.Certificates ?? []);
+        if (known.Where(one => one.Subject == _shown[^1].Issuer).MaxBy(one => one.NotAfter) is { } root) yield return ExpiryOf(root);
+        if (LastAuthority is { } last) yield return ExpiryOf(last);
+    }
+
+    private Expiry ExpiryOf(X509Certificate2 authority)
+    {
+        bool isTrusted = Trusted?.Certificates.Any(one => one.Thumbprint == authority.Thumbprint) == true;
+        return Expiry.OfAuthority(authority, isTrusted ? _files.TrustStore! : _files.KeyStore);
+    }
+
+    /// <summary>
+    /// The authorities that a handshake names, so that a client shows a certificate of one of them, or none. Windows can only name those of
+    /// the machine's own store.
+    /// </summary>
+    private SslCertificateTrust? AuthoritiesToName()
+    {
+        if (Trusted is null || !(OperatingSystem.IsLinux() || OperatingSystem.IsMacOS())) return null;
+
+        // .NET also builds our own chain from this list. The keystore's copy of an issuer may be newer than that of the truststore.
+        X509Certificate2Collection named =
+        [
+            .. Trusted.Certificates.DistinctBy(one => one.Subject)
+                .Select(listed => _chain.Where(one => one.Subject == listed.Subject).MaxBy(one => one.NotAfter) ?? listed),
+        ];
+        if (named.Sum(one => one.SubjectName.RawData.Length) > NamedBytesMax) return null;
+        return SslCertificateTrust.CreateForX509Collection(named, sendTrustInHandshake: true);
+    }
+
     /// <summary>A key that is too weak, for example, shows only in a handshake.</summary>
     private async Task TryAsync()
     {
@@ -99,6 +170,8 @@ internal sealed class LoadedCertificates : IDisposable
             new SslClientAuthenticationOptions
             {
                 TargetHost = Names.FirstOrDefault() ?? "localhost",
+                // Without a policy, .NET asks the network for missing issuers, and no token ends that.
+                CertificateChainPolicy = new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true },
                 // Whether clients trust the certificate is theirs to decide.
                 RemoteCertificateValidationCallback = (_, _, _, _) => true,
             },

@@ -1,11 +1,16 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.Unicode;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
 
 namespace Chronik.Cli;
+
+/// <summary>A command does not trust the other end's certificate. The message says why, and what to do.</summary>
+internal sealed class RefusedCertificateException(string message) : AuthenticationException(message);
 
 /// <summary>How a command proves who it is, and checks the broker: the file of <c>--command-config</c>.</summary>
 internal sealed class ClientSecurity : IDisposable
@@ -15,7 +20,8 @@ internal sealed class ClientSecurity : IDisposable
 
     private readonly ClientProperties _properties;
     private readonly SslStreamCertificateContext? _own;
-    private readonly X509Certificate2Collection? _trusted;
+    private readonly TrustStore? _trusted;
+    private readonly ClientTlsKeys? _keys;
     private readonly X509Certificate2Collection _keyStore = [];
 
     private ClientSecurity(ClientProperties properties)
@@ -23,12 +29,14 @@ internal sealed class ClientSecurity : IDisposable
         _properties = properties;
         Login = properties.Login;
         if (!properties.HasTls) return;
+        _keys = new ClientTlsKeys(properties);
         if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
-            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"));
-        if (PemOf("ssl.keystore.certificate.chain", "ssl.keystore.location") is not { } keyStore) return;
-        if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore, (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
-        (X509Certificate2 own, X509Certificate2Collection chain) =
-            CertificateFile.ReadOwn(keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"));
+            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), RefuseIn("truststore"));
+        byte[]? keyStore = PemOf("ssl.keystore.certificate.chain", "ssl.keystore.location");
+        if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore ?? [], (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
+        if (keyStore is null) return;
+        (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(
+            keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), RefuseIn("keystore"));
         _keyStore = [own, .. chain];
         _own = SslStreamCertificateContext.Create(own, chain, offline: true);
     }
@@ -45,34 +53,50 @@ internal sealed class ClientSecurity : IDisposable
     {
         try
         {
-            return new ClientSecurity(new ClientProperties(File.ReadAllText(file)));
+            return new ClientSecurity(new ClientProperties(TextOf(File.ReadAllBytes(file))));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or CryptographicException
-            or ArgumentException)
+            or ArgumentException or InvalidOperationException)
         {
             throw new FormatException($"--command-config {file}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
     }
 
-    /// <summary>How to connect to a host with TLS.</summary>
-    public SslClientAuthenticationOptions TlsFor(string host)
+    /// <summary>How to connect to a host with TLS. A refused certificate ends the handshake with an exception that says why.</summary>
+    public SslClientAuthenticationOptions TlsFor(string host) => new()
     {
-        SslClientAuthenticationOptions options = new() { TargetHost = host, ClientCertificateContext = _own };
-        X509ChainPolicy policy = new() { RevocationMode = X509RevocationMode.NoCheck };
-        if (_trusted is not null)
-        {
-            policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(_trusted);
-        }
-
-        options.CertificateChainPolicy = policy;
-        return options;
-    }
+        TargetHost = host,
+        ClientCertificateContext = _own,
+        EnabledSslProtocols = _keys!.Versions,
+        CipherSuitesPolicy = _keys.CipherSuites,
+        CertificateChainPolicy = _trusted?.NewPolicy() ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck },
+        RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+            WhyRefused(host, chain, errors) is { } reason ? throw new RefusedCertificateException(reason) : true,
+    };
 
     /// <summary>Releases the private keys, which Windows keeps in files.</summary>
     public void Dispose()
     {
         foreach (X509Certificate2 certificate in _keyStore) certificate.Dispose();
+    }
+
+    private static Action<string> RefuseIn(string store) => problem => throw new FormatException($"the {store}: {problem}");
+
+    /// <summary>Java's own encoding of these files is Latin-1. Editors save UTF-8, or another one with a byte order mark.</summary>
+    private static string TextOf(byte[] content)
+    {
+        using StreamReader reader = new(new MemoryStream(content), Utf8.IsValid(content) ? Encoding.UTF8 : Encoding.Latin1);
+        return reader.ReadToEnd();
+    }
+
+    private string? WhyRefused(string host, X509Chain? chain, SslPolicyErrors errors)
+    {
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable)) return "it has no certificate";
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && _trusted?.TrustsBelowRoot(chain) != true)
+            return $"its certificate is refused: {TrustStore.ProblemsOf(chain)}. Check the authority in ssl.truststore.location.";
+        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && _keys!.ChecksHost
+            ? $"its certificate is not for {host}. Use a name that it has; an empty {ClientTlsKeys.HostCheck} turns this check off."
+            : null;
     }
 
     private byte[]? PemOf(string textKey, string fileKey) => _properties.Find(textKey) is { } text ? Encoding.UTF8.GetBytes(text)

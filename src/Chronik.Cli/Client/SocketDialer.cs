@@ -88,11 +88,12 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
             await tls.AuthenticateAsClientAsync(options, stop);
             return tls;
         }
-        catch (Exception e) when (e is AuthenticationException or IOException)
+        catch (Exception e) when (e is AuthenticationException or IOException or PlatformNotSupportedException)
         {
             await tls.DisposeAsync();
-            throw new CommandException(
-                $"{address}: no TLS: {e.Message} Check security.protocol, and the authority in ssl.truststore.location.");
+            string reason = e.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.');
+            string advice = e is RefusedCertificateException ? "" : " Check security.protocol, and the keys that begin with ssl.";
+            throw new CommandException($"{address}: no TLS: {reason}.{advice}");
         }
     }
 

@@ -59,6 +59,13 @@ internal sealed class ClusterClient : IDisposable
     public Task<OperationAnswer> AskAsync(HttpMethod method, string path, CancellationToken stop) =>
         SendAsync(method, path, ClusterJson.Default.OperationAnswer, stop);
 
+    private string WhyNoTls(Exception cause)
+    {
+        if (cause is RefusedCertificateException) return cause.Message;
+        string reason = cause.Message.ReplaceLineEndings(" ").TrimEnd('.');
+        return $"{reason}. If chronik.http of the node lacks https://, use --http http://{_http.BaseAddress!.Authority}";
+    }
+
     private async Task<T> SendAsync<T>(
         HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? patience = null)
     {
@@ -74,10 +81,15 @@ internal sealed class ClusterClient : IDisposable
             body = await response.Content.ReadAsStringAsync(limit.Token);
             isGranted = response.IsSuccessStatusCode;
         }
+        catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            stop.ThrowIfCancellationRequested();
+            throw new NodeSilentException($"{_address}: no TLS: {WhyNoTls(e.GetBaseException())}");
+        }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
         {
             stop.ThrowIfCancellationRequested();
-            string reason = e is HttpRequestException ? e.Message.ReplaceLineEndings(" ")
+            string reason = e is HttpRequestException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
                 : limit.IsCancellationRequested ? $"no answer within {most.TotalSeconds:0} s"
                 : $"no connection within {ConnectPatience.TotalSeconds} s";
             throw new NodeSilentException($"{_address} does not answer: {reason}");

@@ -1,43 +1,51 @@
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace Chronik.Protocol.Clients;
 
 /// <summary>The settings of a Kafka client, as its property files have them. Keys that are not asked for have no effect.</summary>
-public sealed partial class ClientProperties
+public sealed class ClientProperties
 {
+    private static readonly char[] Spaces = [' ', '\t', '\f'];
+
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
+    private readonly string _protocol;
 
     /// <summary>Reads Java's format: <c>key=value</c>, comments with #, backslashes at the end of lines that go on.</summary>
-    /// <exception cref="FormatException">An escape is wrong.</exception>
+    /// <exception cref="FormatException">An escape is wrong, or the protocol is unknown.</exception>
     public ClientProperties(string text)
     {
         foreach (string line in LinesOf(text))
         {
             int end = 0;
-            while (end < line.Length && !"=: \t".Contains(line[end], StringComparison.Ordinal)) end += line[end] == '\\' ? 2 : 1;
+            while (end < line.Length && !"=: \t\f".Contains(line[end], StringComparison.Ordinal)) end += line[end] == '\\' ? 2 : 1;
             end = Math.Min(end, line.Length);
-            string rest = line[end..].TrimStart(' ', '\t');
-            if (rest.StartsWith('=') || rest.StartsWith(':')) rest = rest[1..].TrimStart(' ', '\t');
-            _values[Unescape(line[..end])] = Unescape(rest);
+            string rest = line[end..].TrimStart(Spaces);
+            if (rest.StartsWith('=') || rest.StartsWith(':')) rest = rest[1..];
+            _values[Unescape(line[..end])] = Unescape(rest).Trim(); // Java keeps spaces at the end, and Kafka removes them.
         }
+
+        string protocol = _values.GetValueOrDefault("security.protocol", "PLAINTEXT");
+        _protocol = protocol.ToUpperInvariant();
+        if (_protocol is not ("PLAINTEXT" or "SSL" or "SASL_PLAINTEXT" or "SASL_SSL"))
+            throw new FormatException($"security.protocol={protocol}: must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
     }
 
     /// <summary>Whether connections are encrypted.</summary>
-    public bool HasTls => Protocol is "SSL" or "SASL_SSL";
+    public bool HasTls => _protocol is "SSL" or "SASL_SSL";
 
     /// <summary>Whether the client logs in.</summary>
-    public bool HasLogin => Protocol is "SASL_PLAINTEXT" or "SASL_SSL";
+    public bool HasLogin => _protocol is "SASL_PLAINTEXT" or "SASL_SSL";
 
     /// <summary>The login; null when there is none.</summary>
     /// <exception cref="FormatException">The user or the password is missing, or the mechanism is not served.</exception>
     public SaslCredentials? Login => HasLogin ? ReadLogin("sasl.mechanism") : null;
 
-    private string Protocol => (Find("security.protocol") ?? "PLAINTEXT").ToUpperInvariant();
-
     /// <summary>The value of a key; null when it is missing or empty.</summary>
     public string? Find(string key) => _values.TryGetValue(key, out string? value) && value.Length > 0 ? value : null;
+
+    /// <summary>Whether a key is there, but without a value.</summary>
+    public bool IsEmpty(string key) => _values.GetValueOrDefault(key) is "";
 
     /// <summary>Takes a user and a password out of the value of <c>sasl.jaas.config</c>.</summary>
     /// <exception cref="FormatException">One is missing, or the mechanism is not known.</exception>
@@ -45,27 +53,23 @@ public sealed partial class ClientProperties
     {
         if (mechanism is not (SaslClient.Sha256 or SaslClient.Sha512 or SaslClient.Plain))
             throw new FormatException($"sasl.mechanism must be {SaslClient.Sha512}, {SaslClient.Sha256} or {SaslClient.Plain}");
-        Dictionary<string, string> options = Option().Matches(jaas)
-            .GroupBy(match => match.Groups[1].Value, StringComparer.Ordinal)
-            .ToDictionary(same => same.Key, same => Regex.Replace(same.First().Groups[2].Value, @"\\(.)", "$1"), StringComparer.Ordinal);
+        Dictionary<string, string> options = JaasConfig.OptionsOf(jaas);
         if (!options.TryGetValue("username", out string? user) || !options.TryGetValue("password", out string? password))
             throw new FormatException("sasl.jaas.config needs username=\"...\" and password=\"...\"");
-        return new SaslCredentials(mechanism, user, password) { IsToken = options.GetValueOrDefault("tokenauth") == "true" };
+        bool isToken = string.Equals(options.GetValueOrDefault("tokenauth"), "true", StringComparison.OrdinalIgnoreCase);
+        return new SaslCredentials(mechanism, user, password) { IsToken = isToken };
     }
 
     private SaslCredentials ReadLogin(string key) => ReadLogin(
         Find(key) ?? throw new FormatException($"{key} is missing"),
         Find("sasl.jaas.config") ?? throw new FormatException("sasl.jaas.config is missing, which has the user and the password"));
 
-    [GeneratedRegex("""(\w+)\s*=\s*"((?:\\.|[^"\\])*)""", RegexOptions.Singleline)]
-    private static partial Regex Option();
-
     private static IEnumerable<string> LinesOf(string text)
     {
         string open = "";
-        foreach (string raw in text.Split('\n'))
+        foreach (string raw in text.Split(["\r\n", "\r", "\n"], StringSplitOptions.None))
         {
-            string line = raw.TrimEnd('\r').TrimStart(' ', '\t', '\f');
+            string line = raw.TrimStart(Spaces);
             if (open.Length == 0 && (line.Length == 0 || line[0] is '#' or '!')) continue;
             open += line;
             int slashes = line.Length - line.TrimEnd('\\').Length;

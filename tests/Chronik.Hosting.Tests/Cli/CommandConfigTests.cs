@@ -41,6 +41,13 @@ public sealed class CommandConfigTests : IDisposable
         Assert.Contains("no TLS", (await RunAsync("topic list", Config("first", foreign))).Errors, StringComparison.Ordinal);
         Assert.Contains("--command-config", (await RunAsync("topic list", "/tmp/no-such-file-of-a-test")).Errors, StringComparison.Ordinal);
 
+        // The HTTP port has no TLS.
+        StringWriter said = new();
+        using Terminal shown = new(Stream.Null, new MemoryStream(), said);
+        await CommandTree.RunAsync(["cluster", "status", "--http", host.HttpAddress.Authority, "--command-config", config], shown);
+        Assert.Contains($"use --http http://{host.HttpAddress.Authority}", said.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain("inner exception", said.ToString(), StringComparison.Ordinal);
+
         async Task<(int Code, string Errors)> RunAsync(string command, string file)
         {
             StringWriter errors = new();

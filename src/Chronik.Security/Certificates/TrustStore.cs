@@ -1,0 +1,99 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Chronik.Security;
+
+/// <summary>The certificates of a truststore. As in Java, each of them is trusted, and nothing above it. Thread-safe.</summary>
+/// <remarks>
+/// .NET trusts only chains that end in a self-signed certificate. So each other certificate gets a copy that is signed by a root of its
+/// own, whose key is thrown away. A refused chain is tried again with these two. So the system still checks signatures, dates, constraints
+/// and purposes, and none of its errors is overlooked.
+/// </remarks>
+public sealed class TrustStore
+{
+    private const string AuthorityKeyIdentifier = "2.5.29.35";
+
+    private readonly Anchor[] _anchors;
+
+    internal TrustStore(X509Certificate2Collection certificates)
+    {
+        Certificates = [.. certificates];
+        _anchors = [.. Certificates.Where(one => !IsRoot(one)).Select(SignAgain)];
+    }
+
+    /// <summary>The certificates of the file.</summary>
+    public IReadOnlyList<X509Certificate2> Certificates { get; }
+
+    /// <summary>Whether a certificate names itself as its issuer.</summary>
+    public static bool IsRoot(X509Certificate2 certificate) =>
+        certificate.SubjectName.RawData.AsSpan().SequenceEqual(certificate.IssuerName.RawData);
+
+    /// <summary>Says why the system has refused a chain.</summary>
+    public static string ProblemsOf(X509Chain? chain) =>
+        string.Join("; ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim()).Distinct());
+
+    /// <summary>A policy for one handshake. Where it refuses a chain, ask <see cref="TrustsBelowRoot"/>.</summary>
+    public X509ChainPolicy NewPolicy()
+    {
+        X509ChainPolicy policy = new()
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        policy.CustomTrustStore.AddRange(Certificates.ToArray());
+        return policy;
+    }
+
+    /// <summary>Whether a refused chain is valid up to a certificate of the file that is not a root.</summary>
+    public bool TrustsBelowRoot(X509Chain? refused) => refused is not null && Array.Exists(_anchors, anchor => IsValid(refused, anchor));
+
+    /// <summary>The certificate of the file on which an accepted chain depends. Of several for one key, it is the last to expire.</summary>
+    public X509Certificate2? AnchorOf(X509Chain accepted) => accepted.ChainElements
+        .Select(element => Certificates.Where(listed => HaveSameHolder(listed, element.Certificate)).MaxBy(listed => listed.NotAfter))
+        .FirstOrDefault(anchor => anchor is not null);
+
+    private static bool IsValid(X509Chain refused, Anchor anchor)
+    {
+        X509Certificate2[] shown = [.. refused.ChainElements.Select(element => element.Certificate)];
+        int place = Array.FindIndex(shown, one => one.Subject == anchor.Listed.Subject);
+        if (place < 0) return false;
+
+        // The clone has the purpose: client or server.
+        using X509Chain chain = new() { ChainPolicy = refused.ChainPolicy.Clone() };
+        chain.ChainPolicy.CustomTrustStore.Clear();
+        chain.ChainPolicy.CustomTrustStore.Add(anchor.Root);
+        chain.ChainPolicy.ExtraStore.Clear();
+        chain.ChainPolicy.ExtraStore.AddRange(shown[..place]);
+        chain.ChainPolicy.ExtraStore.Add(anchor.Copy);
+        bool isListedItself = shown[0].RawDataMemory.Span.SequenceEqual(anchor.Listed.RawDataMemory.Span);
+        return chain.Build(isListedItself ? anchor.Copy : shown[0]);
+    }
+
+    private static bool HaveSameHolder(X509Certificate2 one, X509Certificate2 other) =>
+        one.Subject == other.Subject && one.GetPublicKey().AsSpan().SequenceEqual(other.GetPublicKey());
+
+    /// <summary>The copy keeps the issuer's name and the serial number, because certificates may name their issuer by these.</summary>
+    private static Anchor SignAgain(X509Certificate2 listed)
+    {
+        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        X509SignatureGenerator signer = X509SignatureGenerator.CreateForECDsa(key);
+        X509SubjectKeyIdentifierExtension keyId = new(signer.PublicKey, critical: false);
+        X509AuthorityKeyIdentifierExtension signedBy = X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(keyId);
+
+        CertificateRequest root = new(listed.IssuerName, signer.PublicKey, HashAlgorithmName.SHA256);
+        root.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
+        root.CertificateExtensions.Add(keyId);
+
+        CertificateRequest copy = new(listed.SubjectName, listed.PublicKey, HashAlgorithmName.SHA256);
+        foreach (X509Extension extension in listed.Extensions.Where(one => one.Oid?.Value != AuthorityKeyIdentifier))
+            copy.CertificateExtensions.Add(extension);
+        copy.CertificateExtensions.Add(signedBy);
+        return new Anchor(listed, Sign(root, keyId.SubjectKeyIdentifierBytes), Sign(copy, listed.SerialNumberBytes));
+
+        X509Certificate2 Sign(CertificateRequest request, ReadOnlyMemory<byte> serial) =>
+            request.Create(listed.IssuerName, signer, listed.NotBefore.ToUniversalTime(), listed.NotAfter.ToUniversalTime(), serial.Span);
+    }
+
+    private sealed record Anchor(X509Certificate2 Listed, X509Certificate2 Root, X509Certificate2 Copy);
+}
