@@ -20,6 +20,7 @@ using Chronik.Security;
 using Chronik.Server.Api;
 using Chronik.Server.Configuration;
 using Chronik.Server.Discovery;
+using Chronik.Server.Entrances;
 using Chronik.Server.Hosting;
 using Chronik.Server.Logging;
 using Chronik.Server.Page;
@@ -55,6 +56,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly BufferPool _buffers = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<NodeMetrics?> _metricsBuilt = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Lock _stoppingLock = new();
     private readonly NodeMeters _meters = new();
     private readonly GatewayMetrics _gatewayMetrics;
@@ -79,10 +81,12 @@ public sealed class ChronikHost : IAsyncDisposable
         _clients = new WaitingClients(options, files, _log);
         _stop = new HostStop(_log);
         Names = new HttpNames(options, _log);
-        HttpLogins = new HttpLogins(options);
+        Entrances = new NodeEntrances(options);
+        HttpLogins = new HttpLogins(options.Gateway.Access, new HttpAdmission(Entrances));
+        HttpCommands = new HttpCommandLog(new AuditLog(logs.CreateLogger(AuditLog.Category), parts.Time));
         _ports = new HostPorts(
             _options, maxFrameBytes, logs, files, new HttpLimit(options, files, _log), _clients,
-            context => HttpEndpoints.RespondAsync(this, _metrics is { } metrics ? metrics.ScrapeAsync : null, context));
+            context => HttpEndpoints.RespondAsync(this, context));
         _gatewayMetrics = new GatewayMetrics(_meters);
     }
 
@@ -142,6 +146,8 @@ public sealed class ChronikHost : IAsyncDisposable
         {
             await host._ports.BindAsync().ConfigureAwait(false);
             host.Open();
+            foreach (string row in host.Entrances.Table) host._log.Say(LogLevel.Information, row);
+            foreach (string warning in host.Entrances.Warnings) host._log.Say(LogLevel.Warning, warning);
             host.Serve();
             return host;
         }
@@ -214,11 +220,20 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>Tells the node that a test has set its clock ahead.</summary>
     internal void NoteTime() => _node?.NoteTime();
 
+    /// <summary>The node's ports, and whom they admit.</summary>
+    internal NodeEntrances Entrances { get; }
+
     /// <summary>The names under which the HTTP port answers.</summary>
     internal HttpNames Names { get; }
 
     /// <summary>Asks HTTP clients for a login where rights are checked.</summary>
     internal HttpLogins HttpLogins { get; }
+
+    /// <summary>Logs who sends commands to the HTTP port.</summary>
+    internal HttpCommandLog HttpCommands { get; }
+
+    /// <summary>Null until the node is ready. The metrics are built right after that; the result is null for a node without them.</summary>
+    internal Task<NodeMetrics?>? Metrics => _ready.Task.IsCompletedSuccessfully ? _metricsBuilt.Task : null;
 
     /// <summary>Null until the storage is open.</summary>
     internal ClusterOperator? Operator => _node?.Operator;
@@ -244,9 +259,9 @@ public sealed class ChronikHost : IAsyncDisposable
             if (_storage is { HasRoom: false } storage)
                 return $"produce is refused: {storage.FreeBytes} bytes free, "
                     + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}";
-            return _node?.Progress is var (led, all) && led < all
-                ? $"{all - led} of {all} partitions have no leader"
-                : Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null);
+            if (_node?.Progress is var (led, all) && led < all) return $"{all - led} of {all} partitions have no leader";
+            return Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null)
+                ?? (Entrances.Nodes?.Warning is null ? null : $"anybody can join as a node: {NodeEntrances.NodesCure}");
         }
     }
 
@@ -382,7 +397,7 @@ public sealed class ChronikHost : IAsyncDisposable
             _ready.TrySetResult();
             _log.Say(LogLevel.Information, $"ready: version {typeof(ChronikHost).Assembly.GetName().Version?.ToString(3)}");
 
-            // Last, because nothing waits for it: there is little to measure earlier, and building it takes 0.1 s.
+            // Last, because building it takes 0.1 s. Requests for /metrics wait for that, and Kafka clients do not.
             lock (_stoppingLock)
             {
                 // A host that is stopping would never dispose the metrics.
@@ -392,8 +407,11 @@ public sealed class ChronikHost : IAsyncDisposable
         }
         catch (Exception e)
         {
+            if (_ready.Task.IsCompletedSuccessfully) _log.Say(LogLevel.Error, "this node has no metrics", e);
             _ready.TrySetException(new ChronikStartException($"the node cannot serve: {e.Message}", e));
         }
+
+        _metricsBuilt.SetResult(_metrics);
     }
 
     /// <summary>Stops a node that the cluster refuses, and fails <see cref="Ready"/> with the reason.</summary>

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Chronik.Model;
 using Chronik.Server.Configuration;
+using Chronik.Server.Entrances;
 using Chronik.Server.Local;
 using Chronik.Storage;
 
@@ -27,7 +28,7 @@ internal static class CommandLine
           --bootstrap-expect N how many nodes create the cluster, once                 chronik.cluster.bootstrap-expect
           --config FILE        a HOCON file with any of the keys of reference.conf
           --set KEY=VALUE      one key; may be repeated
-          --check              checks the options and the file, and starts nothing
+          --check              checks the options and the file, shows whom each port admits, and starts nothing
           --help               this text
           take-over ...        makes a standby the first node of a new cluster: chronik take-over --help
           local ...            starts a cluster on this machine: chronik local --help
@@ -137,6 +138,8 @@ internal static class CommandLine
         if (!args.Contains(Check)) return options;
         text = Summary(options, given.Where(g => g.Option == "--config").Select(g => UserPath.Full(g.Value)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";
+        NodeEntrances entrances = new(options);
+        text = string.Join(Environment.NewLine, [text, .. entrances.Table, .. entrances.Warnings.Select(one => $"warning: {one}")]);
         return null;
     }
 

@@ -14,11 +14,23 @@ internal static class HttpEndpoints
 
     /// <summary>
     /// /health/live: 200 while the process answers. /health/ready: 200 while the node serves clients, with a remark if it cannot write to a
-    /// full disk, for example; otherwise 503 with the reason. /metrics: 503 until shortly after the node is ready. For / and /page, see
+    /// full disk, for example; otherwise 503 with the reason. Once the node is ready, every route serves. For / and /page, see
     /// <see cref="PageEndpoints"/>; for /api, <see cref="ApiEndpoints"/>. All but /health: 403 under an unknown host name
     /// (<see cref="HttpNames"/>), and 401 or 403 without a login that may do this (<see cref="HttpLogins"/>).
     /// </summary>
-    public static async Task RespondAsync(ChronikHost host, RequestDelegate? scrape, HttpContext context)
+    public static async Task RespondAsync(ChronikHost host, HttpContext context)
+    {
+        try
+        {
+            await AdmitAsync(host, context).ConfigureAwait(false);
+        }
+        finally
+        {
+            host.HttpCommands.Note(context); // Also if the caller has not waited for the answer.
+        }
+    }
+
+    private static async Task AdmitAsync(ChronikHost host, HttpContext context)
     {
         if (context.Request.Path.StartsWithSegments(ApiEndpoints.Prefix, StringComparison.Ordinal))
         {
@@ -32,19 +44,15 @@ internal static class HttpEndpoints
         (int Status, string Reason)? refused = refusal is not null ? (StatusCodes.Status403Forbidden, refusal)
             : isHealth ? null
             : await host.HttpLogins.RefusalAsync(context, audience).ConfigureAwait(false);
-        Task answer = refused is var (status, reason) ? RefuseAsync(context, status, reason) : AnswerAsync(host, scrape, context);
+        Task answer = refused is var (status, reason) ? RefuseAsync(context, status, reason) : AnswerAsync(host, context);
         await answer.ConfigureAwait(false);
     }
 
-    private static Task AnswerAsync(ChronikHost host, RequestDelegate? scrape, HttpContext context)
+    private static Task AnswerAsync(ChronikHost host, HttpContext context)
     {
         if (PageEndpoints.Has(context.Request.Path))
             return PageEndpoints.RespondAsync(host.Page, context, () => FirstView.SendAsync(host, context));
-        if (context.Request.Path == Metrics && scrape is not null)
-        {
-            return scrape(context);
-        }
-
+        if (context.Request.Path == Metrics && host.Metrics is { } metrics) return ScrapeAsync(metrics, context);
         if (context.Request.Path.StartsWithSegments(ClusterEndpoints.Prefix, StringComparison.Ordinal))
         {
             return ClusterEndpoints.RespondAsync(host.Operator, host.Restore, host.Names, context);
@@ -61,6 +69,14 @@ internal static class HttpEndpoints
                 "There are / for people, /api/v1, /health/live, /health/ready, /metrics and /cluster/status."),
         };
         return WriteAsync(context, status, text);
+    }
+
+    private static async Task ScrapeAsync(Task<NodeMetrics?> building, HttpContext context)
+    {
+        Task answer = await building.ConfigureAwait(false) is { } metrics
+            ? metrics.ScrapeAsync(context)
+            : WriteAsync(context, StatusCodes.Status503ServiceUnavailable, "this node has no metrics");
+        await answer.ConfigureAwait(false);
     }
 
     private static Task RefuseAsync(HttpContext context, int status, string refusal) =>

@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// Names refused clients with the reason, and the clients that change rights, users and quotas. Has no passwords. Thread-safe.
+/// Names refused clients with the reason, and the clients that change rights, users, quotas and nodes. Has no passwords.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
 /// Clients repeat what fails, so the same refusal is logged once a minute. They also choose the names, so there is a limit for all of them.
@@ -26,8 +27,9 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
     private long _since = time.GetTimestamp();
     private long _left; // How many refusals were not logged because there were too many.
 
-    internal void Refused(
-        Client client, AclOperation operation, AclResourceType type, string name, in AclDecision decision, bool isOnlyLogged)
+    /// <summary>The reason is an <see cref="AclDecision"/> or a text. It becomes a text only if the refusal is logged.</summary>
+    internal void Refused<TReason>(
+        Client client, AclOperation operation, AclResourceType type, string name, TReason reason, bool isOnlyLogged)
     {
         if (!log.IsEnabled(LogLevel.Warning)) return;
         (string principal, string shown) = (Shown(client.Principal.Text, NameMax), Shown(name, NameMax));
@@ -52,10 +54,10 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
         }
 
         string outcome = isOnlyLogged ? "would be refused" : "refused";
-        LogRefused(log, outcome, principal, client.Host, operation.Text(), type.Text(), shown, decision);
+        LogRefused(log, outcome, principal, client.Host, operation.Text(), type.Text(), shown, $"{reason}");
     }
 
-    /// <summary>A client has changed rights, users or quotas.</summary>
+    /// <summary>A client has changed rights, users, quotas or nodes.</summary>
     /// <param name="client">The client.</param>
     /// <param name="change">What it has done, such as <c>deleted the rule ...</c>.</param>
     internal void Changed(Client client, string change) =>
@@ -73,7 +75,7 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
         Message = "{Outcome}: {Principal} from {Host} may not {Operation} {ResourceType}:{ResourceName}: {Decision}")]
     private static partial void LogRefused(
         ILogger log, string outcome, string principal, string host, string operation, string resourceType, string resourceName,
-        AclDecision decision);
+        string decision);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Count} more refusals were not logged")]
     private static partial void LogLeft(ILogger log, long count);

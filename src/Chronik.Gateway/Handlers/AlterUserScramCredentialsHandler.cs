@@ -15,8 +15,9 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
     : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(services, ApiKey.AlterUserScramCredentials)
 {
-    private const string Overheard =
-        "A password must not cross a network without encryption: connect to a listener with TLS, or from the broker's machine.";
+    // Tools send the request to the controller, whichever broker they were given. So the text names this one.
+    private string Overheard => "A password must not cross a network without encryption: connect to a listener with TLS, "
+        + $"or from the machine of broker {Services.Node.Id}.";
 
     protected override void Authorize(AlterUserScramCredentialsRequest body, RequestAccess<AlterUserScramCredentialsResponse> access) =>
         access.Require(AclOperation.Alter, AclResource.Cluster);

@@ -97,8 +97,9 @@ internal sealed class KafkaConnection
     public (string Name, string Version) Software { get; set; } = ("", "");
 
     /// <summary>Whether secrets may be sent here: nothing on the way can read them.</summary>
+    /// <remarks>Kafka's tools use the advertised address also on the broker's machine. Both ends then have the same address.</remarks>
     public bool IsPrivate => Tls is not null || Client.Principal == InProcess.Principal
-        || Remote is IPEndPoint { Address: { } address } && IPAddress.IsLoopback(address);
+        || Remote is IPEndPoint { Address: { } from } && (IPAddress.IsLoopback(from) || from.Equals((Local as IPEndPoint)?.Address));
 
     /// <summary>Why no request of the client is served; null when they are.</summary>
     public string? Refusal { get; private set; }

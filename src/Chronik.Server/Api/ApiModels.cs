@@ -110,6 +110,10 @@ internal sealed record QuotaPage(int Total, int Offset, IReadOnlyList<QuotaRow> 
 /// <summary>The limits of a user, a client id or an address. An empty name stands for all without a quota of their own.</summary>
 internal sealed record QuotaRow(string? User, string? ClientId, string? Address, IReadOnlyDictionary<string, double> Limits);
 
+/// <summary>A port of the node that answers, and whom it admits.</summary>
+/// <param name="Warning">Why it is weaker than the Kafka listeners, and which key to set; null if it is not.</param>
+internal sealed record EntranceRow(string Name, string Address, bool HasTls, string Admits, string? Warning);
+
 /// <summary>The JSON of the API. A body with an unknown field is refused.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true, RespectRequiredConstructorParameters = true,
@@ -130,4 +134,5 @@ internal sealed record QuotaRow(string? User, string? ClientId, string? Address,
 [JsonSerializable(typeof(GroupAnswer))]
 [JsonSerializable(typeof(RightsPage))]
 [JsonSerializable(typeof(QuotaPage))]
+[JsonSerializable(typeof(IReadOnlyList<EntranceRow>))]
 internal sealed partial class ApiJson : JsonSerializerContext;

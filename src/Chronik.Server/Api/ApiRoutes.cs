@@ -60,6 +60,7 @@ internal static class ApiRoutes
             [.. Paging, Order("name (the default), lag or size"), Problems, Internal]) with { Audience = HttpAudience.Operators },
         Get("rights", "The access control list, and the users", ApiJson.Default.RightsPage, RightsApi.RightsAsync, Paging),
         Get("quotas", "The quotas of users, clients and addresses", ApiJson.Default.QuotaPage, RightsApi.QuotasAsync, Paging),
+        Get("entrances", "The ports of this node, and whom they admit", ApiJson.Default.IReadOnlyListEntranceRow, RightsApi.EntrancesAsync),
     ];
 
     private static ApiRoute[] OfTopics() =>

@@ -1,10 +1,11 @@
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
+using Chronik.Server.Entrances;
 using Chronik.Server.Page;
 
 namespace Chronik.Server.Api;
 
-/// <summary>Lists rules, users and quotas. The caller needs the rights that Kafka's requests for them need.</summary>
+/// <summary>Lists rules, users, quotas and entrances. The caller needs the rights that Kafka's requests for them need.</summary>
 internal static class RightsApi
 {
     public static Task<RightsPage> RightsAsync(ApiCall call)
@@ -42,5 +43,13 @@ internal static class RightsApi
                 .OrderBy(one => one.Key).Select(one => new QuotaRow(one.Key.User, one.Key.ClientId, one.Key.Address, one.Value)),
         ];
         return Task.FromResult(new QuotaPage(quotas.Length, query.Offset, query.PageOf(quotas)));
+    }
+
+    public static Task<IReadOnlyList<EntranceRow>> EntrancesAsync(ApiCall call)
+    {
+        call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
+        IEnumerable<EntranceRow> rows = new NodeEntrances(call.Api.Options).All.Select(
+            one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning));
+        return Task.FromResult<IReadOnlyList<EntranceRow>>([.. rows]);
     }
 }

@@ -11,7 +11,7 @@ internal static class FirstAdmin
     public const string Key = "chronik.admin-password-file";
 
     /// <summary>The name of the user.</summary>
-    public const string Name = "admin";
+    public const string Name = ScramUser.FirstName;
 
     /// <summary>The credentials for the password in a file; none without a file.</summary>
     /// <exception cref="IOException">The file cannot be read, or is empty.</exception>

@@ -8,17 +8,21 @@ using Chronik.Gateway.Access;
 using Chronik.Gateway.Tls;
 using Chronik.Metadata;
 using Chronik.Security;
-using Chronik.Server.Configuration;
+using Chronik.Server.Entrances;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Chronik.Server.Hosting;
 
 /// <summary>
 /// Finds out who sends an HTTP request, and asks for a login where one is needed. Where rights are checked, an operator needs Describe on
-/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="KafkaEntrance"/>).
+/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAdmission"/>).
 /// </summary>
-internal sealed class HttpLogins(ChronikOptions options)
+internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
 {
+    private const string LogIn = "log in with a user and a password";
+    private const string Overheard = "a password could be read on its way: set chronik.http = https://HOST:PORT";
+    private const string Unnamed = "no Kafka port admits this user, so it needs a rule on the cluster that has its name";
+
     private const int KnownMax = 1000;
 
     private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
@@ -26,6 +30,7 @@ internal sealed class HttpLogins(ChronikOptions options)
     /// <summary>Checking a password takes 2 ms, and the console asks every second.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
+    private readonly AccessMode _mode = access.Mode;
     private readonly ConcurrentDictionary<string, Known> _known = new();
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
     private volatile GatewayServices? _services;
@@ -33,67 +38,100 @@ internal sealed class HttpLogins(ChronikOptions options)
     /// <summary>The node is ready: it knows users and rights.</summary>
     public void Begin(GatewayServices services) => _services = services;
 
+    /// <summary>True if a request changes nothing.</summary>
+    public static bool Reads(HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+
+    /// <summary>The caller's address, as rules name it.</summary>
+    public static string HostOf(HttpContext context) =>
+        context.Connection.RemoteIpAddress is { } address ? Client.HostOf(address.GetAddressBytes()) : "unknown";
+
     /// <summary>Why a request is not answered, with the status; null when it is. Sets the request's <see cref="HttpCaller"/>.</summary>
     public async ValueTask<(int Status, string Reason)?> RefusalAsync(HttpContext context, HttpAudience audience)
     {
-        bool hasRights = options.Gateway.Access.Mode == AccessMode.On;
-        if (!hasRights && audience == HttpAudience.Operators) return null;
+        bool hasRights = _mode == AccessMode.On;
+
+        // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
+        bool isForAnybody = !hasRights && audience == HttpAudience.Operators;
+        if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
         if (_services is not { } services)
             return hasRights || audience == HttpAudience.Clients ? (StatusCodes.Status503ServiceUnavailable, "the node is starting") : null;
-        IPAddress? address = context.Connection.RemoteIpAddress;
-        bool isNear = address is null || IPAddress.IsLoopback(address);
-        bool isPrivate = isNear || options.Http.Tls is not null;
-        if (hasRights && !isPrivate)
-            return (StatusCodes.Status403Forbidden, "a password could be read on its way: set chronik.http = https://HOST:PORT");
+        HttpArrival arrival = ArrivalOf(context);
+        Client client = new(admission.CertifiedUser(arrival) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
+        bool isPrivate = admission.IsPrivate(arrival);
+        if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, Overheard);
+        if (!isPrivate && hasRights) return (StatusCodes.Status403Forbidden, Overheard);
 
         // Without users, a password in the request is that of a proxy.
-        bool takesPasswords = isPrivate && KafkaEntrance.TakesPasswords(options);
-        string? certified = CertifiedUser(context);
-        Client client = new(
-            certified is null ? Principal.Anonymous : Principal.OfUser(certified),
-            address is null ? "unknown" : Client.HostOf(address.GetAddressBytes()));
-        string? token = hasRights || takesPasswords ? BasicToken(context.Request) : null;
-        if (token is not null)
+        bool hasUsers = admission.TakesPasswords || hasRights || (isForAnybody && _mode == AccessMode.Log);
+        if (isPrivate && hasUsers && BasicToken(context.Request) is { } token)
         {
-            if (await LogInAsync(services, client, token).ConfigureAwait(false) is not { } principal) return AskForLogin(context);
-            client = client with { Principal = principal };
+            Principal? user = await LogInAsync(services, client, token).ConfigureAwait(false);
+            if (user is null && !isForAnybody) return AskForLogin(context);
+            client = client with { Principal = user ?? Principal.Anonymous };
+            arrival = arrival with { HasPassword = user is not null };
         }
 
-        string? closed = KafkaEntrance.WhyClosed(
-            options, new HttpArrival(isNear, context.Connection.LocalIpAddress, token is not null, certified is not null));
-        context.Features.Set(new HttpCaller(client, services.Access, closed));
-        if (audience != HttpAudience.Operators && closed is null) return null;
-        if (audience == HttpAudience.Clients)
-            return takesPasswords && token is null ? AskForLogin(context) : (StatusCodes.Status403Forbidden, closed!);
-        return hasRights ? RefuseOperator(context, services, client) : null;
+        HttpCaller caller = new(client, services.Access, admission.WhyClosed(arrival));
+        context.Features.Set(caller);
+        if (audience != HttpAudience.Operators && caller.WhyNoClient is null) return null;
+        if (audience != HttpAudience.Clients) return RefuseOperator(context, services, caller, arrival);
+        bool mayLogIn = isPrivate && admission.TakesPasswords && !arrival.HasPassword;
+        return mayLogIn ? AskForLogin(context) : (StatusCodes.Status403Forbidden, caller.WhyNoClient!);
     }
 
-    private string? CertifiedUser(HttpContext context) =>
-        context.Features.Get<ITlsConnectionFeature>() is TlsSession { ClientName: { } name }
-        ? options.Http.Info.Names is { } rules ? rules.Map(name) : name
-        : null;
+    private static HttpArrival ArrivalOf(HttpContext context) => new(
+        IsNear: context.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address),
+        context.Connection.LocalIpAddress,
+        HasPassword: false,
+        (context.Features.Get<ITlsConnectionFeature>() as TlsSession)?.ClientName);
 
     private static string? BasicToken(HttpRequest request) =>
         AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out AuthenticationHeaderValue? login) && login.Scheme == "Basic"
             ? login.Parameter
             : null;
 
-    private static (int Status, string Reason)? RefuseOperator(HttpContext context, GatewayServices services, Client client)
-    {
-        bool reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
-        AclOperation operation = reads ? AclOperation.Describe : AclOperation.Alter;
-        bool isAnonymous = client.Principal == Principal.Anonymous;
-        if (services.Access.Allows(client, operation, AclResourceType.Cluster, AclRule.ClusterName, isAudited: !isAnonymous)) return null;
-        return isAnonymous
-            ? AskForLogin(context)
-            : (StatusCodes.Status403Forbidden, $"{client.Principal} needs the right {operation} on the cluster");
-    }
+    private static AclOperation OperationOf(HttpRequest request) => Reads(request) ? AclOperation.Describe : AclOperation.Alter;
 
     private static (int Status, string Reason) AskForLogin(HttpContext context)
     {
         context.Response.Headers.WWWAuthenticate = "Basic realm=\"chronik\", charset=\"UTF-8\"";
-        return (StatusCodes.Status401Unauthorized, "log in with a user and a password");
+        return (StatusCodes.Status401Unauthorized, LogIn);
     }
+
+    private (int Status, string Reason)? RefuseOperator(
+        HttpContext context, GatewayServices services, HttpCaller caller, HttpArrival arrival)
+    {
+        if (_mode == AccessMode.Off) return null;
+        (Client client, AclOperation operation) = (caller.Client, OperationOf(context.Request));
+        bool isAnonymous = client.Principal == Principal.Anonymous;
+
+        // A browser always tries without a login first. That is not worth a line.
+        bool isAudited = !(isAnonymous && _mode == AccessMode.On && Reads(context.Request));
+
+        // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
+        bool isStranger = isAnonymous
+            ? caller.WhyNoClient is not null
+            : !admission.HasKafkaIdentity(arrival) && !IsNamed(services, client.Principal);
+        if (isStranger && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
+        bool isAllowed = isStranger
+            ? _mode == AccessMode.Log
+            : services.Access.Allows(client, operation, AclResourceType.Cluster, AclRule.ClusterName, isAudited);
+        if (isAllowed) return null;
+        if (isAnonymous) return AskForLogin(context);
+        string refusal = $"{client.Principal} needs the right {operation} on the cluster";
+        return (StatusCodes.Status403Forbidden, isStranger ? $"{refusal}: {Unnamed}" : refusal);
+    }
+
+    /// <summary>True for a super user, and for a user to whom a rule on the cluster grants something by name.</summary>
+    private bool IsNamed(GatewayServices services, Principal user)
+    {
+        AclFilter own = new(AclResourceType.Cluster, Principal: user.Text, Permission: AclPermission.Allow);
+        return access.SuperUsers.Contains(user) || services.Node.Metadata.Security.Acls.Select(own).Count > 0;
+    }
+
+    private void Audit(HttpContext context, GatewayServices services, Client client, string reason) => services.Audit.Refused(
+        client, OperationOf(context.Request), AclResourceType.Cluster, AclRule.ClusterName, $"on the HTTP port, {reason}",
+        isOnlyLogged: _mode == AccessMode.Log);
 
     /// <summary>The user of a Basic login; null when it is wrong.</summary>
     private async Task<Principal?> LogInAsync(GatewayServices services, Client client, string token)

@@ -6,6 +6,7 @@ using Chronik.Metadata;
 using Chronik.Security;
 using Chronik.Server.Api;
 using Chronik.Server.Configuration;
+using Chronik.Server.Entrances;
 using Chronik.Server.Hosting;
 using Chronik.Server.Tests.Logins;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
@@ -120,8 +121,8 @@ public sealed class RightsTests(ConsoleBroker shared)
             Kafka = [.. listeners.Split(' ').Select(one => one.Split('@')).Select(one => ListenerOf(one[0], one[1]))],
             Http = options.Http with { Tls = Has("https") ? https : null },
         };
-        string? found = KafkaEntrance.WhyClosed(options, new HttpArrival(
-            Has("near"), IPAddress.Parse(Has("near") ? "127.0.0.1" : "192.0.2.1"), Has("password"), Has("certificate")));
+        string? found = new HttpAdmission(new NodeEntrances(options)).WhyClosed(new HttpArrival(
+            Has("near"), IPAddress.Parse(Has("near") ? "127.0.0.1" : "192.0.2.1"), Has("password"), Has("certificate") ? "CN=a" : null));
         if (refusal is null) Assert.Null(found);
         else Assert.Contains(refusal, found);
 
@@ -150,7 +151,7 @@ public sealed class RightsTests(ConsoleBroker shared)
         }
 
         await using (Page.Tab tab = await shared.Browser.OpenAsync(host.HttpAddress, "#/rights", login: ("admin", "first")))
-            await tab.ShowsAsync("Rights are checked.", "topic seen", "producer_byte_rate 2 KiB/s");
+            await tab.ShowsAsync("Rights are checked.", "topic seen", "producer_byte_rate 2 KiB/s", "callers with a password");
     }
 
     private static AclRule Rule(AclResourceType type, string name, AclOperation operation) =>

@@ -1,4 +1,4 @@
-// Who may do what, and how much: rules, users and quotas. Kafka's tools change them.
+// Who may do what, and how much: rules, users and quotas, which Kafka's tools change, and the ports of this node.
 import { html } from './html.js';
 import { usePolled } from './api.js';
 import { bytesPerSecond, count, known } from './format.js';
@@ -58,14 +58,28 @@ function Rules({ page, filter }) {
     <//>`;
 }
 
+/** @param {{rows: {name: string, address: string, hasTls: boolean, admits: string, warning: ?string}[]}} props */
+const Entrances = ({ rows }) => html`
+  <div class="findings">
+    ${rows.filter(row => row.warning).map(row => html`<p class="notice warn" key=${row.address}><b>Warning:</b> ${row.warning}</p>`)}
+    <${Table} name="Entrances" rows=${rows} keyOf=${row => `${row.name} ${row.address}`}
+      columns=${[
+        { title: 'Entrance', kind: 'name', cell: row => row.name },
+        { title: 'Address', kind: 'plain', cell: row => html`<code>${row.address}</code>` },
+        { title: 'TLS', kind: 'plain', cell: row => row.hasTls ? 'yes' : 'no' },
+        { title: 'Admits', kind: 'plain', cell: row => row.admits },
+      ]} />
+  </div>`;
+
 export function Rights({ session, params: { filter, offset, quotas: skipped } }) {
   const rules = usePolled('rights', { filter, offset }, 10);
-  const maySeeQuotas = !session.refusal && session.may.includes('DescribeConfigs');
-  const quotas = usePolled(maySeeQuotas ? 'quotas' : null, { filter, offset: skipped }, 10);
+  const maySeeConfigs = !session.refusal && session.may.includes('DescribeConfigs');
+  const quotas = usePolled(maySeeConfigs ? 'quotas' : null, { filter, offset: skipped }, 10);
+  const entrances = usePolled(maySeeConfigs ? 'entrances' : null, {}, 30);
   return html`
     <${Heading} title="Rights" />
     <${Loaded} of=${rules}>${page => html`<${Rules} page=${page} filter=${filter} />`}<//>
-    ${maySeeQuotas && html`
+    ${maySeeConfigs && html`
       <${Section} title="Quotas">
         <${Loaded} of=${quotas}>${page => html`
           <${Table} name="Quotas" rows=${page.rows} keyOf=${entity}
@@ -73,5 +87,8 @@ export function Rights({ session, params: { filter, offset, quotas: skipped } })
             columns=${[{ title: 'For', kind: 'name', cell: entity }, { title: 'Limits', kind: 'plain', cell: limits }]} />
           <${Pager} page=${page} name="quotas" />`}
         <//>
+      <//>
+      <${Section} title=${`Entrances of node ${session.node}`}>
+        <${Loaded} of=${entrances}>${rows => html`<${Entrances} rows=${rows} />`}<//>
       <//>`}`;
 }

@@ -1,0 +1,117 @@
+using Chronik.Broker.Tls;
+using Chronik.Broker.Transport;
+using Chronik.Gateway.Access;
+using Chronik.Server.Configuration;
+
+namespace Chronik.Server.Entrances;
+
+/// <summary>Every entrance of a node: each Kafka listener, the HTTP port, and the port for nodes.</summary>
+/// <remarks>
+/// The Kafka listeners are the measure. An entrance that other machines reach gets a warning if it asks for less than one of them.
+/// </remarks>
+internal sealed class NodeEntrances
+{
+    /// <summary>The cure for an open port for nodes. Neither logins nor rights apply to a program that gets in there.</summary>
+    public const string NodesCure = $"set {ClusterSettings.TlsKey} = require";
+
+    private const string ListenersKey = "chronik.kafka.listeners";
+
+    private readonly Entrance? _guarded;
+    private readonly Entrance? _encrypted;
+    private readonly bool _areLocal;
+    private readonly bool _checksRights;
+
+    public NodeEntrances(ChronikOptions options)
+    {
+        Entrance[] kafka = [.. options.Kafka.Select(OfKafka)];
+        _guarded = Array.Find(kafka, one => one.NeedsProof);
+        _encrypted = Array.Find(kafka, one => one.IsEncrypted);
+        _areLocal = Array.TrueForAll(kafka, one => one.IsLocal);
+        _checksRights = options.Gateway.Access.Mode == AccessMode.On;
+        Kafka = [.. kafka.Select(one => Judge(one, KafkaWeakness))];
+        Http = Judge(OfHttp(options.Http), HttpWeakness);
+        Nodes = options.Cluster is { } cluster ? Judge(OfNodes(cluster), NodesWeakness) : null;
+        All = Nodes is null ? [.. Kafka, Http] : [.. Kafka, Http, Nodes];
+    }
+
+    public IReadOnlyList<Entrance> Kafka { get; }
+
+    public Entrance Http { get; }
+
+    /// <summary>Null for a node without a cluster.</summary>
+    public Entrance? Nodes { get; }
+
+    public IReadOnlyList<Entrance> All { get; }
+
+    /// <summary>The table, a line for each entrance. It is empty for a node that is all on loopback and has no security.</summary>
+    public IEnumerable<string> Table =>
+        All.All(one => one is { IsLocal: true, NeedsProof: false, IsEncrypted: false }) ? [] : All.Select(one => one.ToString());
+
+    public IEnumerable<string> Warnings => All.Select(one => one.Warning).OfType<string>();
+
+    private static Entrance Judge(Entrance entrance, Func<Entrance, string?> weaknessOf) =>
+        !entrance.IsLocal && weaknessOf(entrance) is { } weakness
+            ? entrance with { Warning = $"the entrance {entrance.Name} at {entrance.Port.Text} {weakness}" }
+            : entrance;
+
+    private static Entrance OfKafka(Listener port)
+    {
+        string? login = port.Info.Login is { } sasl ? $"a login ({string.Join(", ", sasl.Mechanisms)})" : null;
+        string proofs = string.Join(" and ", new[] { login, CertificateFor(port) }.OfType<string>());
+        return new Entrance(port.Info.Name, port, proofs.Length > 0 ? $"clients with {proofs}" : null, port.Tls is not null);
+    }
+
+    private static Entrance OfNodes(ClusterSettings cluster)
+    {
+        bool requires = cluster.TlsMode == PeerTlsMode.Require;
+        return new Entrance("nodes", cluster.Listener, requires ? $"nodes with {CertificateFor(cluster.Listener)}" : null, requires);
+    }
+
+    private static string? CertificateFor(Listener port) =>
+        port.Tls is { Clients: ClientCertificates.Required } tls ? $"a certificate of {Path.GetFileName(tls.Files.TrustStore)}" : null;
+
+    private Entrance OfHttp(Listener port)
+    {
+        string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";
+        string? proof = CertificateFor(port) ?? (_checksRights && _guarded is not null ? login : null);
+        Entrance http = new(TlsReader.HttpName, port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
+        return _checksRights && !http.IsEncrypted ? http with { IsLocal = true } : http;
+    }
+
+    private string? KafkaWeakness(Entrance kafka)
+    {
+        if (!kafka.NeedsProof && _guarded is { } guarded)
+        {
+            string cure = kafka.IsEncrypted
+                ? $"set {ListenerKeys.OwnKey(kafka.Name, "ssl.client.auth")} = required"
+                : $"take it out of {ListenersKey}, or give it the address 127.0.0.1";
+            return $"admits anybody, unlike {guarded.Name}: {cure}";
+        }
+
+        return !kafka.IsEncrypted && _encrypted is { } encrypted
+            ? $"has no TLS, unlike {encrypted.Name}: use {(kafka.NeedsProof ? "SASL_SSL" : "SSL")} in {ListenersKey}"
+            : null;
+    }
+
+    private string? HttpWeakness(Entrance http)
+    {
+        // With rights, the port serves a caller without an identity only where a Kafka listener would.
+        bool obeysAnybody = !_checksRights && !http.NeedsProof;
+        string cure = $"set {http.Port.Key} = 127.0.0.1:{http.Port.Endpoint.Port}";
+        if (obeysAnybody && _guarded is { } guarded)
+            return $"lets anybody remove nodes, although {guarded.Name} asks who they are: set chronik.kafka.acls = on, or {cure}";
+        if (obeysAnybody && _areLocal) return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {cure}";
+        return !http.IsEncrypted && _encrypted is { } encrypted
+            ? $"has no TLS, unlike {encrypted.Name}: set {http.Port.Key} = https://{http.Port.Text}"
+            : null;
+    }
+
+    private string? NodesWeakness(Entrance nodes)
+    {
+        bool isKafkaProtected = _guarded is not null || _encrypted is not null || _areLocal || _checksRights;
+        return !nodes.NeedsProof && isKafkaProtected
+            ? $"lets anybody join as a node, who can then read and change everything, passwords and rights included: {NodesCure} "
+                + "(in a running cluster first accept, then send)"
+            : null;
+    }
+}

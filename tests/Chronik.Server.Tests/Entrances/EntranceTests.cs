@@ -1,0 +1,133 @@
+using System.Net;
+using Chronik.Broker.Tls;
+using Chronik.Broker.Transport;
+using Chronik.Gateway;
+using Chronik.Gateway.Access;
+using Chronik.Security;
+using Chronik.Server.Configuration;
+using Chronik.Server.Entrances;
+
+namespace Chronik.Server.Tests.Entrances;
+
+/// <summary>The table of entrances, for all combinations of security settings. No test here opens a port.</summary>
+public sealed class EntranceTests
+{
+    private static readonly ChronikOptions Defaults = ChronikOptions.Load();
+    private static readonly IPAddress[] Addresses = [IPAddress.Loopback, IPAddress.Any];
+    private static readonly ClientCertificates?[] TlsKinds = [null, .. Enum.GetValues<ClientCertificates>().Cast<ClientCertificates?>()];
+
+    [Fact]
+    public void An_entrance_that_asks_for_less_than_a_Kafka_listener_gets_a_warning_with_the_key_to_set()
+    {
+        foreach (ChronikOptions options in Combinations())
+        {
+            NodeEntrances entrances = new(options);
+            bool asks = options.Kafka.Any(AsksWho);
+            bool encrypts = options.Kafka.Any(port => port.Tls is not null);
+            bool hides = options.Kafka.All(IsLocal);
+            bool hasRights = options.Gateway.Access.Mode == AccessMode.On;
+            foreach ((Listener port, Entrance kafka) in options.Kafka.Zip(entrances.Kafka))
+            {
+                string key = port.Tls is null ? "chronik.kafka.listeners" : "ssl.client.auth = required";
+                Expect(kafka, (asks && !AsksWho(port)) || (encrypts && port.Tls is null), key);
+            }
+
+            bool obeysStrangers = !AsksWho(options.Http) && (asks || hides);
+            Expect(entrances.Http, !hasRights && (obeysStrangers || (encrypts && options.Http.Tls is null)), "set chronik.");
+            bool isRequired = options.Cluster!.TlsMode == PeerTlsMode.Require;
+            Expect(entrances.Nodes!, !isRequired && (asks || encrypts || hides || hasRights), "set chronik.cluster.tls = require");
+
+            void Expect(Entrance entrance, bool isWeaker, string key)
+            {
+                bool isRight = isWeaker && !IsLocal(entrance.Port)
+                    ? entrance.Warning?.Contains(key, StringComparison.Ordinal) == true
+                    : entrance.Warning is null;
+                if (!isRight) Assert.Fail($"{entrance.Name}: {entrance.Warning}\n{hasRights}\n{string.Join('\n', entrances.All)}");
+            }
+        }
+    }
+
+    [Fact]
+    public void A_caller_without_an_identity_is_a_client_only_where_all_Kafka_listeners_admit_one()
+    {
+        foreach (ChronikOptions options in Combinations().Where(one => one.Cluster!.TlsMode == PeerTlsMode.Off))
+        {
+            HttpAdmission admission = new(new NodeEntrances(options));
+            bool isOpen = !options.Kafka.Any(AsksWho);
+            bool hasWay = options.Kafka.Any(port => !IsLocal(port) && (port.Tls is null || options.Http.Tls is not null));
+            Assert.Equal(isOpen, admission.WhyClosed(new HttpArrival(true, IPAddress.Loopback, false, null)) is null);
+            Assert.Equal(isOpen && hasWay, admission.WhyClosed(new HttpArrival(false, IPAddress.Parse("192.0.2.1"), false, null)) is null);
+        }
+    }
+
+    [Fact]
+    public void Check_shows_the_table_and_the_warnings_unless_all_is_plain_and_on_loopback()
+    {
+        Assert.Empty(Check("--akka", "127.0.0.1:9192"));
+        Assert.Equal(
+            [
+                "entrance PLAINTEXT at 127.0.0.1:9092, without TLS, admits anybody on this machine",
+                "entrance SASL_PLAINTEXT at 0.0.0.0:9094, without TLS, admits clients with a login (SCRAM-SHA-512)",
+                "entrance HTTP at 0.0.0.0:9644, without TLS, admits anybody",
+                "entrance nodes at 192.0.2.1:9192, without TLS, admits anybody",
+                "warning: the entrance HTTP at 0.0.0.0:9644 lets anybody remove nodes, although SASL_PLAINTEXT asks who they are: "
+                + "set chronik.kafka.acls = on, or set chronik.http = 127.0.0.1:9644",
+                "warning: the entrance nodes at 192.0.2.1:9192 lets anybody join as a node, who can then read and change everything, "
+                + "passwords and rights included: set chronik.cluster.tls = require (in a running cluster first accept, then send)",
+            ],
+            Check(
+                "--kafka", "127.0.0.1:9092", "--kafka", "SASL_PLAINTEXT://0.0.0.0:9094", "--http", "0.0.0.0:9644",
+                "--akka", "192.0.2.1:9192", "--set", "chronik.broker.sasl.enabled.mechanisms=SCRAM-SHA-512"));
+
+        static string[] Check(params string[] options)
+        {
+            Assert.Null(CommandLine.Parse(["--check", .. options], out string text));
+            return text.Split(Environment.NewLine)[1..];
+        }
+    }
+
+    private static bool AsksWho(Listener port) => port.Info.HasLogin || port.Tls?.Clients == ClientCertificates.Required;
+
+    private static bool IsLocal(Listener port) => port.Endpoint.Address.Equals(IPAddress.Loopback);
+
+    /// <summary>Each kind of Kafka listener alone and beside each other one, with each kind of the other two ports and of rights.</summary>
+    private static IEnumerable<ChronikOptions> Combinations()
+    {
+        Listener[] ports = [.. from address in Addresses from tls in TlsKinds select PortOf(address, tls)];
+        Listener[] kafka = [.. ports, .. ports.Select(WithLogin)];
+        IEnumerable<Listener[]> sets = kafka.SelectMany(
+            (first, i) => kafka.Skip(i + 1).Select(second => new[] { first, second }).Append([first]));
+        return
+            from listeners in sets
+            from http in ports
+            from rights in Enum.GetValues<AccessMode>()
+            from address in Addresses
+            from mode in Enum.GetValues<PeerTlsMode>()
+            let nodes = PortOf(address, mode == PeerTlsMode.Off ? null : ClientCertificates.Required)
+            select Defaults with
+            {
+                Kafka = listeners,
+                Http = http,
+                Gateway = Defaults.Gateway with { Access = new AccessSettings { Mode = rights } },
+                Cluster = new ClusterSettings { Listener = nodes, Seeds = [], BootstrapExpect = 1, TlsMode = mode },
+            };
+    }
+
+    private static Listener PortOf(IPAddress address, ClientCertificates? clients)
+    {
+        CertificateFiles files = new() { KeyStore = "broker.pem", TrustStore = "authority.pem" };
+        return new Listener(new IPEndPoint(address, 1), "chronik.http", $"{address}:1")
+        {
+            Info = clients is null ? ListenerInfo.Plaintext : new ListenerInfo("SSL", ListenerProtocol.Ssl),
+            Tls = clients is { } asked ? new TlsSettings { Key = "", Files = files, Clients = asked } : null,
+        };
+    }
+
+    private static Listener WithLogin(Listener port) => port with
+    {
+        Info = new ListenerInfo("SASL", port.Tls is null ? ListenerProtocol.SaslPlaintext : ListenerProtocol.SaslSsl)
+        {
+            Login = new SaslOptions { Mechanisms = ["SCRAM-SHA-512"] },
+        },
+    };
+}
