@@ -1,5 +1,8 @@
+using System.Security.Cryptography.X509Certificates;
 using Chronik.Architecture.Tests;
 using Chronik.Server.Configuration;
+using Chronik.Server.Entrances;
+using Chronik.Server.Tests.Tls;
 using k8s;
 using k8s.Models;
 
@@ -48,11 +51,69 @@ public sealed class KubernetesTests
     [InlineData("replicas=0", "/replicas")]
     [InlineData("external.type=Ingress", "/external/type")]
     [InlineData("advertise=example.com", "/advertise")]
+    [InlineData("listeners[0].name=SSL", "'port'")]
+    [InlineData("listeners[0].name=SSL,listeners[0].port=9093,advertise=example.com:1", "its own `advertise`")]
+    [InlineData("listeners[0].name=SSL,listeners[0].port=9093,external.type=NodePort", "with an `advertise`")]
     public void A_value_that_is_wrong_or_misspelt_is_named(string value, string problem)
     {
         (int code, string said) = Helm.Run("template", "shop", Chart, [value]);
         Assert.NotEqual(0, code);
         Assert.Contains(problem, said, StringComparison.Ordinal);
+    }
+
+    [HelmFact]
+    [Trait("Tier", "2")]
+    public void The_secure_example_of_the_README_leaves_no_entrance_open()
+    {
+        string folder = Directory.CreateTempSubdirectory("chronik-chart-").FullName.Replace('\\', '/');
+        try
+        {
+            File.WriteAllText($"{folder}/secure.yaml", Example("yaml"));
+            List<object> objects = KubernetesYaml.LoadAllFromString(
+                Succeeds(Helm.Tool.Run("", "template", "chronik", Chart, "-f", $"{folder}/secure.yaml")), strict: true);
+            V1PodSpec pod = objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec;
+            V1Container broker = pod.Containers[0];
+            V1Volume secret = Assert.Single(pod.Volumes);
+            Assert.Equal("security", secret.Secret.SecretName);
+            string mount = broker.VolumeMounts.Single(one => one.Name == secret.Name).MountPath;
+
+            using TestAuthority authority = new("chart");
+            using X509Certificate2 certificate = authority.Sign("CN=node", ["*.chronik-nodes.default.svc"]);
+            foreach (string name in (string[])["broker", "node"]) File.WriteAllText($"{folder}/{name}.pem", authority.Pem(certificate));
+            File.WriteAllText($"{folder}/nodes.pem", authority.Root);
+            File.WriteAllText($"{folder}/security.conf", Example("hocon").Replace(mount, folder));
+            IEnumerable<string> arguments = broker.Args.Select(argument => argument.Replace(mount, folder)
+                .Replace("$(POD_NAME)", "chronik-0").Replace("$(POD_INDEX)", "0").Replace("$(POD_NAMESPACE)", "default"));
+            string image = Path.Combine(Repository.Root, "hocon/container.conf");
+            ChronikOptions options = CommandLine.Parse(["--config", image, .. arguments], out _)!;
+
+            Assert.All(new NodeEntrances(options).All, one => Assert.True(one is { NeedsProof: true, IsEncrypted: true }, $"{one}"));
+            Assert.All(options.Kafka, one => Assert.Equal("chronik-0.chronik-nodes.default.svc", one.Info.AdvertisedHost));
+            Assert.Equal(("HTTPS", "HTTPS"), (broker.ReadinessProbe.HttpGet.Scheme, broker.LivenessProbe.HttpGet.Scheme));
+            string[] ports = [.. options.Kafka.Select(one => broker.Ports.Single(port => port.ContainerPort == one.Endpoint.Port).Name)];
+            Assert.Equal(ports, objects.OfType<V1Service>().Last().Spec.Ports.Select(port => port.TargetPort.Value));
+            Assert.Equal(ports, objects.OfType<V1NetworkPolicy>().Single().Spec.Ingress[0].Ports.Select(port => port.Port.Value));
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+
+        static string Example(string language) => Repository.Read("deploy/README.md").Split($"```{language}")[1].Split("```")[0];
+    }
+
+    [HelmFact]
+    [Trait("Tier", "2")]
+    public void Only_listeners_with_an_address_of_their_own_are_reached_from_outside()
+    {
+        string manifest = Succeeds(Helm.Run("template", "shop", Chart,
+        [
+            "external.type=NodePort", "listeners[0].name=PLAINTEXT,listeners[0].port=9092",
+            "listeners[1].name=SASL_SSL,listeners[1].port=9094,listeners[1].advertise=a.example:3109$(POD_INDEX)",
+            "listeners[1].firstNodePort=31090",
+        ]));
+        V1ServicePort port = Assert.Single(KubernetesYaml.LoadAllFromString(manifest, strict: true).OfType<V1Service>().Last().Spec.Ports);
+        Assert.Equal((9094, 31092), (port.Port, port.NodePort));
     }
 
     /// <summary>For users without Helm. CHRONIK_UPDATE_DOCS=1 writes the manifest.</summary>

@@ -16,6 +16,16 @@ external:
   firstNodePort: 0 # NodePort: the port of pod 0; pod 1 gets the next one, and so on.
   annotations: {} # For example external-dns.alpha.kubernetes.io/hostname: "$(POD_NAME).example.com"
 
+# The Kafka listeners: [{ name: SASL_SSL, port: 9094 }]. Empty: PLAINTEXT at 9092. Each may have an `advertise` and a `firstNodePort`, which
+# replace those above. The services for clients outside have only the listeners with an `advertise`.
+listeners: []
+
+# true: the HTTP port and the probes use TLS. The broker needs a certificate for that.
+https: false
+
+# Secrets with certificates, passwords or configuration files. The entries of the secret NAME are the files in /etc/chronik/NAME.
+secrets: []
+
 # More options, as on the command line: ["--set", "chronik.broker.num.partitions=6"].
 options: []
 
@@ -36,7 +46,7 @@ resources:
   limits: { memory: 1Gi }
 
 # Which pods and networks may reach the HTTP port, as peers of a NetworkPolicy. It serves health and metrics, but also removes brokers,
-# without a password. Kubelets are always allowed. This needs a network plugin that supports policies.
+# by default without a password. Kubelets are always allowed. This needs a network plugin that supports policies.
 httpFrom: []
 
 # false: pods run on different machines if possible. true: a pod starts only on a machine of its own.

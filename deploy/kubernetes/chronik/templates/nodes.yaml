@@ -1,6 +1,7 @@
 {{- $name := .Release.Name }}
 {{- $peers := printf "%s-nodes" $name }}
-{{- $advertise := .Values.advertise | default (printf "$(POD_NAME).%s.$(POD_NAMESPACE).svc:9092" $peers) }}
+{{- $listeners := include "chronik.listeners" . | fromYamlArray }}
+{{- $scheme := .Values.https | default false | ternary ", scheme: HTTPS" "" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -62,7 +63,19 @@ spec:
             - --seed={{ $name }}-{{ $node }}.{{ $peers }}.$(POD_NAMESPACE).svc:4055
             {{- end }}
             - --bootstrap-expect={{ min 3 (int .Values.replicas) }}
-            - {{ printf "--advertise=%s" $advertise | quote }}
+            {{- if .Values.listeners }}
+            {{- $addresses := list }}
+            {{- range $listeners }}
+            - --kafka={{ .name }}://0.0.0.0:{{ .port }}
+            {{- $addresses = printf "%s://%s" .name .advertise | append $addresses }}
+            {{- end }}
+            - {{ printf "--advertise=%s" (join "," $addresses) | quote }}
+            {{- else }}
+            - {{ printf "--advertise=%s" (first $listeners).advertise | quote }}
+            {{- end }}
+            {{- if .Values.https }}
+            - --http=https://0.0.0.0:9644
+            {{- end }}
             {{- range .Values.options }}
             - {{ . | quote }}
             {{- end }}
@@ -80,16 +93,18 @@ spec:
           envFrom: {{- toYaml . | nindent 12 }}
           {{- end }}
           ports:
-            - { name: kafka, containerPort: 9092 }
+            {{- range $listeners }}
+            - { name: {{ .portName }}, containerPort: {{ .port }} }
+            {{- end }}
             - { name: http, containerPort: 9644 }
             - { name: nodes, containerPort: 4055 }
           # Ready: the node serves clients. Live: the process answers. A restart would not help a node that has lost its majority.
           readinessProbe:
-            httpGet: { path: /health/ready, port: http }
+            httpGet: { path: /health/ready, port: http{{ $scheme }} }
             periodSeconds: 5
             timeoutSeconds: 3
           livenessProbe:
-            httpGet: { path: /health/live, port: http }
+            httpGet: { path: /health/live, port: http{{ $scheme }} }
             initialDelaySeconds: 10
             periodSeconds: 10
             timeoutSeconds: 5
@@ -101,6 +116,16 @@ spec:
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /data }
+            {{- range $index, $secret := .Values.secrets }}
+            - { name: secret-{{ $index }}, mountPath: /etc/chronik/{{ $secret }}, readOnly: true }
+            {{- end }}
+      {{- with .Values.secrets }}
+      volumes:
+        {{- range $index, $secret := . }}
+        # The mode is 0440: only the broker's group may read the files.
+        - { name: secret-{{ $index }}, secret: { secretName: {{ $secret | quote }}, defaultMode: 288 } }
+        {{- end }}
+      {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

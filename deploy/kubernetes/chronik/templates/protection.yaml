@@ -20,7 +20,9 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports:
-        - { port: kafka }
+        {{- range include "chronik.listeners" . | fromYamlArray }}
+        - { port: {{ .portName }} }
+        {{- end }}
     - ports:
         - { port: nodes }
       from:

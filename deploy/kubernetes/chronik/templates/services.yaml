@@ -1,4 +1,5 @@
 {{- $name := .Release.Name }}
+{{- $listeners := include "chronik.listeners" . | fromYamlArray }}
 # Nodes find each other here, also before they are ready.
 apiVersion: v1
 kind: Service
@@ -10,7 +11,9 @@ spec:
   publishNotReadyAddresses: true
   selector: {{- include "chronik.labels" . | nindent 4 }}
   ports:
-    - { name: kafka, port: 9092, targetPort: kafka }
+    {{- range $listeners }}
+    - { name: {{ .portName }}, port: {{ .port }}, targetPort: {{ .portName }} }
+    {{- end }}
     - { name: nodes, port: 4055, targetPort: nodes }
 ---
 # The first address for clients. Any ready node tells them the addresses of the others.
@@ -22,8 +25,13 @@ metadata:
 spec:
   selector: {{- include "chronik.labels" . | nindent 4 }}
   ports:
-    - { name: kafka, port: 9092, targetPort: kafka }
+    {{- range $listeners }}
+    - { name: {{ .portName }}, port: {{ .port }}, targetPort: {{ .portName }} }
+    {{- end }}
 {{- if .Values.external.type }}
+{{- $external := list }}
+{{- range $listeners }}{{ if .isExternal }}{{ $external = append $external . }}{{ end }}{{ end }}
+{{- if not $external }}{{ fail "`external` needs one of `listeners` with an `advertise`" }}{{ end }}
 {{- range $node := until (int .Values.replicas) }}
 {{- $pod := printf "%s-%d" $name $node }}
 ---
@@ -45,11 +53,13 @@ spec:
   selector:
     statefulset.kubernetes.io/pod-name: {{ $pod }}
   ports:
-    - name: kafka
-      port: 9092
-      targetPort: kafka
-      {{- if and (eq $.Values.external.type "NodePort") $.Values.external.firstNodePort }}
-      nodePort: {{ add (int $.Values.external.firstNodePort) $node }}
+    {{- range $external }}
+    - name: {{ .portName }}
+      port: {{ .port }}
+      targetPort: {{ .portName }}
+      {{- if and (eq $.Values.external.type "NodePort") .firstNodePort }}
+      nodePort: {{ add (int .firstNodePort) $node }}
       {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}
