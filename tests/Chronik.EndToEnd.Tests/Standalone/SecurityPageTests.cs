@@ -1,0 +1,123 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+
+namespace Chronik.EndToEnd.Tests.Standalone;
+
+/// <summary>Follows docs/security.md from its top: runs each command, and restarts the broker with each configuration.</summary>
+/// <remarks>Only places differ from the page: addresses are on loopback, ports are free ones, and /etc/chronik is elsewhere.</remarks>
+public sealed partial class SecurityPageTests : IDisposable
+{
+    /// <summary>These sections begin with a new broker without security. In the others, settings add to those before.</summary>
+    private static readonly string[] NewBeginnings = ["## Kafka clients", "## From plain to secure, without a stop"];
+
+    private static readonly Dictionary<string, string> Tools = new()
+    {
+        ["kafka-topics.sh"] = "org.apache.kafka.tools.TopicCommand",
+        ["kafka-configs.sh"] = "kafka.admin.ConfigCommand",
+        ["kafka-acls.sh"] = "org.apache.kafka.tools.AclCommand",
+    };
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("chronik-page-").FullName;
+    private readonly Dictionary<string, int> _ports = [];
+    private List<string> _arguments = [];
+    private Process? _broker;
+    private int _files;
+
+    public void Dispose()
+    {
+        Stop();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [ClientFact(Client.Java)]
+    [Trait("Tier", "3")]
+    public async Task All_commands_work_as_printed_and_leave_no_entrance_open()
+    {
+        await FollowAsync(Tools.ToDictionary(tool => tool.Key, tool => $"java '{string.Join("' '", Installed.JavaOptions)}' {tool.Value}"));
+        string[] entrances = [.. File.ReadLines(Path.Combine(_folder, "log")).Where(line => line.Contains("entrance"))];
+        Assert.Equal(4, entrances.Length);
+        Assert.All(entrances, line => Assert.Matches("with TLS, admits (clients|callers|nodes) with", line));
+    }
+
+    [ClientFact(Client.Kcat)]
+    [Trait("Tier", "2")]
+    public Task The_commands_for_TLS_and_the_first_login_work_as_printed() =>
+        FollowAsync(Tools.ToDictionary(tool => tool.Key, _ => "true"), until: "The broker reads the file once");
+
+    /// <param name="tools">The command for each of Kafka's tools.</param>
+    /// <param name="until">The text at which to stop; null for the end of the page.</param>
+    private async Task FollowAsync(Dictionary<string, string> tools, string? until = null)
+    {
+        string page = await File.ReadAllTextAsync(Path.Combine(Shell.Repository, "docs", "security.md"));
+        if (until is not null) page = page[..page.IndexOf(until, StringComparison.Ordinal)];
+        tools["chronik"] = $"'{Shell.Chronik}'";
+        IEnumerable<string> functions = tools.Select(one => $"{one.Key}() {{ {one.Value} \"$@\"; }}");
+        string shell = $"set -eu; cd '{_folder}'\n{string.Join('\n', functions)}\n";
+        foreach (Match part in Part().Matches(page))
+        {
+            string code = Here(part.Groups["code"].Value);
+            if (NewBeginnings.Contains(part.Value)) _arguments = [.. Plain(), "--data", $"data-{_files}"];
+            else if (part.Groups["language"].Value == "hocon") await RestartAsync([.. _arguments, "--config", FileWith(code)]);
+            else if (part.Groups["language"].Value == "sh") await RunAsync(shell, code);
+        }
+    }
+
+    /// <summary>A block may end with the start of a broker, which then keeps running.</summary>
+    private async Task RunAsync(string shell, string code)
+    {
+        Match start = Start().Match(code);
+        await Shell.RunAsync("bash", "-c", shell + (start.Success ? code[..start.Index] : code));
+        if (start.Success) await RestartAsync([.. Plain(), .. start.Value.Split(' ')[1..]]);
+    }
+
+    /// <summary>The defaults, with a port for nodes.</summary>
+    private string[] Plain() =>
+    [
+        "--config", FileWith(Here("""
+            chronik { kafka.listeners = ["127.0.0.1:9092"], http = "127.0.0.1:9644", storage.reserve-bytes = 64 MiB }
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 9192 }
+            """)),
+    ];
+
+    private string Here(string text) => Port().Replace(text, port => $"{PortFor(port.Value)}")
+        .Replace("0.0.0.0", "127.0.0.1").Replace("kafka1.example", "127.0.0.1").Replace("/etc/chronik", _folder);
+
+    private int PortFor(string printed) => _ports.TryGetValue(printed, out int port) ? port : _ports[printed] = FreePort.Next();
+
+    private string FileWith(string text)
+    {
+        string file = Path.Combine(_folder, $"{++_files}.conf");
+        File.WriteAllText(file, text);
+        return file;
+    }
+
+    private async Task RestartAsync(List<string> arguments)
+    {
+        Stop();
+        _arguments = arguments;
+        string log = Path.Combine(_folder, "log");
+        await File.WriteAllTextAsync(log, "");
+        ProcessStartInfo start = new("bash", ["-c", "exec \"$@\" >log 2>&1", "bash", Shell.Chronik, .. arguments]);
+        (start.WorkingDirectory, start.Environment["XDG_CACHE_HOME"]) = (_folder, _folder);
+        Process broker = _broker = Process.Start(start)!;
+        await Eventually.GetAsync(() => File.ReadAllTextAsync(log), text => text.Contains("chronik ready") || broker.HasExited);
+        Assert.False(broker.HasExited, await File.ReadAllTextAsync(log));
+    }
+
+    private void Stop()
+    {
+        _broker?.Kill();
+        _broker?.WaitForExit();
+        _broker?.Dispose();
+        _broker = null;
+    }
+
+    [GeneratedRegex(@"^## [^\n]*|^```(?<language>\w+)\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex Part();
+
+    [GeneratedRegex("^chronik --config .*", RegexOptions.Multiline)]
+    private static partial Regex Start();
+
+    [GeneratedRegex(@"\b9(09\d|192|644)\b")]
+    private static partial Regex Port();
+}
