@@ -68,7 +68,7 @@ public sealed class ChronikBrokerOptions
             ("chronik.data", Path.Combine(Path.GetTempPath(), "in-memory")), // Nothing is written to this folder.
             ("chronik.kafka.listeners", $"[\"{protocol}://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}\"]"),
             ("chronik.http", "127.0.0.1:0"),
-            ("chronik.broker.sasl.enabled.mechanisms", "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN"),
+            .. Logins(),
             .. Rights(),
             ("chronik.groups.initial-rebalance-delay", "0"),
             ("chronik.broker.offsets.topic.num.partitions", "1"),
@@ -80,6 +80,9 @@ public sealed class ChronikBrokerOptions
         // A file in memory takes its full size from the start, so the write-ahead log gets small files.
         return options with { Storage = options.Storage with { WalFileBytes = 1 << 20, WalFillAheadBytes = 0 } };
     }
+
+    private IEnumerable<(string Key, string Value)> Logins() =>
+        Users.Count == 0 ? [] : [("chronik.broker.sasl.enabled.mechanisms", "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN")];
 
     private IEnumerable<(string Key, string Value)> Rights() => SuperUsers.Count == 0 ? [] :
     [

@@ -1,3 +1,7 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Chronik.Gateway.Telemetry;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -126,6 +130,85 @@ public sealed class TelemetryTests
             return PushAsync(client, told);
         }
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Data_points_that_the_collector_rejects_are_logged(bool usesGrpc)
+    {
+        byte[] partial = Field(1, [0x08, 0xAC, 0x02, .. Field(2, "too old"u8.ToArray())]);
+        await using FakeCollector collector = await FakeCollector.StartAsync(usesGrpc);
+        collector.Respond = async response =>
+        {
+            await response.BodyWriter.WriteAsync(usesGrpc ? (byte[])[0, 0, 0, 0, (byte)partial.Length, .. partial] : partial);
+            if (usesGrpc) response.AppendTrailer("grpc-status", "0");
+        };
+        await using GatewayHost host = await StartAsync(collector, usesGrpc: usesGrpc);
+        using KafkaClient client = await host.ConnectAsync();
+        Assert.Equal(KafkaError.None, await PushAsync(client, await client.CallAsync(new GetTelemetrySubscriptionsRequest(), 0)));
+        await Eventually.TrueAsync(() => host.Log.Has("it rejected 300 data points: 'too old'"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_collector_gets_the_pause_that_it_asks_for(bool usesGrpc)
+    {
+        byte[] retry = [.. Field(1, "type.googleapis.com/google.rpc.RetryInfo"u8.ToArray()), .. Field(2, Field(1, [0x08, 30]))];
+        FakeTimeProvider time = new();
+        await using FakeCollector collector = await FakeCollector.StartAsync(usesGrpc);
+        collector.Respond = response =>
+        {
+            if (usesGrpc)
+            {
+                response.Headers["grpc-status"] = "14";
+                response.Headers["grpc-status-details-bin"] = Convert.ToBase64String([0x08, 14, .. Field(3, retry)]).TrimEnd('=');
+                return Task.CompletedTask;
+            }
+
+            response.StatusCode = StatusCodes.Status429TooManyRequests;
+            response.Headers.RetryAfter = "30";
+            return Task.CompletedTask;
+        };
+        await using GatewayHost host = await StartAsync(collector, time, usesGrpc);
+        using KafkaClient client = await host.ConnectAsync();
+        Assert.Equal(KafkaError.None, await AnotherAsync());
+        await Eventually.TrueAsync(() => host.Log.Has("wants a pause of 30 s"));
+        time.Advance(TimeSpan.FromSeconds(29));
+        Assert.Equal(KafkaError.ThrottlingQuotaExceeded, await AnotherAsync());
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(KafkaError.None, await AnotherAsync());
+        await Eventually.TrueAsync(() => collector.Got.Count == 2);
+
+        async Task<KafkaError> AnotherAsync() => await PushAsync(client, await client.CallAsync(new GetTelemetrySubscriptionsRequest(), 0));
+    }
+
+    [Fact]
+    public async Task A_collector_may_have_a_path_and_an_authority_of_its_own_and_demand_a_certificate()
+    {
+        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        CertificateRequest request = new("CN=collector", key, HashAlgorithmName.SHA256);
+        SubjectAlternativeNameBuilder names = new();
+        names.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
+        using X509Certificate2 signed = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        using X509Certificate2 certificate = X509CertificateLoader.LoadPkcs12(signed.Export(X509ContentType.Pkcs12), password: null);
+        await using FakeCollector collector = await FakeCollector.StartAsync(certificate: certificate);
+        ClientMetricsSettings settings = new(new Uri($"https://127.0.0.1:{collector.Address.Port}/in"), UsesGrpc: false, [])
+        {
+            HasPath = true,
+            Authorities = [certificate],
+            Certificate = SslStreamCertificateContext.Create(certificate, null, offline: true),
+        };
+        await using GatewayHost host = await GatewayHost.StartAsync(settings: new GatewaySettings { ClientMetrics = settings });
+        using KafkaClient client = await host.ConnectAsync();
+        Assert.Equal(KafkaError.None, await PushAsync(client, await client.CallAsync(new GetTelemetrySubscriptionsRequest(), 0)));
+        await Eventually.TrueAsync(() => !collector.Got.IsEmpty || host.Log.Has("does not take them"));
+        Assert.Equal("/in", Assert.Single(collector.Got).Path);
+    }
+
+    /// <summary>A short text or message in protobuf.</summary>
+    private static byte[] Field(int number, byte[] content) => [(byte)((number << 3) | 2), (byte)content.Length, .. content];
 
     private static Task<GatewayHost> StartAsync(FakeCollector collector, TimeProvider? time = null, bool usesGrpc = false)
     {

@@ -281,9 +281,9 @@ public sealed class OptionsTests : IDisposable
     [InlineData("chronik.broker.num.partitions=0")]
     [InlineData("chronik.broker.log.retention.ms=week")]
     [InlineData("chronik.broker.log.retention.hours=0")]
-    [InlineData("chronik.broker.log.retention.check.interval.ms=4")]
+    [InlineData("chronik.broker.log.retention.check.interval.ms=-4")]
     [InlineData("chronik.broker.durability=maybe")]
-    [InlineData("chronik.broker.node.id=4")]
+    [InlineData("chronik.broker.node.id=four")]
     [InlineData("chronik.data=")]
     public void An_invalid_value_is_named_with_its_key(string pair)
     {

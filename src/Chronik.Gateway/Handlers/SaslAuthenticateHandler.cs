@@ -33,7 +33,8 @@ internal sealed class SaslAuthenticateHandler(GatewayServices services)
     {
         try
         {
-            request.Complete(await login.AuthenticateAgainAsync(token).ConfigureAwait(false));
+            if (await login.AuthenticateAgainAsync(token).ConfigureAwait(false) is { } response) request.Complete(response);
+            else request.Close("the login cannot be checked now");
         }
         catch (Exception e)
         {

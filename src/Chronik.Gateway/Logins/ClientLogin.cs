@@ -101,8 +101,8 @@ internal sealed class ClientLogin
         return new SaslHandshakeResponse { ErrorCode = (short)error, Mechanisms = [.. _options.Mechanisms] };
     }
 
-    /// <summary>Answers a token of a client that logs in again.</summary>
-    public async Task<SaslAuthenticateResponse> AuthenticateAgainAsync(ReadOnlyMemory<byte> token)
+    /// <summary>Answers a token of a client that logs in again; null: the connection has to be closed without an answer.</summary>
+    public async Task<SaslAuthenticateResponse?> AuthenticateAgainAsync(ReadOnlyMemory<byte> token)
     {
         SaslAnswer answer = await Task.Run(() => Authenticate(token.Span)).ConfigureAwait(false);
         if (answer.Failure is not null) await Task.Delay(FailureDelay).ConfigureAwait(false);
@@ -120,7 +120,7 @@ internal sealed class ClientLogin
         return answer;
     }
 
-    private static SaslAuthenticateResponse ResponseOf(SaslAnswer answer) => new()
+    private static SaslAuthenticateResponse? ResponseOf(SaslAnswer answer) => answer.IsUndecided ? null : new()
     {
         ErrorCode = (short)answer.Error,
         ErrorMessage = answer.Message,
@@ -153,7 +153,8 @@ internal sealed class ClientLogin
 
         KafkaReader reader = new(frame, Services.Limits.MaxRequestElements);
         RequestHeader header = RequestDecoder.ReadHeader(ref reader);
-        (IResponseMessage response, short responseVersion) = Answer((ApiKey)key, version, ref reader);
+        (IResponseMessage? response, short responseVersion) = Answer((ApiKey)key, version, ref reader);
+        if (response is null) return null;
         int begin = writer.BeginFrame();
         new ResponseHeader { CorrelationId = header.CorrelationId }
             .Write(writer, ApiCatalog.Get((ApiKey)key).ResponseHeaderVersion(version));
@@ -162,7 +163,7 @@ internal sealed class ClientLogin
         return writer.ToArray();
     }
 
-    private (IResponseMessage Response, short Version) Answer(ApiKey key, short version, ref KafkaReader reader)
+    private (IResponseMessage? Response, short Version) Answer(ApiKey key, short version, ref KafkaReader reader)
     {
         if (key == ApiKey.ApiVersions)
         {

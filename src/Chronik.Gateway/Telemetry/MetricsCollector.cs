@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Cryptography.X509Certificates;
 using Chronik.Protocol.Compression;
 using Microsoft.Extensions.Logging;
 
@@ -17,9 +18,8 @@ internal sealed record ClientReport(Guid Instance, string ClientId, CompressionT
 /// </summary>
 internal sealed class MetricsCollector
 {
-    private const int GrpcPrefixBytes = 5;
+    private const int AnswerBytesMax = 1 << 20;
     private const int ConnectionsMax = 4;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
     private readonly ClientMetricsSettings _settings;
@@ -29,23 +29,23 @@ internal sealed class MetricsCollector
     private readonly HttpClient _http;
     private int _waiting;
     private long _loggedAt;
+    private long _pausedUntil = long.MinValue; // A timestamp.
 
     public MetricsCollector(ClientMetricsSettings settings, ILogger log, TimeProvider time)
     {
         _settings = settings;
         _log = log;
         _time = time;
-        string path = settings.UsesGrpc ? "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export" : "/v1/metrics";
-        _address = new Uri(settings.Endpoint.AbsoluteUri.TrimEnd('/') + path);
-        _http = new HttpClient(new SocketsHttpHandler { MaxConnectionsPerServer = ConnectionsMax, AllowAutoRedirect = false })
-        {
-            Timeout = Patience,
-        };
+        _address = AddressOf(settings);
+        _http = new HttpClient(HandlerOf(settings)) { Timeout = settings.Timeout, MaxResponseContentBufferSize = AnswerBytesMax };
     }
 
-    /// <summary>Sends metrics later, and copies them before it returns. Returns false when too many are waiting.</summary>
+    /// <summary>
+    /// Sends metrics later, and copies them before it returns. Returns false when too many are waiting, or the collector wants a pause.
+    /// </summary>
     public bool TrySend(ClientReport report)
     {
+        if (_time.GetTimestamp() < Interlocked.Read(ref _pausedUntil)) return false;
         if (Interlocked.Increment(ref _waiting) > GatewayLimits.ClientMetricsWaiting)
         {
             Interlocked.Decrement(ref _waiting);
@@ -57,10 +57,32 @@ internal sealed class MetricsCollector
         return true;
     }
 
+    private static Uri AddressOf(ClientMetricsSettings settings)
+    {
+        string root = settings.Endpoint.AbsoluteUri.TrimEnd('/');
+        if (settings.UsesGrpc) return new Uri($"{root}/opentelemetry.proto.collector.metrics.v1.MetricsService/Export");
+        return settings.HasPath ? settings.Endpoint : new Uri($"{root}/v1/metrics");
+    }
+
+    private static SocketsHttpHandler HandlerOf(ClientMetricsSettings settings)
+    {
+        SocketsHttpHandler handler = new() { MaxConnectionsPerServer = ConnectionsMax, AllowAutoRedirect = false };
+        handler.SslOptions.ClientCertificateContext = settings.Certificate;
+        if (settings.Authorities is not { } authorities) return handler;
+        handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+            DisableCertificateDownloads = true,
+        };
+        handler.SslOptions.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
+        return handler;
+    }
+
     private HttpRequestMessage Prepare(ClientReport report)
     {
         bool isGzip = report.Compression == CompressionType.Gzip;
-        byte[] body = new byte[report.Data.Length + (_settings.UsesGrpc ? GrpcPrefixBytes : 0)];
+        byte[] body = new byte[report.Data.Length + (_settings.UsesGrpc ? CollectorAnswer.GrpcPrefixBytes : 0)];
         report.Data.CopyTo(body.AsMemory(body.Length - report.Data.Length));
         HttpRequestMessage request = new(HttpMethod.Post, _address) { Content = new ByteArrayContent(body) };
         if (_settings.UsesGrpc)
@@ -91,12 +113,21 @@ internal sealed class MetricsCollector
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request).ConfigureAwait(false);
-            if (!response.IsSuccessStatusCode) Complain($"it answered {(int)response.StatusCode}");
-            else if (_settings.UsesGrpc && GrpcStatus(response) is var status and not "0") Complain($"it answered gRPC status {status}");
+            byte[] body = await response.Content.ReadAsByteArrayAsync().ConfigureAwait(false);
+            DateTimeOffset now = _time.GetUtcNow();
+            (string? problem, TimeSpan pause) =
+                _settings.UsesGrpc ? CollectorAnswer.OfGrpc(response, body, now) : CollectorAnswer.OfHttp(response, body, now);
+            if (pause > TimeSpan.Zero)
+            {
+                Interlocked.Exchange(ref _pausedUntil, _time.GetTimestamp() + (long)(pause.TotalSeconds * _time.TimestampFrequency));
+                problem += $", and wants a pause of {pause.TotalSeconds:0} s";
+            }
+
+            if (problem is not null) Complain(problem);
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or IOException)
         {
-            Complain(failure is OperationCanceledException ? $"no answer within {Patience.TotalSeconds} s" : failure.Message);
+            Complain(failure is OperationCanceledException ? $"no answer within {_settings.Timeout.TotalSeconds} s" : ReasonOf(failure));
         }
         finally
         {
@@ -105,11 +136,8 @@ internal sealed class MetricsCollector
         }
     }
 
-    private static string GrpcStatus(HttpResponseMessage response) =>
-        response.TrailingHeaders.TryGetValues("grpc-status", out IEnumerable<string>? values)
-        || response.Headers.TryGetValues("grpc-status", out values)
-            ? values.First()
-            : "none";
+    /// <summary>A failed TLS handshake only says "see inner exception".</summary>
+    private static string ReasonOf(Exception failure) => failure.GetBaseException().Message;
 
     private void Complain(string reason)
     {

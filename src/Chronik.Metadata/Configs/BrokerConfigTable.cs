@@ -10,13 +10,17 @@ namespace Chronik.Metadata;
 /// </summary>
 internal static class BrokerConfigTable
 {
+    // The same rules as those of StandardAuthorizer, in earlier versions of Kafka.
+    private const string ZooKeeperAuthorizer = "kafka.security.authorizer.AclAuthorizer";
+    private const string FirstAuthorizer = "kafka.security.auth.SimpleAclAuthorizer";
+
     public static readonly ConfigKey[] Keys = [.. DefaultsOfTopics().Concat(CoarserUnits.Keys).Concat(GroupConfigTable.BrokerKeys).Concat([
         Own("advertised.listeners", ConfigType.String, "", null, "Where clients are told to connect; empty: where the broker listens."),
         Own(
             "allow.everyone.if.no.acl.found", ConfigType.Boolean, "false", null,
             "Whether every client may use resources that no ACL covers."),
         Own(
-            "authorizer.class.name", ConfigType.String, "", OneOf("", StandardAuthorizer),
+            "authorizer.class.name", ConfigType.String, "", OneOf("", StandardAuthorizer, ZooKeeperAuthorizer, FirstAuthorizer),
             "Whether clients need ACLs for what they do; empty: they do not."),
         Own("auto.create.topics.enable", ConfigType.Boolean, "true", null, "Whether a Metadata request that allows it creates topics."),
         Own("broker.id", ConfigType.Int, "0", Range(0), "This broker's id."),
@@ -90,15 +94,29 @@ internal static class BrokerConfigTable
             "How clients may log in: SCRAM-SHA-512, SCRAM-SHA-256, PLAIN or OAUTHBEARER."),
         Own("sasl.jaas.config", ConfigType.Password, "", null, "The user and the password with which brokers log in to each other."),
         Own(
-            "sasl.mechanism.inter.broker.protocol", ConfigType.String, "", OneOf("", "SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"),
-            "How brokers log in to each other; empty: with the first enabled mechanism."),
+            "sasl.mechanism.inter.broker.protocol", ConfigType.String, "",
+            OneOf("", "SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN", "OAUTHBEARER", "GSSAPI"),
+            "How brokers log in to each other, which needs SCRAM or PLAIN; empty: with the first enabled mechanism."),
+        Own(
+            "sasl.oauthbearer.clock.skew.seconds", ConfigType.Int, "30", Range(0),
+            "By how much the clocks of the issuer and of the broker may differ, in seconds."),
         Own(
             "sasl.oauthbearer.expected.audience", ConfigType.List, "", null,
             "The services that tokens may be for; each token names its own (aud)."),
         Own("sasl.oauthbearer.expected.issuer", ConfigType.String, "", null, "Who must have issued a token (iss)."),
         Own(
+            "sasl.oauthbearer.jwks.endpoint.refresh.ms", ConfigType.Long, "300000", Range(1),
+            "How often the issuer's keys are loaded, in milliseconds. A withdrawn key is accepted for so long."),
+        Own(
+            "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", ConfigType.Long, "10000", Range(1),
+            "The longest pause after a failure to load the issuer's keys, in milliseconds."),
+        Own(
+            "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", ConfigType.Long, "100", Range(1),
+            "The pause after a failure to load the issuer's keys, in milliseconds. It doubles with each further one."),
+        Own(
             "sasl.oauthbearer.jwks.endpoint.url", ConfigType.String, "", null,
             "The public keys of the issuer, a JSON Web Key Set at https:// or file:///."),
+        Own("sasl.oauthbearer.sub.claim.name", ConfigType.String, "sub", null, "The claim of a token that names the user."),
         Own(
             "ssl.client.auth", ConfigType.String, "none", OneOf("none", "requested", "required"),
             "Whether clients of TLS listeners need a certificate."),
@@ -108,7 +126,7 @@ internal static class BrokerConfigTable
             "ssl.keystore.location", ConfigType.String, "", null,
             "The file with the certificate, its chain and the private key, as PEM or PKCS#12."),
         Own("ssl.keystore.password", ConfigType.Password, "", null, "The password of a PKCS#12 file."),
-        Own("ssl.keystore.type", ConfigType.String, "", OneOf("", "PEM", "PKCS12"), "No effect. The file's content tells its type.") with
+        Own("ssl.keystore.type", ConfigType.String, "", CheckStoreType, "No effect. The file's content tells its type.") with
         {
             Effect = ConfigEffect.None,
         },
@@ -117,7 +135,7 @@ internal static class BrokerConfigTable
             "Rules that make names of users out of the names in client certificates."),
         Own("ssl.truststore.location", ConfigType.String, "", null, "The file with the authorities of client certificates."),
         Own("ssl.truststore.password", ConfigType.Password, "", null, "The password of that file."),
-        Own("ssl.truststore.type", ConfigType.String, "", OneOf("", "PEM", "PKCS12"), "No effect. The file's content tells its type.") with
+        Own("ssl.truststore.type", ConfigType.String, "", CheckStoreType, "No effect. The file's content tells its type.") with
         {
             Effect = ConfigEffect.None,
         },
@@ -153,6 +171,9 @@ internal static class BrokerConfigTable
             IsDynamic = true,
             Doc = $"Of topics that do not set {key.Name}: {key.Doc}",
         };
+
+    // Java ignores the case, and its type JKS also reads PKCS#12 files.
+    private static string? CheckStoreType(string value) => OneOf("", "PEM", "PKCS12", "JKS")(value.ToUpperInvariant());
 
     private static ConfigKey Limit(string name, string doc) =>
         Own(name, ConfigType.Long, "9223372036854775807", Range(0), doc) with { IsDynamic = true };

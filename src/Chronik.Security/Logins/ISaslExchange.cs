@@ -22,6 +22,15 @@ public sealed record SaslStep
     /// <summary>A text that the client may read; null: the same general text for every failure.</summary>
     public string? TextForClient { get; private init; }
 
+    /// <summary>True if the login failed because this node cannot check it now, so the credentials may be right.</summary>
+    public bool IsUndecided { get; private init; }
+
+    /// <summary>
+    /// The login cannot be checked now. The connection ends without an answer: clients try again after that, but give up after
+    /// SASL_AUTHENTICATION_FAILED.
+    /// </summary>
+    public static SaslStep Undecided(string failure) => new() { Failure = failure, IsUndecided = true };
+
     /// <summary>The client has to send another token.</summary>
     public static SaslStep Continue(byte[] answer) => new() { Answer = answer };
 

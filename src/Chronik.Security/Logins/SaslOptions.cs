@@ -11,8 +11,14 @@ public sealed record SaslOptions
     /// <summary>After this time a client has to log in again (<c>connections.max.reauth.ms</c>); 0: never.</summary>
     public long MaxReauthMs { get; init; }
 
+    /// <summary>The mechanisms that have another limit than <see cref="MaxReauthMs"/>.</summary>
+    public IReadOnlyDictionary<string, long> MaxReauthMsByMechanism { get; init; } = new Dictionary<string, long>();
+
     /// <summary>Makes the exchange of a mechanism that is neither SCRAM nor PLAIN; null when it is unknown.</summary>
     public Func<string, ISaslExchange?> Others { get; init; } = _ => null;
+
+    /// <summary>After this time a client of a mechanism has to log in again; 0: never.</summary>
+    public long MaxReauthMsOf(string mechanism) => MaxReauthMsByMechanism.GetValueOrDefault(mechanism, MaxReauthMs);
 
     internal ISaslExchange? Begin(string mechanism, Func<string> newNonce)
     {

@@ -6,12 +6,11 @@ using Microsoft.IdentityModel.Tokens;
 namespace Chronik.Server.Bearer;
 
 /// <summary>
-/// OAUTHBEARER (RFC 7628): the client sends a JSON Web Token, signed by an issuer that this node trusts. The user is the token's subject.
+/// OAUTHBEARER (RFC 7628): the client sends a JSON Web Token, signed by an issuer that this node trusts. One of its claims names the user.
 /// </summary>
 /// <param name="keys">The issuer's keys.</param>
-/// <param name="issuer">The only issuer that is accepted.</param>
-/// <param name="audiences">Tokens for other services are refused.</param>
-internal sealed class BearerExchange(BearerKeys keys, string issuer, string[] audiences) : ISaslExchange
+/// <param name="rules">What else a token needs.</param>
+internal sealed class BearerExchange(BearerKeys keys, BearerRules rules) : ISaslExchange
 {
     /// <summary>The name in SASL handshakes.</summary>
     public const string Name = "OAUTHBEARER";
@@ -19,8 +18,8 @@ internal sealed class BearerExchange(BearerKeys keys, string issuer, string[] au
     private const char Separator = '\u0001';
     private const string Scheme = "Bearer ";
     private const string AuthKey = "auth=";
+    private const string NoToken = "the token is no JSON Web Token";
 
-    private static readonly TimeSpan ClockSkew = TimeSpan.FromSeconds(30);
     private static readonly JsonWebTokenHandler Handler = new();
 
     /// <summary>No shared secrets: the keys are public.</summary>
@@ -35,31 +34,47 @@ internal sealed class BearerExchange(BearerKeys keys, string issuer, string[] au
         string[] header = parts[0].Split(',');
         if (header is not ["n", _, ""] || auth?.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) != true)
             return SaslStep.Fail("the first OAUTHBEARER message is invalid");
-        return Check(auth[Scheme.Length..].Trim(), header[1]);
+        try
+        {
+            return Check(auth[Scheme.Length..].Trim(), header[1]);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // Anybody can send a token. The library throws many kinds of exceptions for damaged ones, some only when a claim is read.
+            return SaslStep.Fail($"{NoToken} ({e.GetType().Name})");
+        }
     }
 
     private SaslStep Check(string text, string authorizationId)
     {
-        if (!Handler.CanReadToken(text)) return SaslStep.Fail("the token is no JSON Web Token");
+        if (!Handler.CanReadToken(text)) return SaslStep.Fail(NoToken);
         JsonWebToken token = new(text);
+        BearerKeys.Loaded known = keys.For(token.Kid ?? "");
         TokenValidationParameters wanted = new()
         {
-            ValidIssuer = issuer,
-            ValidAudiences = audiences,
+            ValidIssuer = rules.Issuer,
+            ValidAudiences = rules.Audiences,
             ValidAlgorithms = Algorithms,
-            IssuerSigningKeys = keys.For(token.Kid ?? ""),
-            ClockSkew = ClockSkew,
+            IssuerSigningKeys = known.Keys,
+            ClockSkew = rules.ClockSkew,
             RequireExpirationTime = true,
             RequireSignedTokens = true,
         };
         TokenValidationResult result = Handler.ValidateTokenAsync(token, wanted).GetAwaiter().GetResult();
-        if (!result.IsValid) return SaslStep.Fail(WhyInvalid(result.Exception));
-        if (string.IsNullOrEmpty(token.Subject)) return SaslStep.Fail("the token has no subject (sub)");
+        if (!result.IsValid)
+        {
+            bool lacksKey = !known.Keys.Any(key => key.KeyId == token.Kid);
+            return lacksKey && known.Problem is { } problem ? SaslStep.Undecided(problem) : SaslStep.Fail(WhyInvalid(result.Exception));
+        }
+
+        // As a text, a list or an object would give many users the same name.
+        token.TryGetPayloadValue(rules.NameClaim, out object? claim);
+        if (claim is not string user || user.Length == 0) return SaslStep.Fail($"the token has no subject ({rules.NameClaim})");
         if (token.IssuedAt == DateTime.MinValue) return SaslStep.Fail("the token has no time of issue (iat)");
-        if (authorizationId.Length > 0 && authorizationId != $"a={token.Subject}")
+        if (authorizationId.Length > 0 && authorizationId != $"a={user}")
             return SaslStep.Fail("the client wants to act as another user than the token names");
         long expires = new DateTimeOffset(token.ValidTo, TimeSpan.Zero).ToUnixTimeMilliseconds();
-        return SaslStep.Complete([], new SaslIdentity(Principal.OfUser(token.Subject), expires));
+        return SaslStep.Complete([], new SaslIdentity(Principal.OfUser(user), expires));
     }
 
     /// <summary>The exceptions have parts of the token in their texts.</summary>
@@ -68,10 +83,10 @@ internal sealed class BearerExchange(BearerKeys keys, string issuer, string[] au
         SecurityTokenExpiredException => "the token has expired",
         SecurityTokenNotYetValidException => "the token is not valid yet",
         SecurityTokenNoExpirationException => "the token has no time of expiry (exp)",
-        SecurityTokenInvalidAudienceException => $"the token is not for {string.Join(" or ", audiences)} (aud)",
-        SecurityTokenInvalidIssuerException => $"the token is not from {issuer} (iss)",
+        SecurityTokenInvalidAudienceException => $"the token is not for {string.Join(" or ", rules.Audiences)} (aud)",
+        SecurityTokenInvalidIssuerException => $"the token is not from {rules.Issuer} (iss)",
         SecurityTokenInvalidAlgorithmException => "the token is signed with an algorithm that is not allowed",
-        SecurityTokenSignatureKeyNotFoundException => keys.Problem ?? "the token is signed with an unknown key",
+        SecurityTokenSignatureKeyNotFoundException => "the token is signed with an unknown key",
         SecurityTokenInvalidSignatureException => "the token has no valid signature",
         _ => $"the token is invalid ({failure?.GetType().Name})",
     };

@@ -1,10 +1,11 @@
+using Chronik.Server.Logging;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Chronik.Server.Bearer;
 
 /// <summary>
-/// The public keys of an issuer of tokens, from a file or a web server. They are loaded when a login needs them, again after an hour, and
-/// when a token names a new one. Thread-safe.
+/// The public keys of an issuer of tokens, from a file or a web server. They are loaded at the start, on a timer, and when a token names a
+/// new one. A failed attempt keeps the former keys. Thread-safe.
 /// </summary>
 /// <param name="location">A JSON Web Key Set: file, https, or http on this machine.</param>
 /// <param name="time">The clock.</param>
@@ -12,45 +13,79 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
 {
     private const int BytesMax = 1 << 20;
 
-    private static readonly TimeSpan RefreshInterval = TimeSpan.FromHours(1);
-
     /// <summary>Clients can invent names of keys, and must not make this node ask for each of them.</summary>
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan UnknownKeyInterval = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false })
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+    private static readonly HttpClient Http = new(new SocketsHttpHandler
     {
-        Timeout = Patience,
+        AllowAutoRedirect = false,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(1), // The issuer's address may change.
+    })
+    {
+        Timeout = RequestTimeout,
         MaxResponseContentBufferSize = BytesMax,
     };
 
     private readonly Lock _lock = new();
-    private volatile IReadOnlyList<SecurityKey> _keys = [];
+    private volatile Loaded _loaded = new([], null);
     private Task _loading = Task.CompletedTask;
-    private long? _triedAt;
+    private long? _unknownKeyAt;
 
-    /// <summary>Why the keys could not be loaded the last time; null when they were.</summary>
-    public string? Problem { get; private set; }
+    /// <summary>The time between two loads. A key that the issuer has withdrawn is accepted for so long.</summary>
+    public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>All keys. Waits a few seconds for new ones if a key is not known.</summary>
-    public IReadOnlyList<SecurityKey> For(string keyId)
+    /// <summary>The pause after a failure. It doubles with each further one.</summary>
+    public TimeSpan FirstBackoff { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The longest pause after a failure.</summary>
+    public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Loads the keys now and then again, until the node stops. Logs when failures begin and end.</summary>
+    public async Task RefreshAsync(ILogger log, CancellationToken stopping)
     {
+        TimeSpan? backoff = null;
+        while (!stopping.IsCancellationRequested)
+        {
+            await Load().ConfigureAwait(false);
+            if (stopping.IsCancellationRequested) return;
+            Loaded loaded = _loaded;
+            if (loaded.Problem is null && backoff is not null) log.Say(LogLevel.Information, $"the keys of {location} are loaded");
+            if (loaded.Problem is not null && backoff is null)
+            {
+                string meanwhile = loaded.Keys.Count > 0 ? "the former keys stay" : "no client can log in with a token";
+                log.Say(LogLevel.Warning, $"{loaded.Problem}; this node tries again, and {meanwhile} until then");
+            }
+
+            backoff = loaded.Problem is null ? null : Shorter(2 * backoff ?? FirstBackoff, MaxBackoff);
+            await Task.Delay(backoff ?? RefreshInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    }
+
+    /// <summary>All keys. Waits a few seconds for new ones if a key is not known, unless the issuer is known to fail.</summary>
+    public Loaded For(string keyId)
+    {
+        Loaded before = _loaded;
+        if (before.Keys.Any(key => key.KeyId == keyId)) return before;
         Task loading;
         lock (_lock)
         {
-            bool isKnown = _keys.Any(key => key.KeyId == keyId);
-            if (_triedAt is not { } at || time.GetElapsedTime(at) > (isKnown ? RefreshInterval : RetryInterval))
-            {
-                _triedAt = time.GetTimestamp();
-                _loading = Task.Run(LoadAsync);
-            }
-
-            if (isKnown) return _keys;
-            loading = _loading;
+            bool mayAsk = _unknownKeyAt is not { } at || time.GetElapsedTime(at) > UnknownKeyInterval;
+            if (mayAsk) _unknownKeyAt = time.GetTimestamp();
+            loading = mayAsk ? Load() : _loading;
         }
 
-        loading.Wait(Patience);
-        return _keys;
+        // Each waiting login holds a thread.
+        bool isDone = loading.Wait(before.Problem is null ? RequestTimeout : TimeSpan.Zero);
+        Loaded now = _loaded;
+        return isDone ? now : now with { Problem = now.Problem ?? $"{location} has not answered yet" };
+    }
+
+    private Task Load()
+    {
+        lock (_lock) return _loading = _loading.IsCompleted ? Task.Run(LoadAsync) : _loading;
     }
 
     private async Task LoadAsync()
@@ -60,13 +95,19 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
             string text = location.IsFile
                 ? await File.ReadAllTextAsync(location.LocalPath).ConfigureAwait(false)
                 : await Http.GetStringAsync(location).ConfigureAwait(false);
-            _keys = [.. new JsonWebKeySet(text).GetSigningKeys()];
-            Problem = null;
+
+            // The library makes an empty set of any JSON object, such as an error message with status 200.
+            IReadOnlyList<SecurityKey> keys = [.. new JsonWebKeySet(text).GetSigningKeys()];
+            _loaded = keys.Count > 0 ? new Loaded(keys, null) : _loaded with { Problem = $"{location} has no keys for signatures" };
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or HttpRequestException or OperationCanceledException
-            or ArgumentException)
+        catch (Exception e)
         {
-            Problem = $"{location} cannot be read: {e.Message.ReplaceLineEndings(" ")}";
+            // The library does not say what it throws for a damaged set, and no failure may end the timer.
+            _loaded = _loaded with { Problem = $"{location} cannot be read: {e.Message.ReplaceLineEndings(" ")}" };
         }
     }
+
+    /// <param name="Keys">The keys of the last successful attempt.</param>
+    /// <param name="Problem">Why they may be incomplete; null if the last attempt was successful.</param>
+    internal sealed record Loaded(IReadOnlyList<SecurityKey> Keys, string? Problem);
 }

@@ -1,5 +1,4 @@
 using Chronik.Gateway.Access;
-using Chronik.Metadata;
 using Chronik.Security;
 
 namespace Chronik.Server.Configuration;
@@ -13,16 +12,26 @@ internal sealed class AccessReader(ConfigurationLayers layers)
     private const string UnprotectedKey = $"{ConfigurationLayers.BrokerSection}.allow.everyone.if.no.acl.found";
 
     /// <exception cref="ChronikStartException">A value is wrong, or the keys contradict each other.</exception>
-    public AccessSettings Read() => new()
+    public AccessSettings Read()
     {
-        Mode = Mode(),
-        SuperUsers = SuperUsers(),
-        AllowsUnprotected = bool.TryParse(layers.Find(UnprotectedKey)?.Text, out bool isOn) && isOn,
-    };
+        AccessSettings access = new()
+        {
+            Mode = Mode(),
+            SuperUsers = SuperUsers(),
+            AllowsUnprotected = bool.TryParse(layers.Find(UnprotectedKey)?.Text, out bool isOn) && isOn,
+        };
+        if (access.Mode == AccessMode.Log && IsSet(ClassKey)) layers.Warnings.NoEffect(ClassKey, $"{Key} = log refuses nothing");
+        if (access.Mode != AccessMode.Off) return access;
+        foreach (string key in (string[])[SuperUsersKey, UnprotectedKey])
+            if (IsSet(key)) layers.Warnings.NoEffect(key, $"every client may do everything without {Key} = on");
+        return access;
+    }
+
+    private bool IsSet(string key) => !string.IsNullOrWhiteSpace(layers.Find(key)?.Text);
 
     private AccessMode Mode()
     {
-        bool hasClass = layers.Find(ClassKey)?.Text == BrokerConfigs.StandardAuthorizer;
+        bool hasClass = IsSet(ClassKey); // A class that is not Kafka's own is refused with the other configs of the broker.
         if (layers.Get(Key).IsDefault) return hasClass ? AccessMode.On : AccessMode.Off;
         return layers.Get(Key).Text switch
         {

@@ -7,6 +7,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Server.Api;
+using Chronik.Server.Bearer;
 using Chronik.Storage;
 
 namespace Chronik.Server.Configuration;
@@ -72,6 +73,12 @@ public sealed record ChronikOptions
 
     /// <summary>The user's settings for Akka. Section: <c>akka</c>.</summary>
     public required Config Akka { get; init; }
+
+    /// <summary>One line for each group of settings that has no effect. The start logs them, and <c>--check</c> prints them.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>The keys of the issuers of tokens, which the host keeps up to date.</summary>
+    internal IReadOnlyList<BearerKeys> BearerKeys { get; init; } = [];
 
     /// <summary>Returns the defaults with some values changed, for programs that host a node.</summary>
     /// <param name="values">Full keys and their values, written as for <c>--set</c>.</param>

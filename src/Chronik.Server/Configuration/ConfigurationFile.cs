@@ -22,7 +22,14 @@ internal static class ConfigurationFile
     {
         string full = Path.GetFullPath(path);
         if (including.Contains(full)) throw new FormatException($"{path} includes itself");
-        return HoconParser.Parse(new HoconSource(TextOf(path)) { Name = path, Environment = environment, Include = Include });
+        try
+        {
+            return HoconParser.Parse(new HoconSource(TextOf(path)) { Name = path, Environment = environment, Include = Include });
+        }
+        catch (FormatException e) when (!including.IsEmpty && ServerProperties.HasName(path))
+        {
+            throw new FormatException($"an included file must be HOCON: give Kafka's file a --config of its own ({e.Message})", e);
+        }
 
         HoconObject Include(string name, bool isRequired)
         {
@@ -35,7 +42,8 @@ internal static class ConfigurationFile
         }
     }
 
-    private static string TextOf(string path)
+    /// <exception cref="FormatException">The file is no text.</exception>
+    public static string TextOf(string path)
     {
         if (Directory.Exists(path)) throw new FormatException("this is a folder; name a file");
 

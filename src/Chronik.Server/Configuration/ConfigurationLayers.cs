@@ -29,7 +29,7 @@ internal sealed class ConfigurationLayers
     private const string Hidden = "(hidden)";
 
     /// <summary>Parts of keys whose values are hidden, also when the key is misspelt.</summary>
-    private static readonly string[] Secrets = ["pas", "secret", "jaas"];
+    private static readonly string[] Secrets = ["pas", "secret", "jaas", "store.key", "store.cert", "master", "user_"];
 
     /// <summary>Keys below this section are Kafka's, and may contain dots.</summary>
     public const string BrokerSection = "chronik.broker";
@@ -61,6 +61,9 @@ internal sealed class ConfigurationLayers
     {
         public bool IsDefault => Place == ReferenceName;
 
+        /// <summary>True if the user has set the key under Kafka's name for it.</summary>
+        public bool IsByAlias { get; init; }
+
         /// <summary>The value as the user wrote it, on one line.</summary>
         public string Text => Value.List is { } items ? $"[{string.Join(", ", items.Select(v => v.Text))}]" : Value.Text ?? "null";
     }
@@ -71,11 +74,26 @@ internal sealed class ConfigurationLayers
     /// <summary>Included files that do not exist.</summary>
     public List<string> MissingFiles { get; } = [];
 
+    /// <summary>What the readers have to say about keys that they accept.</summary>
+    public ConfigurationWarnings Warnings { get; } = new();
+
+    /// <summary>Adds a HOCON file, or the server.properties of a Kafka broker.</summary>
     public void AddFile(string path)
     {
         try
         {
-            Add(ConfigurationFile.Read(path.StartsWith('~') ? UserPath.Full(path) : path, _environment, MissingFiles), path);
+            string file = path.StartsWith('~') ? UserPath.Full(path) : path;
+            if (!ServerProperties.IsOne(file, _environment))
+            {
+                Add(ConfigurationFile.Read(file, _environment, MissingFiles), path);
+                return;
+            }
+
+            foreach ((string name, string value) in ServerProperties.Read(file))
+            {
+                if (ServerProperties.IsOurs(name)) AddOption(path, name, value);
+                else Set($"{BrokerSection}.{name}", new Entry(HoconValue.Of(value), path));
+            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or ConfigurationException)
         {
@@ -167,6 +185,19 @@ internal sealed class ConfigurationLayers
         }
     }
 
+    private void Set(string key, Entry entry)
+    {
+        if (KafkaAliases.Find(key) is not { } alias)
+        {
+            _values[key] = entry;
+            return;
+        }
+
+        if (entry.Text == alias.Unset || (alias.IsFallback && Find(alias.Key) is { IsDefault: false })) return;
+        HoconValue value = alias.Unit is null ? entry.Value : HoconValue.Of($"{entry.Text} {alias.Unit}");
+        _values[alias.Key] = new Entry(value, $"{entry.Place}: {key}") { IsByAlias = true };
+    }
+
     private void Flatten(HoconValue value, string path, string place)
     {
         // HOCON keeps either a.b or a.b.c. These are two keys of Kafka's, so both count. A null clears what is above it.
@@ -181,7 +212,7 @@ internal sealed class ConfigurationLayers
                     $"{entry.Place}: {path} = null: null is no value; for the default leave the key out, for an empty text write \"\"");
             }
 
-            _values[path] = entry;
+            Set(path, entry);
             return;
         }
 

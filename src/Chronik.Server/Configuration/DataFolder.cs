@@ -1,11 +1,28 @@
 namespace Chronik.Server.Configuration;
 
-/// <summary>Prevents a broker from starting with an empty folder when an earlier version left its data in another one.</summary>
+/// <summary>Keeps a broker from starting in the wrong folder: in Kafka's, or in an empty one while its data is in another.</summary>
 internal static class DataFolder
 {
     // Every data folder has this file from the beginning.
     private const string Identity = "chronik.properties";
+    private const string KafkasIdentity = "meta.properties";
     private const string Project = "Chronik.Server.csproj";
+
+    /// <summary>The folder as the user named it. Kafka's log.dirs may name several.</summary>
+    /// <exception cref="ChronikStartException">None is named, or log.dirs still names the folder of a Kafka broker.</exception>
+    public static string Read(ConfigurationLayers layers)
+    {
+        const string Key = "chronik.data";
+        ConfigurationLayers.Entry entry = layers.Get(Key);
+        string?[] folders = entry.IsByAlias ? [.. ListText.Items(entry.Text)] : [entry.Value.Text];
+        if (folders is not [{ } folder, ..] || string.IsNullOrWhiteSpace(folder)) throw layers.Wrong(Key, "must be a folder");
+        if (folders.Length > 1) layers.Warnings.Add("log.dirs names several folders, of which this broker uses only the first");
+
+        // Kafka does not start beside folders that it does not know, so there would be no way back.
+        if (entry.IsByAlias && File.Exists(Path.Combine(folder, KafkasIdentity)) && !HasData(folder))
+            throw layers.Wrong(Key, "is the folder of a Kafka broker, whose files this one cannot read: name another with --data DIR");
+        return folder;
+    }
 
     /// <summary>
     /// Finds a folder with data that a relative path meant in earlier versions. They took ~ for the name of a folder, and <c>dotnet run</c>

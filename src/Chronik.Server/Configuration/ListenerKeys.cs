@@ -1,40 +1,50 @@
-using System.Text.RegularExpressions;
+using System.Globalization;
+using Chronik.Metadata;
 
 namespace Chronik.Server.Configuration;
 
-/// <summary>Finds those of Kafka's keys that a listener may have alone: listener.name.NAME.KEY takes precedence over KEY.</summary>
-internal sealed partial class ListenerKeys(ConfigurationLayers layers)
+/// <summary>
+/// Finds the value of one of Kafka's keys for a listener: a key with the listener's name takes precedence, and one with the mechanism's
+/// name over that. Remembers which keys were found, because the others have no effect (<see cref="IneffectiveKeys"/>).
+/// </summary>
+/// <param name="said">The keys that the user has set.</param>
+internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> said)
 {
-    private const string Prefix = "listener.name.";
+    private readonly HashSet<BrokerKey> _used = [];
 
-    /// <summary>How the keys begin that a listener may have alone.</summary>
-    private static readonly string[] Beginnings = [".ssl.", ".sasl.", ".connections."];
-
-    /// <summary>Takes listener.name.NAME.KEY apart; null for any other broker key.</summary>
-    public static (string Port, string Key)? Split(string name)
-    {
-        if (!name.StartsWith(Prefix, StringComparison.Ordinal)) return null;
-        int end = Beginnings.Select(part => name.IndexOf(part, StringComparison.Ordinal)).Where(at => at > Prefix.Length)
-            .DefaultIfEmpty(-1).Min();
-        if (end < 0) return null;
-
-        // Kafka has the name of the mechanism in some keys: listener.name.nodes.scram-sha-512.sasl.jaas.config.
-        string port = name[Prefix.Length..end];
-        return (Mechanism().Replace(port, "").ToUpperInvariant(), name[(end + 1)..]);
-    }
-
-    [GeneratedRegex(@"\.(?:scram-sha-256|scram-sha-512|plain)$")]
-    private static partial Regex Mechanism();
+    /// <summary>The keys that no <see cref="Find"/> has returned.</summary>
+    public IEnumerable<BrokerKey> Unused => said.Where(key => !_used.Contains(key));
 
     /// <summary>The full name of a key that a listener has alone.</summary>
     public static string OwnKey(string port, string name) =>
-        $"{ConfigurationLayers.BrokerSection}.{Prefix}{port.ToLowerInvariant()}.{name}";
+        $"{ConfigurationLayers.BrokerSection}.{BrokerKey.ListenerPrefix}{port.ToLowerInvariant()}.{name}";
 
-    /// <summary>The value for a listener with the key that has it; null when neither key is set.</summary>
-    public (string Key, string Text)? Find(string port, string name)
+    /// <summary>The key that holds for a listener; null when none is set. The caller must put its value into effect.</summary>
+    /// <param name="port">The listener's name; null for a setting of the whole broker.</param>
+    /// <param name="name">Kafka's name of the setting.</param>
+    /// <param name="mechanism">The SASL mechanism, for a setting that each may have alone.</param>
+    public BrokerKey? Find(string? port, string name, string? mechanism = null)
     {
-        foreach (string key in (string[])[OwnKey(port, name), $"{ConfigurationLayers.BrokerSection}.{name}"])
-            if (layers.Find(key)?.Text is { Length: > 0 } text) return (key, text);
-        return null;
+        BrokerKey? key = Peek(port, name, mechanism);
+        if (key is not null) _used.Add(key);
+        return key;
+    }
+
+    /// <summary>As <see cref="Find"/>, for a value that may remain without effect.</summary>
+    public BrokerKey? Peek(string? port, string name, string? mechanism = null) => said
+        .Where(key => key.Name == name && key.Text.Length > 0)
+        .Where(key => key.Listener is null || key.Listener == port)
+        .Where(key => key.Mechanism is null || key.Mechanism == mechanism)
+        .OrderBy(key => (key.Mechanism is null, key.Listener is null, key.Full.Any(char.IsUpper))) // Kafka reads only lower case.
+        .FirstOrDefault();
+
+    /// <summary>As <see cref="Find"/>, for a number with a default.</summary>
+    /// <exception cref="ChronikStartException">The value is no number.</exception>
+    public long Number(string? port, string name, string? mechanism = null)
+    {
+        if (Find(port, name, mechanism) is not { } key) return long.Parse(BrokerConfigs.Find(name)!.Default, CultureInfo.InvariantCulture);
+        return long.TryParse(key.Text, NumberStyles.Integer, CultureInfo.InvariantCulture, out long number) && number >= 0
+            ? number
+            : throw new ChronikStartException($"{key.Full} = {key.Text}: must be a whole number from 0");
     }
 }

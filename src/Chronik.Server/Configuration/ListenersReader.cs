@@ -9,7 +9,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     private const string Key = "chronik.kafka.listeners";
     private const string AdvertiseKey = "chronik.kafka.advertise";
     private const string MapName = "listener.security.protocol.map";
-    private const string InterBrokerName = "inter.broker.listener.name";
+    private const string InterBrokerKey = $"{ConfigurationLayers.BrokerSection}.inter.broker.listener.name";
 
     /// <summary>The listener's name where none is given. http:// is what people copy from a browser.</summary>
     private static readonly string[] Unnamed = ["", "HTTP"];
@@ -22,27 +22,41 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         ["SASL_SSL"] = ListenerProtocol.SaslSsl,
     };
 
+    private string InterBroker => layers.Find(InterBrokerKey)?.Text.ToUpperInvariant() ?? ListenerInfo.PlaintextName;
+
+    /// <summary>The listeners of Kafka's controllers. They are not opened: here they would serve clients, often without a login.</summary>
+    public static string[] ControllerNames(ConfigurationLayers layers) =>
+        ListText.Items(layers.Find($"{ConfigurationLayers.BrokerSection}.controller.listener.names")?.Text.ToUpperInvariant());
+
     /// <summary>Where to listen, with the address that clients of each listener are told; at least one.</summary>
+    /// <param name="nodesNeedCertificates">True with chronik.cluster.tls = require.</param>
     /// <exception cref="ChronikStartException">An address, a name or a protocol is wrong.</exception>
-    public IReadOnlyList<Listener> Read()
+    public IReadOnlyList<Listener> Read(bool nodesNeedCertificates)
     {
         Dictionary<string, ListenerProtocol> protocols = ReadProtocols();
         List<Listener> listeners = [];
         foreach (string text in TextsOf(Key))
         {
             (string name, string address) = Split(text);
+            if (ControllerNames(layers).Contains(name))
+            {
+                layers.Warnings.Add($"the listener {name} is for Kafka's controllers, and is not opened; nodes meet at --akka HOST:PORT");
+                continue;
+            }
+
             if (!protocols.TryGetValue(name, out ListenerProtocol protocol))
                 throw layers.Wrong(Key, $"{name} is no protocol; say which one it has, as {ConfigurationLayers.BrokerSection}.{MapName} = "
                     + $"\"{name}:SSL\"");
             if (name != ListenerInfo.PlaintextName && listeners.Exists(other => other.Info.Name == name))
                 throw layers.Wrong(Key, $"{name} is there twice; give each listener a name of its own");
             ListenerInfo info = new(name, protocol);
-            TlsSettings? settings = info.HasTls ? tls.Read(name, $"{Key} = {text}") : null;
-            listeners.Add(logins.Read(addresses.Listener(Key, address) with { Info = info, Tls = settings }));
+            TlsSettings? settings = info.HasTls ? tls.Read(name, $"{Key} = {text}", name == InterBroker) : null;
+            listeners.Add(addresses.Listener(Key, address) with { Info = info, Tls = settings });
         }
 
         if (listeners.Count == 0) throw layers.Wrong(Key, "must be a list of HOST:PORT or NAME://HOST:PORT with at least one");
-        return Advertise(listeners);
+        if (nodesNeedCertificates) ReserveForNodes(listeners);
+        return Advertise(listeners.ConvertAll(logins.Read));
     }
 
     /// <summary>The listener on which brokers forward requests to each other.</summary>
@@ -50,11 +64,10 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
     public string ReadInterBroker(IReadOnlyList<Listener> listeners, bool forwards)
     {
         const string ForwardKey = "chronik.gateway.forward";
-        ConfigurationLayers.Entry? said = layers.Find($"{ConfigurationLayers.BrokerSection}.{InterBrokerName}");
-        string name = said?.Text.ToUpperInvariant() ?? ListenerInfo.PlaintextName;
+        string name = InterBroker;
         Listener? listener = listeners.FirstOrDefault(one => one.Info.Name == name);
-        if (said is not null && listener is null)
-            throw layers.Wrong($"{ConfigurationLayers.BrokerSection}.{InterBrokerName}", $"is none of the names in {Key}");
+        if (listener is null && layers.Find(InterBrokerKey) is not null)
+            throw layers.Wrong(InterBrokerKey, $"is none of the names in {Key}");
         string? refusal = listener is null ? $"there is no listener {name} in {Key}"
             : listener.Tls is { Files.TrustStore: null } ? $"the listener {name} needs ssl.truststore.location, to check brokers"
             : null;
@@ -66,6 +79,19 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         int end = text.IndexOf("://", StringComparison.Ordinal);
         string name = end < 0 ? string.Empty : text[..end].ToUpperInvariant();
         return (Unnamed.Contains(name) ? ListenerInfo.PlaintextName : name, end < 0 ? text : text[(end + 3)..].TrimEnd('/'));
+    }
+
+    /// <summary>
+    /// Demands certificates on a listener that is for nodes alone, where it would be a way around the clients' logins or certificates. A
+    /// trust store of its own marks it as such: a listener that shares the clients' settings may well have clients without a certificate.
+    /// </summary>
+    private void ReserveForNodes(List<Listener> listeners)
+    {
+        int at = listeners.FindIndex(listener => listener.Info.Name == InterBroker);
+        if (at < 0 || listeners[at] is not { Tls: { } settings, Info.HasLogin: false } nodes) return;
+        bool isWayAround = listeners.Exists(other => other.Info.HasLogin || other.Tls is { Clients: ClientCertificates.Required });
+        if (isWayAround && tls.HasOnlyOwnAuthorities(InterBroker))
+            listeners[at] = nodes with { Tls = settings with { Clients = ClientCertificates.Required } };
     }
 
     /// <summary>A list, or a text with commas as Kafka writes it.</summary>
@@ -98,7 +124,11 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         foreach (string text in TextsOf(AdvertiseKey))
         {
             (string name, string address) = Split(text);
+            if (ControllerNames(layers).Contains(name)) continue;
             (string host, int port) = addresses.HostAndPort(AdvertiseKey, address, 1);
+
+            // Kafka's way to say "this machine". Here each client is then told the address that it used.
+            if (host.Length == 0 && listeners.Exists(listener => listener.Info.Name == name && listener.Endpoint.Port == port)) continue;
             if (host.Length == 0) throw layers.Wrong(AdvertiseKey, "must be HOST:PORT");
             if (AddressReader.IsAny(host))
                 throw layers.Wrong(AdvertiseKey, $"no client can connect to {host}; name an address of this machine");

@@ -33,13 +33,16 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
 
     public ChronikOptions Read()
     {
-        int node = Int("chronik.node-id", 0, int.MaxValue, "node.id", "broker.id");
-        string data = Text("chronik.data", "log.dirs");
-        string rack = Text("chronik.rack", "broker.rack");
+        BrokerKeysReader broker = new(layers);
+        List<BrokerKey> said = broker.Read();
+        int node = Int("chronik.node-id", 0, int.MaxValue);
+        string data = Named("chronik.data", DataFolder.Read(layers));
+        string rack = Text("chronik.rack");
         string dataCenter = Text("chronik.datacenter");
-        ListenerKeys keys = new(layers);
-        TlsReader tls = new(keys);
-        LoginReader logins = new(keys);
+        ListenerKeys keys = new(said);
+        TlsReader tls = new(keys, layers.Warnings);
+        BearerReader bearer = new(keys);
+        LoginReader logins = new(keys, bearer, layers.Warnings);
         AccessSettings access = new AccessReader(layers).Read();
         ListenersReader reader = new(layers, _addresses, tls, logins);
         IReadOnlyList<Listener> listeners = Listeners(reader);
@@ -51,7 +54,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         ChronikOptions options = new()
         {
             NodeId = new NodeId(node),
-            Data = !string.IsNullOrWhiteSpace(data) ? data : throw Wrong("chronik.data", "must be a folder"),
+            Data = data,
             Kafka = listeners,
             Http = Http(tls, logins),
             HttpHosts = HttpHosts(),
@@ -84,22 +87,25 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 PartitionInflightBytes = Size("chronik.limits.partition-inflight-bytes", MiB),
                 PartitionProducers = Int("chronik.limits.partition-producers", 1, int.MaxValue),
                 ReadIndexTimeout = Duration("chronik.follower-read.read-index-timeout"),
-                ProducerExpiration = Duration("chronik.producer-expiration", "producer.id.expiration.ms"),
-                RetentionCheckInterval = Duration("chronik.retention-check-interval", "log.retention.check.interval.ms"),
+                ProducerExpiration = Duration("chronik.producer-expiration"),
+                RetentionCheckInterval = Duration("chronik.retention-check-interval"),
                 SnapshotRate = Size("chronik.snapshot.rate", 0),
                 CompactionMemory = Size("chronik.compaction.memory", MiB),
                 CompactionRate = Size("chronik.compaction.rate", 0),
             },
             Groups = Groups(isAlone: cluster is null),
-            Broker = Broker(store is not null, [TlsReader.HttpName, .. listeners.Select(listener => listener.Info.Name)]),
+            Broker = Broker(store is not null, broker.Check(said, [TlsReader.HttpName, .. listeners.Select(one => one.Info.Name)])),
             ObjectStore = store,
             Cluster = cluster,
             Balances = Switch("chronik.balancer.enabled"),
             ElectionTimeout = Duration("chronik.raft.election-timeout"),
             Akka = layers.Akka,
+            BearerKeys = bearer.KeySets,
         };
+        new IneffectiveKeys(layers, options).Name(said, keys.Unused);
         return options with
         {
+            Warnings = layers.Warnings.Lines,
             Partitions = options.Partitions with
             {
                 ReplicaLagMax = BrokerConfigs.OwnDuration(options.Broker, BrokerConfigs.ReplicaLagTimeMaxMs),
@@ -250,14 +256,14 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private GatewayLimits Gateway() => new()
     {
         MaxConnections = Int("chronik.gateway.max-connections", 1, int.MaxValue),
-        MaxRequestBytes = (int)Size("chronik.gateway.max-request-bytes", KiB, int.MaxValue - MiB, "socket.request.max.bytes"),
+        MaxRequestBytes = (int)Size("chronik.gateway.max-request-bytes", KiB, int.MaxValue - MiB),
         MaxRequestMemory = Size("chronik.gateway.max-request-memory", MiB),
         MaxInFlightBytesPerConnection = (int)Size("chronik.gateway.max-in-flight-bytes-per-connection", KiB, int.MaxValue),
         MaxInFlightRequestsPerConnection = Int("chronik.gateway.max-in-flight-requests-per-connection", 1, int.MaxValue),
-        MaxIdle = Duration("chronik.gateway.max-idle", "connections.max.idle.ms"),
-        MaxFetchBytes = (int)Size("chronik.gateway.max-fetch-bytes", KiB, int.MaxValue, "fetch.max.bytes"),
+        MaxIdle = Duration("chronik.gateway.max-idle"),
+        MaxFetchBytes = (int)Size("chronik.gateway.max-fetch-bytes", KiB, int.MaxValue),
         FollowerFetchWait = Duration("chronik.follower-read.max-wait"),
-        FetchSessions = Int("chronik.gateway.fetch-sessions", 0, int.MaxValue, "max.incremental.fetch.session.cache.slots"),
+        FetchSessions = Int("chronik.gateway.fetch-sessions", 0, int.MaxValue),
         AdminTimeout = Duration("chronik.gateway.admin-timeout"),
     };
 
@@ -276,16 +282,17 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
 
     private GroupLimits Groups(bool isAlone)
     {
+        const string RetentionKey = "chronik.groups.offsets-retention";
         GroupLimits limits = new()
         {
             InitialRebalanceDelayMs = InitialRebalanceDelay(isAlone),
-            SessionTimeoutMinMs = Milliseconds("chronik.groups.session-timeout-min", "group.min.session.timeout.ms"),
-            SessionTimeoutMaxMs = Milliseconds("chronik.groups.session-timeout-max", "group.max.session.timeout.ms"),
-            GroupSizeMax = Int("chronik.groups.max-size", 1, int.MaxValue, "group.max.size"),
+            SessionTimeoutMinMs = Milliseconds("chronik.groups.session-timeout-min"),
+            SessionTimeoutMaxMs = Milliseconds("chronik.groups.session-timeout-max"),
+            GroupSizeMax = Int("chronik.groups.max-size", 1, int.MaxValue),
             Memory = new GroupMemory(Size(GroupMemory.Key, MiB)),
-            OffsetsRetentionMs = (long)Duration("chronik.groups.offsets-retention", TimeSpan.FromDays(36_500)).TotalMilliseconds,
+            OffsetsRetentionMs = (long)Duration(RetentionKey, TimeSpan.FromDays(36_500)).TotalMilliseconds,
         };
-        _kafkaNames["offsets.retention.minutes"] = Number(Math.Max(1, limits.OffsetsRetentionMs / 60_000));
+        _ = Named(RetentionKey, Math.Max(1, limits.OffsetsRetentionMs / 60_000)); // Kafka counts this one in minutes.
         return limits.SessionTimeoutMinMs <= limits.SessionTimeoutMaxMs
             ? limits
             : throw Wrong("chronik.groups.session-timeout-min", "must not be above chronik.groups.session-timeout-max");
@@ -294,8 +301,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private int InitialRebalanceDelay(bool isAlone)
     {
         const string Key = "chronik.groups.initial-rebalance-delay";
-        const string KafkaName = "group.initial.rebalance.delay.ms";
-        return layers.Get(Key).Text == "auto" ? Named(isAlone ? 0 : ClusterRebalanceDelayMs, [KafkaName]) : Milliseconds(Key, KafkaName);
+        return layers.Get(Key).Text == "auto" ? Named(Key, isAlone ? 0 : ClusterRebalanceDelayMs) : Milliseconds(Key);
     }
 
     private ObjectStoreSettings? ObjectStore()
@@ -310,55 +316,15 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             : new ObjectStoreSettings(store, interval, cache);
     }
 
-    private BrokerSettings Broker(bool hasObjectStore, string[] ports)
+    private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))
     {
-        Dictionary<string, string> settings = new(_kafkaNames, StringComparer.Ordinal);
-        foreach ((string? name, ConfigurationLayers.Entry entry) in layers.SaidBelow(ConfigurationLayers.BrokerSection))
-        {
-            string key = $"{ConfigurationLayers.BrokerSection}.{name}";
-            string shown = ConfigurationLayers.Shown(key, entry);
-            if (_kafkaNames.ContainsKey(name) || name is "listeners" or "advertised.listeners")
-            {
-                throw new ChronikStartException($"{entry.Place}: {key} = {shown}: has a key of its own, see reference.conf");
-            }
-
-            (string Port, string Key)? ofListener = ListenerKeys.Split(name);
-            if (ofListener is var (port, _) && !ports.Contains(port))
-            {
-                throw new ChronikStartException(
-                    $"{entry.Place}: {key} = {shown}: there is no listener {port}, only {string.Join(", ", ports)}");
-            }
-
-            if (BrokerConfigs.Find(ofListener?.Key ?? name) is not { } known)
-            {
-                IEnumerable<string> keys = BrokerConfigs.Keys.Select(one => $"{ConfigurationLayers.BrokerSection}.{one.Name}");
-                throw new ChronikStartException(
-                    $"{entry.Place}: there is no key {key} (= {shown}){Nearest.Question(key, keys)}");
-            }
-
-            try
-            {
-                _ = new BrokerSettings([new(known.Name, entry.Text)]);
-            }
-            catch (ArgumentException e)
-            {
-                throw new ChronikStartException($"{entry.Place}: {key} = {shown}: {e.Message.ReplaceLineEndings(" ")}", e);
-            }
-
-            // The settings of single listeners are not Kafka's to describe, and passwords nobody's.
-            if (known.Name == name) settings[name] = known.Type == ConfigType.Password ? string.Empty : entry.Text;
-        }
-
-        return new BrokerSettings(settings)
-        {
-            HasObjectStore = hasObjectStore,
-            MaxPartitionsPerBroker = Int("chronik.limits.partitions-per-broker", 1, int.MaxValue),
-        };
-    }
+        HasObjectStore = hasObjectStore,
+        MaxPartitionsPerBroker = Int("chronik.limits.partitions-per-broker", 1, int.MaxValue),
+    };
 
     private IReadOnlyList<Listener> Listeners(ListenersReader reader)
     {
-        IReadOnlyList<Listener> listeners = reader.Read();
+        IReadOnlyList<Listener> listeners = reader.Read(ClusterTls() == PeerTlsMode.Require);
         _kafkaNames["listeners"] = string.Join(',', listeners.Select(listener => $"{listener.Info.Name}://{listener.Text}"));
         IEnumerable<string> advertised = listeners.Select(listener => listener.Info).Where(info => info.AdvertisedHost is not null)
             .Select(info => $"{info.Name}://{HostPortOf(info)}").Distinct();
@@ -412,16 +378,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         return Text(Key) is var format and ("text" or "json") ? format == "json" : throw Wrong(Key, "must be text or json");
     }
 
-    private string Text(string key, string? kafkaName = null)
-    {
-        string text = layers.Get(key).Value.Text ?? throw Wrong(key, "must be a text");
-        if (kafkaName is not null)
-        {
-            _kafkaNames[kafkaName] = text;
-        }
-
-        return text;
-    }
+    private string Text(string key) => Named(key, layers.Get(key).Value.Text ?? throw Wrong(key, "must be a text"));
 
     private bool Switch(string key) => layers.Get(key).Text.ToLowerInvariant() switch
     {
@@ -430,7 +387,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         _ => throw Wrong(key, "must be true or false"),
     };
 
-    private int Int(string key, int min, int max, params string[] kafkaNames)
+    private int Int(string key, int min, int max)
     {
         string text = layers.Get(key).Text;
         if (!int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int value) || value < min || value > max)
@@ -438,45 +395,36 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             throw Wrong(key, max == int.MaxValue ? $"must be a whole number from {min}" : $"must be a whole number from {min} to {max}");
         }
 
-        return Named(value, kafkaNames);
+        return Named(key, value);
     }
 
-    private long Size(string key, long min, long max = long.MaxValue, params string[] kafkaNames)
+    private long Size(string key, long min, long max = long.MaxValue)
     {
         long? value = HoconUnits.Size(layers.Get(key).Text);
         string most = max == long.MaxValue ? string.Empty : $" and at most {max}";
         return value >= min && value <= max
-            ? Named(value.Value, kafkaNames)
+            ? Named(key, value.Value)
             : throw Wrong(key, $"must be a size such as 64 MiB, at least {min}{most} bytes");
     }
 
-    private TimeSpan Duration(string key, params string[] kafkaNames) => Duration(key, TimeSpan.FromDays(24), kafkaNames);
+    private TimeSpan Duration(string key) => Duration(key, TimeSpan.FromDays(24));
 
-    private TimeSpan Duration(string key, TimeSpan most, params string[] kafkaNames)
+    private TimeSpan Duration(string key, TimeSpan most)
     {
         if (HoconUnits.Duration(layers.Get(key).Text) is not { } value || value <= TimeSpan.Zero || value > most)
             throw Wrong(key, $"must be a duration such as 500 ms, 10 s or 5 m, longer than nothing and at most {most.TotalDays:0} days");
-        _ = Named((long)value.TotalMilliseconds, kafkaNames);
+        _ = Named(key, (long)value.TotalMilliseconds);
         return value;
     }
 
-    private int Milliseconds(string key, string kafkaName) => layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms"
-        ? (int)Named(0L, [kafkaName])
-        : (int)Duration(key, kafkaName).TotalMilliseconds;
+    private int Milliseconds(string key) =>
+        layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? Named(key, 0) : (int)Duration(key).TotalMilliseconds;
 
-    private T Named<T>(T value, string[] kafkaNames)
-        where T : IFormattable
+    private T Named<T>(string key, T value)
     {
-        foreach (string name in kafkaNames)
-        {
-            _kafkaNames[name] = Number(value);
-        }
-
+        foreach (string name in KafkaAliases.NamesOf(key)) _kafkaNames[name] = string.Create(CultureInfo.InvariantCulture, $"{value}");
         return value;
     }
-
-    private static string Number<T>(T value)
-        where T : IFormattable => value.ToString(null, CultureInfo.InvariantCulture);
 
     private ChronikStartException Wrong(string key, string what) => layers.Wrong(key, what);
 }

@@ -1,43 +1,57 @@
+using System.Security.Authentication;
 using Chronik.Broker.Tls;
 
 namespace Chronik.Server.Configuration;
 
 /// <summary>Reads Kafka's ssl.* keys. A key below listener.name.NAME takes precedence for the port of that name.</summary>
-internal sealed class TlsReader(ListenerKeys keys)
+internal sealed class TlsReader(ListenerKeys keys, ConfigurationWarnings warnings)
 {
     /// <summary>The HTTP port's name in such keys.</summary>
     public const string HttpName = "HTTP";
 
+    public const string ClientsName = "ssl.client.auth";
+
     private const string KeyStoreName = "ssl.keystore.location";
     private const string TrustStoreName = "ssl.truststore.location";
-    private const string ClientsName = "ssl.client.auth";
+    private const string TrustPasswordName = "ssl.truststore.password";
 
     /// <summary>The settings of a port that uses TLS. Its files are read, to find mistakes before the node starts.</summary>
     /// <param name="port">The port's name.</param>
     /// <param name="reason">The setting that needs them, for messages.</param>
+    /// <param name="isBetweenBrokers">True if this node connects to that port of other brokers, and checks their certificates.</param>
     /// <exception cref="ChronikStartException">One is missing, or wrong.</exception>
-    public TlsSettings Read(string port, string reason)
+    public TlsSettings Read(string port, string reason, bool isBetweenBrokers = false)
     {
-        if (keys.Find(port, KeyStoreName) is not { } keyStore)
-            throw new ChronikStartException($"{reason} needs a certificate: {ConfigurationLayers.BrokerSection}.{KeyStoreName}");
-        TlsSettings settings = new()
-        {
-            Key = keyStore.Key,
-            Files = new CertificateFiles
-            {
-                KeyStore = Path(keyStore),
-                KeyStorePassword = keys.Find(port, "ssl.keystore.password")?.Text,
-                KeyPassword = keys.Find(port, "ssl.key.password")?.Text,
-                TrustStore = keys.Find(port, TrustStoreName) is { } trustStore ? Path(trustStore) : null,
-                TrustStorePassword = keys.Find(port, "ssl.truststore.password")?.Text,
-            },
-            Clients = Clients(port),
-            Protocols = TlsVersions.Choose(keys.Find(port, "ssl.enabled.protocols"), TlsVersions.OfSystem),
-        };
+        TlsSettings settings = ReadCommon(port, reason) with { Clients = Clients(port) };
+        if (isBetweenBrokers || settings.Clients != ClientCertificates.None) UseTrustStore(port);
         if (settings.Clients != ClientCertificates.None && settings.Files.TrustStore is null)
             throw new ChronikStartException(
-                $"{keys.Find(port, ClientsName)!.Value.Key} = {settings.Clients.ToString().ToLowerInvariant()} needs the authorities of "
+                $"{keys.Find(port, ClientsName)!.Full} = {settings.Clients.ToString().ToLowerInvariant()} needs the authorities of "
                 + $"client certificates: {ConfigurationLayers.BrokerSection}.{TrustStoreName}");
+        return Checked(settings);
+    }
+
+    /// <summary>
+    /// The settings of connections between nodes, which both ends need a certificate for: those of the listener on which brokers forward
+    /// requests.
+    /// </summary>
+    /// <exception cref="ChronikStartException">One is missing, or wrong.</exception>
+    public TlsSettings ReadForNodes(string port, string reason)
+    {
+        TlsSettings settings = Checked(ReadCommon(port, reason));
+        UseTrustStore(port);
+        return settings.Files.TrustStore is not null
+            ? settings with { Clients = ClientCertificates.Required }
+            : throw new ChronikStartException(
+                $"{reason} needs the authority of the nodes' certificates: {ConfigurationLayers.BrokerSection}.{TrustStoreName}");
+    }
+
+    /// <summary>Whether a port trusts authorities of its own, and has no key of its own that says whether clients need them.</summary>
+    public bool HasOnlyOwnAuthorities(string port) =>
+        keys.Peek(port, TrustStoreName)?.Listener is not null && keys.Peek(port, ClientsName)?.Listener is null;
+
+    private static TlsSettings Checked(TlsSettings settings)
+    {
         try
         {
             CertificateStore.Check(settings.Files);
@@ -49,21 +63,7 @@ internal sealed class TlsReader(ListenerKeys keys)
         }
     }
 
-    /// <summary>
-    /// The settings of connections between nodes, which both ends need a certificate for: those of the listener on which brokers forward
-    /// requests.
-    /// </summary>
-    /// <exception cref="ChronikStartException">One is missing, or wrong.</exception>
-    public TlsSettings ReadForNodes(string port, string reason) => Read(port, reason) is { Files.TrustStore: not null } settings
-        ? settings with { Clients = ClientCertificates.Required }
-        : throw new ChronikStartException(
-            $"{reason} needs the authority of the nodes' certificates: {ConfigurationLayers.BrokerSection}.{TrustStoreName}");
-
-    private ClientCertificates Clients(string port) => keys.Find(port, ClientsName) is not { } said ? ClientCertificates.None
-        : Enum.TryParse(said.Text, ignoreCase: true, out ClientCertificates clients) && !char.IsAsciiDigit(said.Text[0]) ? clients
-        : throw new ChronikStartException($"{said.Key} = {said.Text}: must be none, requested or required");
-
-    private static string Path((string Key, string Text) file)
+    private static string Path(BrokerKey file)
     {
         try
         {
@@ -71,7 +71,45 @@ internal sealed class TlsReader(ListenerKeys keys)
         }
         catch (FormatException e)
         {
-            throw new ChronikStartException($"{file.Key} = {file.Text}: {e.Message}", e);
+            throw new ChronikStartException($"{file.Full} = {file.Text}: {e.Message}", e);
         }
     }
+
+    private TlsSettings ReadCommon(string port, string reason)
+    {
+        if (keys.Find(port, KeyStoreName) is not { } keyStore)
+            throw new ChronikStartException($"{reason} needs a certificate: {ConfigurationLayers.BrokerSection}.{KeyStoreName}");
+        _ = keys.Find(port, "ssl.keystore.type"); // The file's content tells the same.
+        return new TlsSettings
+        {
+            Key = keyStore.Full,
+            Files = new CertificateFiles
+            {
+                KeyStore = Path(keyStore),
+                KeyStorePassword = keys.Find(port, "ssl.keystore.password")?.Text,
+                KeyPassword = keys.Find(port, "ssl.key.password")?.Text,
+                TrustStore = keys.Peek(port, TrustStoreName) is { } trustStore ? Path(trustStore) : null,
+                TrustStorePassword = keys.Peek(port, TrustPasswordName)?.Text,
+            },
+            Protocols = Protocols(port),
+        };
+    }
+
+    /// <summary>A trust store has an effect only where certificates of the other end are checked.</summary>
+    private void UseTrustStore(string port)
+    {
+        foreach (string name in (string[])[TrustStoreName, TrustPasswordName, "ssl.truststore.type"]) _ = keys.Find(port, name);
+    }
+
+    private SslProtocols Protocols(string port)
+    {
+        if (keys.Find(port, "ssl.enabled.protocols") is not { } said) return TlsVersions.OfSystem;
+        if (ListText.Items(said.Text).Intersect(TlsVersions.Obsolete).ToList() is { Count: > 0 } obsolete)
+            warnings.Add($"{said.Full} names {string.Join(" and ", obsolete)}, which this broker does not serve");
+        return TlsVersions.Choose((said.Full, said.Text), TlsVersions.OfSystem);
+    }
+
+    private ClientCertificates Clients(string port) => keys.Find(port, ClientsName) is not { } said ? ClientCertificates.None
+        : Enum.TryParse(said.Text, ignoreCase: true, out ClientCertificates clients) && !char.IsAsciiDigit(said.Text[0]) ? clients
+        : throw new ChronikStartException($"{said.Full} = {said.Text}: must be none, requested or required");
 }

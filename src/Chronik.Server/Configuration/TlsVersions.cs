@@ -7,6 +7,9 @@ internal static class TlsVersions
 {
     private const int FirstWindowsBuildWithTls13 = 20348; // Windows Server 2022. Windows 11 came later.
 
+    /// <summary>Kafka's default had these versions until 2.5, so many files still list them beside newer ones.</summary>
+    public static IReadOnlyList<string> Obsolete { get; } = ["TLSv1", "TLSv1.1"];
+
     /// <summary>The versions that .NET can serve here. It uses the TLS library of the system.</summary>
     public static SslProtocols OfSystem => HasTls13 ? SslProtocols.Tls12 | SslProtocols.Tls13 : SslProtocols.Tls12;
 
@@ -21,7 +24,7 @@ internal static class TlsVersions
     {
         if (setting is not (string key, string text)) return supported;
         SslProtocols wanted = SslProtocols.None;
-        foreach (string name in text.Trim('[', ']').Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        foreach (string name in ListText.Items(text).Except(Obsolete))
         {
             wanted |= name switch
             {
@@ -31,7 +34,7 @@ internal static class TlsVersions
             };
         }
 
-        if (wanted == SslProtocols.None) throw new ChronikStartException($"{key} names no version of TLS");
+        if (wanted == SslProtocols.None) throw new ChronikStartException($"{key} = {text}: must be a list of TLSv1.2 and TLSv1.3");
         if ((wanted & supported) == SslProtocols.None)
             throw new ChronikStartException($"{key} = {text}: .NET cannot serve TLSv1.3 on macOS or Windows 10; add TLSv1.2");
         return wanted & supported;

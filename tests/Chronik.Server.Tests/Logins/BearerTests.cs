@@ -1,10 +1,15 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Chronik.Gateway.Tests;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
 using Chronik.Security;
 using Chronik.Server.Bearer;
 using Chronik.Server.Configuration;
 using Confluent.Kafka;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
@@ -20,6 +25,7 @@ public sealed class BearerTests : IDisposable
     private readonly Uri _address = new($"http://localhost:{FreePort.Next()}/keys/"); // Windows lets every user listen under this name.
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private int _asked;
+    private volatile Answer? _answer; // Null: the key set.
 
     public BearerTests()
     {
@@ -93,6 +99,95 @@ public sealed class BearerTests : IDisposable
     }
 
     [Theory]
+    [InlineData("abcd.abcd.abcd")]
+    [InlineData("YWJj.YWJj.YWJj")]
+    [InlineData("e30.W10.YQ")]
+    [InlineData("a.b.c.d.e")]
+    [InlineData("eyJraWQiOltdfQ.eyJleHAiOiJzb29uIn0.YQ")] // {"kid":[]} and {"exp":"soon"}
+    public void A_damaged_token_is_refused_like_any_other(string token) =>
+        Assert.True(LogIn(token) is { Failure: not null, IsUndecided: false });
+
+    [Fact]
+    public void Kafkas_keys_choose_the_claim_of_the_name_and_the_clock_skew()
+    {
+        const string Own = "chronik.broker.listener.name.sasl_plaintext.oauthbearer.sasl.";
+        ChronikOptions options = ChronikOptions.Load(
+            ("chronik.kafka.listeners", "SASL_PLAINTEXT://127.0.0.1:0"), ("chronik.broker.sasl.enabled.mechanisms", "OAUTHBEARER"),
+            ($"{Own}oauthbearer.jwks.endpoint.url", $"{_address}"), ($"{Own}oauthbearer.expected.issuer", Issuer),
+            ($"{Own}oauthbearer.expected.audience", $"other, {Audience}"), ($"{Own}oauthbearer.sub.claim.name", "client_id"),
+            ($"{Own}oauthbearer.clock.skew.seconds", "120"), ($"{Own}oauthbearer.jwks.endpoint.refresh.ms", "7000"));
+        Assert.Empty(options.Warnings);
+        Assert.Equal(TimeSpan.FromSeconds(7), Assert.Single(options.BearerKeys).RefreshInterval);
+        Assert.Equal("User:shop", With(new() { ["sub"] = "4711", ["client_id"] = "shop" }).Identity?.Principal.Text);
+        Assert.NotNull(With(new() { ["client_id"] = "shop", ["exp"] = DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 35 }).Identity);
+        Assert.Equal("the token has no subject (client_id)", With(new() { ["sub"] = "4711" }).Failure);
+        Assert.Equal("the token has no subject (client_id)", With(new() { ["client_id"] = (string[])["a", "b"] }).Failure);
+
+        SaslStep With(Dictionary<string, object?> claims) =>
+            options.Kafka[0].Info.Login!.Others("OAUTHBEARER")!.Next(Message(Token(claims)), null!);
+    }
+
+    [Fact]
+    public async Task While_the_issuer_fails_connections_are_closed_so_that_clients_retry()
+    {
+        _answer = new Answer(503, "");
+        await using LoginHost broker = await LoginHost.StartAsync(Settings($"{_address}"));
+        await Eventually.TrueAsync(() => broker.Log.Contains("no client can log in with a token", StringComparison.Ordinal));
+        Assert.Null(await TryAsync());
+        _answer = null;
+        await Eventually.TrueAsync(() => broker.Log.Contains("are loaded", StringComparison.Ordinal));
+        Assert.Equal(KafkaError.None, await TryAsync());
+
+        async Task<KafkaError?> TryAsync()
+        {
+            using KafkaClient client = await KafkaClient.ConnectAsync(broker.Host.KafkaEndpoints[0]);
+            await client.CallAsync(new SaslHandshakeRequest { Mechanism = "OAUTHBEARER" }, 1);
+            SaslAuthenticateRequest request = new() { AuthBytes = Message(Token(new() { ["sub"] = "dave" })) };
+            try
+            {
+                return (KafkaError)(await client.CallAsync(request, 2)).ErrorCode;
+            }
+            catch (IOException)
+            {
+                return null;
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(200, """{"error":"maintenance"}""")]
+    [InlineData(200, """{"keys":[]}""")]
+    [InlineData(200, "<html>")]
+    [InlineData(503, "")]
+    public async Task An_answer_without_keys_keeps_the_former_ones_and_a_withdrawn_key_ends(int status, string text)
+    {
+        FakeTimeProvider time = new();
+        BearerKeys keys = new(_address, time);
+        BearerExchange exchange = new(keys, new BearerRules(Issuer, [Audience]));
+        byte[] message = Message(Token(new() { ["sub"] = "dave" }));
+        using CancellationTokenSource stopping = new();
+        Task refreshing = keys.RefreshAsync(NullLogger.Instance, stopping.Token);
+        Assert.NotNull(exchange.Next(message, null!).Identity);
+
+        _answer = new Answer(status, text);
+        await AfterRefreshAsync(() => keys.For("one").Problem is not null);
+        Assert.NotNull(exchange.Next(message, null!).Identity);
+
+        using ECDsa next = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        Assert.True(exchange.Next(Message(Token(new() { ["sub"] = "dave" }, next, "two")), null!).IsUndecided);
+        _answer = new Answer(200, KeySet(next, "two"));
+        await AfterRefreshAsync(() => exchange.Next(message, null!) is { Failure: not null, IsUndecided: false });
+        await stopping.CancelAsync();
+        await refreshing.WaitAsync(Eventually.Timeout);
+
+        Task AfterRefreshAsync(Func<bool> condition) => Eventually.TrueAsync(() =>
+        {
+            time.Advance(keys.RefreshInterval);
+            return condition();
+        });
+    }
+
+    [Theory]
     [InlineData("needs sasl.oauthbearer.expected.issuer", 2)]
     [InlineData("must be https://", 3, "http://keys.example/")]
     public void What_is_missing_ends_the_start(string refusal, int settings, string address = "https://keys.example/")
@@ -110,8 +205,16 @@ public sealed class BearerTests : IDisposable
         ("chronik.broker.sasl.oauthbearer.expected.audience", Audience),
     ];
 
-    private SaslStep LogIn(string token) => new BearerExchange(new BearerKeys(_address, TimeProvider.System), Issuer, [Audience])
-        .Next(Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001"), null!);
+    private static byte[] Message(string token) => Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
+
+    private static string KeySet(ECDsa signer, string id)
+    {
+        JsonWebKey key = JsonWebKeyConverter.ConvertFromECDsaSecurityKey(new ECDsaSecurityKey(signer));
+        return $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","kid":"{{id}}","x":"{{key.X}}","y":"{{key.Y}}"}]}""";
+    }
+
+    private SaslStep LogIn(string token) =>
+        new BearerExchange(new BearerKeys(_address, TimeProvider.System), new BearerRules(Issuer, [Audience])).Next(Message(token), null!);
 
     /// <summary>A token with all claims, unless one is null.</summary>
     private string Token(Dictionary<string, object?> claims, ECDsa? key = null, string id = "one")
@@ -127,16 +230,16 @@ public sealed class BearerTests : IDisposable
 
     private async Task ServeAsync()
     {
-        JsonWebKey key = JsonWebKeyConverter.ConvertFromECDsaSecurityKey(new ECDsaSecurityKey(_key) { KeyId = "one" });
-        byte[] answer = Encoding.UTF8.GetBytes(
-            $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","kid":"one","x":"{{key.X}}","y":"{{key.Y}}"}]}""");
+        Answer usual = new(200, KeySet(_key, "one"));
         try
         {
             while (true)
             {
                 HttpListenerContext context = await _server.GetContextAsync();
                 Interlocked.Increment(ref _asked);
-                await context.Response.OutputStream.WriteAsync(answer);
+                Answer answer = _answer ?? usual;
+                context.Response.StatusCode = answer.Status;
+                await context.Response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes(answer.Text));
                 context.Response.Close();
             }
         }
@@ -145,4 +248,6 @@ public sealed class BearerTests : IDisposable
             // The test is over.
         }
     }
+
+    private sealed record Answer(int Status, string Text);
 }

@@ -77,10 +77,11 @@ public sealed partial class ConfigurationReferenceTests
             You set keys in a [HOCON](https://github.com/lightbend/config/blob/main/HOCON.md) file (`--config FILE`), with
             `--set KEY=VALUE`, or with a short option such as `--data DIR` (`--help` lists them). The command line takes precedence. Keys
             below `akka` go to Akka.NET. Sizes are bytes, or for example `64 KiB`; durations for example `500 ms`, `10 s`, `5 m`.
+            `--config` also takes the [`server.properties`](migration.md#settings) of a Kafka broker.
 
             An unknown key or an invalid value ends the start with one line that names it, before anything on disk has changed.
             `chronik --check --config FILE` only checks: it exits with 0, or with 1 and that line. It does not notice that a port is in use,
-            or that the data folder belongs to another node.
+            or that the data folder belongs to another node. Both the start and the check warn of security settings that have no effect.
 
             Files are UTF-8. Values with other characters than letters, digits, spaces and `-_./` need double quotes, for example
             `http = "127.0.0.1:9644"`. `${NAME}` inserts another key or an environment variable, `${?NAME}` one that may be missing, and

@@ -1,0 +1,72 @@
+using Chronik.Metadata;
+
+namespace Chronik.Server.Configuration;
+
+/// <summary>Sorts the keys below chronik.broker: those that this broker has, those that only Kafka has, and misspelt ones.</summary>
+internal sealed class BrokerKeysReader(ConfigurationLayers layers)
+{
+    private const string Section = ConfigurationLayers.BrokerSection;
+
+    /// <summary>The keys that this broker has. The others are named in a warning.</summary>
+    /// <exception cref="ChronikStartException">A key does not exist, or asks for a protection that cannot be given.</exception>
+    public List<BrokerKey> Read()
+    {
+        string[] controllers = ListenersReader.ControllerNames(layers);
+        List<BrokerKey> keys = [];
+        List<string> ignored = [];
+        foreach ((string name, ConfigurationLayers.Entry entry) in layers.SaidBelow(Section))
+        {
+            BrokerKey key = BrokerKey.Parse(name, entry.Text) ?? throw Unknown(name, entry);
+            bool isControllers = key.Listener is { } listener && controllers.Contains(listener);
+            if (!isControllers && MissingProtections.Refusal(key.Name, key.Text) is { } refusal) throw layers.Wrong(key.Full, refusal);
+            if (isControllers || key.IsOnlyKafkas) ignored.Add(name);
+            else keys.Add(key);
+        }
+
+        if (ignored.Count > 0)
+            layers.Warnings.Add($"these settings of Kafka mean nothing here, and are ignored: {string.Join(", ", ignored)}");
+        foreach (BrokerKey key in keys) RefuseProviders(key);
+        return keys;
+    }
+
+    /// <summary>The values for DescribeConfigs. Those of single listeners are not Kafka's to describe, and passwords nobody's.</summary>
+    /// <param name="keys">The result of <see cref="Read"/>.</param>
+    /// <param name="ports">The names of the node's listeners.</param>
+    /// <exception cref="ChronikStartException">A key names no listener, or its value is wrong.</exception>
+    public Dictionary<string, string> Check(IEnumerable<BrokerKey> keys, string[] ports)
+    {
+        Dictionary<string, string> settings = new(StringComparer.Ordinal);
+        foreach (BrokerKey key in keys)
+        {
+            if (key.Listener is { } port && !ports.Contains(port))
+                throw layers.Wrong(key.Full, $"there is no listener {port}, only {string.Join(", ", ports)}");
+            try
+            {
+                _ = new BrokerSettings([new(key.Name, key.Text)]);
+            }
+            catch (ArgumentException e)
+            {
+                throw layers.Wrong(key.Full, e.Message.ReplaceLineEndings(" "));
+            }
+
+            bool isPassword = BrokerConfigs.Find(key.Name)!.Type == ConfigType.Password;
+            if (key.Listener is null) settings[key.Name] = isPassword ? string.Empty : key.Text;
+        }
+
+        return settings;
+    }
+
+    private static ChronikStartException Unknown(string name, ConfigurationLayers.Entry entry)
+    {
+        string key = $"{Section}.{name}";
+        return new($"{entry.Place}: there is no key {key} (= {ConfigurationLayers.Shown(key, entry)}){BrokerKey.Question(name)}");
+    }
+
+    /// <summary>Kafka replaces ${file:PATH:KEY} with a secret. Taken literally, it would be a secret that anybody can guess.</summary>
+    private void RefuseProviders(BrokerKey key)
+    {
+        string[] providers = ListText.Items(layers.Find($"{Section}.config.providers")?.Text);
+        if (providers.Any(provider => key.Text.Contains($"${{{provider}:", StringComparison.Ordinal)))
+            throw layers.Wrong(key.Full, "config.providers are not supported: write the value itself, or use ${NAME} in a HOCON file");
+    }
+}

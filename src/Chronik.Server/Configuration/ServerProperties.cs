@@ -1,0 +1,42 @@
+using Chronik.Protocol.Clients;
+using Chronik.Server.Configuration.Hocon;
+
+namespace Chronik.Server.Configuration;
+
+/// <summary>Reads the configuration file of a Kafka broker. It may also have keys of this broker, written as for --set.</summary>
+internal static class ServerProperties
+{
+    private const char NotUtf8 = '\uFFFD';
+
+    /// <summary>Whether a file has Java's format. Its name says so, but HOCON files with this broker's keys may have any name.</summary>
+    public static bool IsOne(string path, Func<string, string?> environment)
+    {
+        if (!HasName(path)) return false;
+        try
+        {
+            HoconObject said = ConfigurationFile.Read(path, environment, []);
+            return !said.Members.Keys.All(IsOurs);
+        }
+        catch (FormatException)
+        {
+            return true;
+        }
+    }
+
+    public static bool HasName(string path) => path.EndsWith(".properties", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether a key is this broker's or Akka's, and not Kafka's.</summary>
+    public static bool IsOurs(string name) => name.Split('.')[0] is "chronik" or "akka";
+
+    /// <summary>The keys with their values, which Kafka trims.</summary>
+    /// <exception cref="FormatException">The file is no text, or an escape is wrong.</exception>
+    public static IEnumerable<(string Name, string Value)> Read(string path)
+    {
+        foreach ((string name, string value) in new ClientProperties(ConfigurationFile.TextOf(path).ReplaceLineEndings("\n")).Values)
+        {
+            if (value.Contains(NotUtf8, StringComparison.Ordinal))
+                throw new FormatException($"{name} has a character that is not UTF-8: save the file as UTF-8");
+            yield return (name, value.Trim());
+        }
+    }
+}
