@@ -18,6 +18,7 @@ using Chronik.ObjectStore;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
 using Chronik.Server.Api;
+using Chronik.Server.Bearer;
 using Chronik.Server.Configuration;
 using Chronik.Server.Discovery;
 using Chronik.Server.Entrances;
@@ -142,6 +143,8 @@ public sealed class ChronikHost : IAsyncDisposable
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);
         ChronikHost host = new(fitting, progress, parts, files, options.Gateway.Limits.MaxRequestBytes + (1 << 20));
         if (lowered is not null) host._log.Say(LogLevel.Warning, lowered);
+        foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);
+        foreach (BearerKeys keys in options.BearerKeys) _ = keys.RefreshAsync(host._log, host._discovering.Token);
         try
         {
             await host._ports.BindAsync().ConfigureAwait(false);

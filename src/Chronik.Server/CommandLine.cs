@@ -26,7 +26,7 @@ internal static class CommandLine
           --akka HOST:PORT     where other nodes reach this one                        akka.remote.dot-netty.tcp
           --seed HOST:PORT     a node to join; may be repeated, the same on every node akka.cluster.seed-nodes
           --bootstrap-expect N how many nodes create the cluster, once                 chronik.cluster.bootstrap-expect
-          --config FILE        a HOCON file with any of the keys of reference.conf
+          --config FILE        a HOCON file with keys of reference.conf, or Kafka's server.properties; may be repeated
           --set KEY=VALUE      one key; may be repeated
           --check              checks the options and the file, shows whom each port admits, and starts nothing
           --help               this text
@@ -61,7 +61,8 @@ internal static class CommandLine
         ("CHRONIK_FETCH_FROM_FOLLOWERS", "chronik.follower-read.enabled"),
         ("CHRONIK_FETCH_FOLLOWER_MAX_WAIT_MS", "chronik.follower-read.max-wait"),
         ("CHRONIK_READ_INDEX_TIMEOUT", "chronik.follower-read.read-index-timeout"),
-        ("OTEL_EXPORTER_OTLP_ENDPOINT", ClientMetricsReader.EndpointKey),
+        (ClientMetricsReader.EndpointVariable, ClientMetricsReader.EndpointKey),
+        (ClientMetricsReader.MetricsEndpointVariable, ClientMetricsReader.EndpointKey),
     ];
 
     private static readonly string[] Commands = [.. DailyCommands.Names, LocalCommand.Name, TakeOverCommand.Name];
@@ -138,6 +139,7 @@ internal static class CommandLine
         if (!args.Contains(Check)) return options;
         text = Summary(options, given.Where(g => g.Option == "--config").Select(g => UserPath.Full(g.Value)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";
+        text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(one => $"warning: {one}")]);
         NodeEntrances entrances = new(options);
         text = string.Join(Environment.NewLine, [text, .. entrances.Table, .. entrances.Warnings.Select(one => $"warning: {one}")]);
         return null;

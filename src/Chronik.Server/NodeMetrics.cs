@@ -58,9 +58,9 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("chronik.buffers.lent", "By", "Bytes of pooled buffers in use.", () => buffers.LentBytes);
         Gauge("chronik.buffers.kept", "By", "Bytes of pooled buffers kept for reuse.", () => buffers.KeptBytes);
         _meter.CreateObservableGauge(
-            "chronik.certificate.expiry.days", () => host.Certificates.DistinctBy(certificate => certificate.File).Select(certificate =>
-                new Measurement<double>(Math.Round(certificate.DaysLeft, 2), new KeyValuePair<string, object?>("file", certificate.File))),
-            "{day}", "Days until a certificate of this node's ports, or one of its chain, expires. Negative after that.");
+            "chronik.certificate.expiry.days", () => host.Certificates.GroupBy(certificate => certificate.File).Select(same =>
+                new Measurement<double>(Math.Round(same.Min(one => one.DaysLeft), 2), new KeyValuePair<string, object?>("file", same.Key))),
+            "{day}", "Days until a port's certificate, or an authority that its connections depend on, expires. Negative after that.");
         ObserveAccounts(
         [
             new("requests", () => gateway.RequestBytesInUse, () => gateway.RequestBytesLimit),

@@ -41,6 +41,9 @@ public sealed class ClientProperties
     /// <exception cref="FormatException">The user or the password is missing, or the mechanism is not served.</exception>
     public SaslCredentials? Login => HasLogin ? ReadLogin("sasl.mechanism") : null;
 
+    /// <summary>All keys with their values.</summary>
+    public IReadOnlyDictionary<string, string> Values => _values;
+
     /// <summary>The value of a key; null when it is missing or empty.</summary>
     public string? Find(string key) => _values.TryGetValue(key, out string? value) && value.Length > 0 ? value : null;
 

@@ -133,12 +133,12 @@ public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
             string again = Identity is null ? "authentication" : "re-authentication";
             string text = step.TextForClient
                 ?? $"Authentication failed during {again} due to invalid credentials with SASL mechanism {Mechanism}";
-            return new SaslAnswer(KafkaError.SaslAuthenticationFailed, text, [], 0) { Failure = step.Failure };
+            return new(KafkaError.SaslAuthenticationFailed, text, [], 0) { Failure = step.Failure, IsUndecided = step.IsUndecided };
         }
 
         if (step.Identity is not { } identity) return new SaslAnswer(KafkaError.None, null, step.Answer, 0);
         long? lifetime = identity.ExpiresMs is { } expires ? Math.Max(0, expires - users.NowMs) : null;
-        if (options.MaxReauthMs > 0) lifetime = Math.Min(lifetime ?? long.MaxValue, options.MaxReauthMs);
+        if (options.MaxReauthMsOf(Mechanism!) is > 0 and var limit) lifetime = Math.Min(lifetime ?? long.MaxValue, limit);
         ExpiresMs = users.NowMs + lifetime;
         Identity = identity;
         ExpectsBareToken = false;
@@ -167,4 +167,7 @@ public sealed record SaslAnswer(KafkaError Error, string? Message, byte[] Bytes,
 {
     /// <summary>Why the login failed, for the log only; null when it did not.</summary>
     public string? Failure { get; init; }
+
+    /// <summary>True if the connection has to be closed without this answer; see <see cref="SaslStep.Undecided"/>.</summary>
+    public bool IsUndecided { get; init; }
 }

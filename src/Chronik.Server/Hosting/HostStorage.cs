@@ -19,6 +19,7 @@ internal static class HostStorage
         try
         {
             NodeStorage storage = OpenFolder();
+            if (disk is FileDisk) PrivateFolders.Close(storageOptions.DataDirectory, text => log.Say(LogLevel.Warning, text));
             if (storage.Identity.IsTakingOver)
             {
                 (string? old, string taken) = (storage.Identity.Predecessor, storage.Identity.ClusterId);
