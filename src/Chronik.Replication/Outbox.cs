@@ -56,12 +56,6 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
 
     private void Send(in RaftMessage message)
     {
-        if (HidesCommit(message))
-        {
-            Send(message with { Commit = group.Core.AppliedIndex });
-            return;
-        }
-
         if (message.Kind == MessageKind.Append) group.Node.Meters.SentAppend();
         if (message.Kind == MessageKind.AppendReply)
         {
@@ -72,10 +66,6 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
         else if (message.LoadCount == 0) group.Outside.Send(message);
         else SendLoaded(message);
     }
-
-    /// <summary>Followers must not show records that their leader cannot show yet, because it has no space for them.</summary>
-    private bool HidesCommit(in RaftMessage message) => machine.IsShort && leadership.IsServing
-        && message.Kind is (MessageKind.Append or MessageKind.Heartbeat) && message.Commit > group.Core.AppliedIndex;
 
     private void SendLoaded(in RaftMessage message)
     {

@@ -20,7 +20,8 @@ internal static class LogReaders
     {
         if (host.Sim.Leases.IsVoid(host.Node)) return;
         if (!host.IsLeading || !(host.Replica.Lease.IsValid || host.Sim.Plant.Shell == ShellFault.EndlessLease)) return;
-        host.Check.ShowsAsCurrent(host.Node.Id, host.Replica.View.LogStartOffset, host.Replica.View.HighWatermark);
+        bool isShort = host.Core.AppliedIndex < host.Core.CommitIndex;
+        host.Check.ShowsAsCurrent(host.Node.Id, host.View.LogStartOffset, host.View.HighWatermark, isShort);
     }
 
     public static void ReadEverything(this ReplicaHost host)

@@ -25,10 +25,10 @@ internal sealed class NodeSpace(Simulation sim, Node node)
         Report();
     }
 
-    /// <summary>The segments of these logs cannot grow beyond their present size.</summary>
-    public void Limit(IEnumerable<PartitionId> logs)
+    /// <summary>The segments of these logs cannot grow beyond their present size. A write that begins below that limit fits.</summary>
+    public void Limit(IEnumerable<PartitionId> logs, long spareBytes = 0)
     {
-        foreach (string folder in logs.Select(log => Logs + log)) _limits[folder] = SegmentBytes(folder);
+        foreach (string folder in logs.Select(log => Logs + log)) _limits[folder] = SegmentBytes(folder) + spareBytes;
     }
 
     public void Free()

@@ -34,7 +34,7 @@ internal sealed class Applier(
         {
             if (!wasShort)
                 group.Outside.Log($"{group.Name}: cannot write committed records to the log, trying again: {machine.Shortage}");
-            view.Publish(); // Some of the batches may have fitted, and snapshots include them.
+            view.Publish(); // Some of the batches may have fitted.
             RetryLater();
         }
 

@@ -45,6 +45,15 @@ public sealed class PeerContactTests
     }
 
     [Fact]
+    public void A_lost_peer_confirms_nothing()
+    {
+        _contact.Hear(now: 100);
+        _contact.Take(sentAt: 50, echo: 99, number: 5, now: 100);
+        Assert.Equal(ContactChange.Lost, _contact.EndIfSilent(100 + Silence));
+        Assert.Equal(0, _contact.ConfirmedAt(since: 100));
+    }
+
+    [Fact]
     public void A_delayed_ping_is_ignored()
     {
         _contact.Hear(now: 100);

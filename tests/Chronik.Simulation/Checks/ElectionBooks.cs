@@ -36,6 +36,13 @@ internal sealed class ElectionBooks(string name)
         return earlier == candidate ? false : throw Wrong($"node {node} votes for {earlier} and for {candidate} in term {term}");
     }
 
+    /// <summary>Checks that a node which starts still knows the vote that it has given to another one in its term.</summary>
+    public void Remembers(int node, HardState state)
+    {
+        if (_votes.TryGetValue((node, state.Term.Value), out int candidate) && candidate != node && !state.Vote.IsSome)
+            throw Wrong($"node {node} has forgotten its vote for {candidate} in term {state.Term}");
+    }
+
     /// <summary>Ends a candidacy when the candidate restarts: its vote for itself is void, unless it had already won.</summary>
     public void Forgets(int node)
     {

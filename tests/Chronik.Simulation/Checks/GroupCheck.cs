@@ -182,12 +182,14 @@ internal sealed class GroupCheck
     }
 
     /// <summary>Checks a node that shows itself as leader: it must show everything that any client already knows.</summary>
-    public void ShowsAsCurrent(int node, KafkaOffset start, KafkaOffset watermark)
+    /// <param name="isShort">True if the node has no space for committed records. It need only show the acknowledged ones.</param>
+    public void ShowsAsCurrent(int node, KafkaOffset start, KafkaOffset watermark, bool isShort)
     {
         if (start.Value < _deletedEnd) throw Wrong($"node {node} shows records from {start} on, which were deleted up to {_deletedEnd}");
-        if (watermark.Value < ReadBegins())
-            throw Wrong($"node {node} shows high watermark {watermark} as a leader's, but {ReadBegins()} was known before");
-        _readEnd = watermark.Value;
+        long known = isShort ? _acknowledgedEnd : ReadBegins();
+        if (watermark.Value < known)
+            throw Wrong($"node {node} shows high watermark {watermark} as a leader's, but {known} was known before");
+        _readEnd = Math.Max(_readEnd, watermark.Value);
     }
 
     /// <summary>Records that the records before an offset are deleted.</summary>

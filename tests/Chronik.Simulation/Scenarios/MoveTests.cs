@@ -7,10 +7,10 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>Partitions that move to other nodes, and the ISR during the move.</summary>
 public sealed class MoveTests
 {
-    /// <summary>A planted fault that is found only by one of these tests, or by very many seeds.</summary>
-    public const string OwnPlant = nameof(ShellFault.ChangeUnconfirmed);
-
     private const long Long = 300_000_000;
+
+    /// <summary>Planted faults that are found only by one of these tests, or by very many seeds.</summary>
+    public static readonly string[] OwnPlants = [nameof(ShellFault.ChangeUnconfirmed), nameof(ShellFault.AdmitUninformed)];
 
     private static readonly Comparer<NodeId> ById = Comparer<NodeId>.Create((a, b) => a.Value.CompareTo(b.Value));
 
@@ -101,7 +101,7 @@ public sealed class MoveTests
     public void A_leader_with_old_metadata_does_not_continue_an_ended_move()
     {
         Scenario.Each(10, seed => LeadLate(seed, Plant.None));
-        Plant goesOn = Plant.Find(OwnPlant)!;
+        Plant goesOn = Plant.Find(nameof(ShellFault.ChangeUnconfirmed))!;
         Assert.Throws<SimulationFailure>(() => Scenario.Each(10, seed => LeadLate(seed, goesOn)));
     }
 
@@ -139,9 +139,16 @@ public sealed class MoveTests
     }
 
     [Fact]
-    public void A_node_gets_a_replica_back_only_after_it_has_read_of_its_removal() => Scenario.Each(10, seed =>
+    public void A_node_gets_a_replica_back_only_after_it_has_read_of_its_removal()
     {
-        using Scenario scenario = new(Parameters.Calm(seed, nodes: 4) with { Replicas = 3, IsPlaced = true });
+        Scenario.Each(10, seed => MoveBack(seed, Plant.None));
+        Plant admits = Plant.Find(nameof(ShellFault.AdmitUninformed))!;
+        Assert.Throws<SimulationFailure>(() => Scenario.Each(10, seed => MoveBack(seed, admits)));
+    }
+
+    private static void MoveBack(ulong seed, Plant plant)
+    {
+        using Scenario scenario = new(Parameters.Calm(seed, nodes: 4) with { Replicas = 3, IsPlaced = true }, plant);
         NodeId[] before = [.. scenario.Placement().Replicas];
         PartitionId moved = scenario.Sim.Groups[Scenario.Partition].Id;
         NodeId late = before[1];
@@ -157,7 +164,7 @@ public sealed class MoveTests
         scenario.Until(() => scenario.Image().Find(moved) is { IsMoving: false }, "end of the move");
         scenario.Finish();
         Assert.Contains(late, scenario.AwaitLeader().Core.Membership.Voters);
-    });
+    }
 
     [Fact]
     public void The_ISR_is_recorded_and_reports_of_earlier_leaders_are_refused() => Scenario.Each(10, seed =>

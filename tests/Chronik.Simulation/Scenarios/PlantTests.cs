@@ -8,7 +8,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class PlantTests
 {
     /// <summary>The planted faults that a scenario finds.</summary>
-    public static readonly string[] OwnPlants = [.. LeaseTests.OwnPlants, MoveTests.OwnPlant, .. DirectWriteTests.OwnPlants];
+    public static readonly string[] OwnPlants = [.. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
     public static TheoryData<string, int, int> Budgets => new()
@@ -25,7 +25,6 @@ public sealed class PlantTests
         { "SkipSync", 1, 100 },
         { "ForgetRecovering", 28, 400 },
         { "EndlessLease", 2, 400 },
-        { "AdmitUninformed", 1423, 3_000 },
         { "LeaveTransactionsOpen", 2, 100 },
         { "AbortTransactions", 2, 1_000 },
         { "RememberDecisions", 1, 20 },
@@ -34,7 +33,7 @@ public sealed class PlantTests
         { "AnswerBeforeWrite", 4, 200 },
         { "IgnoreMinInsync", 2, 100 },
         { "ReadBeforeApplied", 1, 100 },
-        { "ForgetVote", 592, 4_000 },
+        { "ForgetVote", 1, 100 },
         { "RelaxVotes", 5, 200 },
         { "SkipLogStart", 1, 200 },
         { "InstallAtOnce", 12, 400 },
