@@ -40,4 +40,7 @@ internal enum GroupFault
 
     /// <summary>Tasks are assigned although internal topics are missing.</summary>
     AssignWithoutTopics,
+
+    /// <summary>A member hears of its tasks only in the answer to the heartbeat that changes them.</summary>
+    NameTasksOnce,
 }

@@ -43,6 +43,9 @@ internal sealed record StreamsMember : ImageMember
 
     public TaskSets Assigned { get; init; } = TaskSets.None;
 
+    /// <summary>True from a change of <see cref="Assigned"/> until the client says that it has exactly these. Not in the log.</summary>
+    public bool MustAcknowledge { get; init; }
+
     /// <summary>What the member has to give back first. It still owns these tasks.</summary>
     public TaskSets Revoked { get; init; } = TaskSets.None;
 

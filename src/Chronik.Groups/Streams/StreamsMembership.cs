@@ -32,7 +32,9 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
 
     protected override StreamsStep NewStep() => new(Image, Table, Config);
 
-    protected override bool HasUnwrittenNews(StreamsGroup before, StreamsGroup after) => before.StoppedBy != after.StoppedBy;
+    /// <summary>The group must keep <see cref="StreamsMember.MustAcknowledge"/>, because a client acknowledges only once.</summary>
+    protected override bool HasUnwrittenNews(StreamsGroup before, StreamsGroup after) =>
+        before.StoppedBy != after.StoppedBy || !ReferenceEquals(before.Members, after.Members);
 
     protected override void Follow(StreamsGroup before)
     {

@@ -84,6 +84,7 @@ internal sealed class StreamsRecords()
         Epoch = 0,
         PreviousEpoch = 0,
         Assigned = TaskSets.None,
+        MustAcknowledge = false,
         Revoked = TaskSets.None,
         Target = TaskSets.None,
     };

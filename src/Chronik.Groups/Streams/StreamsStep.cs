@@ -117,22 +117,31 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             Image = Image with { EndpointsEpoch = StreamsEndpoints.EpochOf(Image) };
     }
 
-    /// <summary>Names the tasks when they have changed, or when the client has sent everything, as after a lost response.</summary>
+    /// <summary>
+    /// Names the tasks when they have changed, and then until the client acknowledges them. It also names them whenever the client names
+    /// its own: that is all that the client does after a lost response.
+    /// </summary>
     protected override GroupAnswer Answer(GroupInput input)
     {
         StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member)) return RefuseUnknown(input);
-        bool isFull = heartbeat is { RebalanceTimeoutMs: >= 0, ActiveTasks: not null };
+        TaskSets? owned = TaskMessages.OwnedBy(heartbeat);
         bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.Equals(member.Assigned) != true;
+        bool mustAcknowledge = owned is null ? member.MustAcknowledge || isChanged : !owned.Equals(member.Assigned);
+        if (mustAcknowledge != member.MustAcknowledge) Put(member with { MustAcknowledge = mustAcknowledge });
+        bool namesTasks = (owned is not null || mustAcknowledge) && (Limits.PlantedFault != GroupFault.NameTasksOnce || isChanged);
+
+        // An application ends when a source topic is missing for two intervals.
+        bool lacksTopics = Image.Plan?.Problem is not null;
         return new GroupAnswer(new StreamsGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = HeartbeatIntervalMs(waits: !member.IsReconciled),
+            HeartbeatIntervalMs = lacksTopics ? config.Streams.HeartbeatIntervalMs : HeartbeatIntervalMs(waits: !member.IsReconciled),
             Status = [.. StatusOf(member)],
-            ActiveTasks = isFull || isChanged ? TaskMessages.ForMember(member.Assigned.Active) : null,
-            StandbyTasks = isFull || isChanged ? TaskMessages.ForMember(member.Assigned.Standby) : null,
-            WarmupTasks = isFull || isChanged ? [] : null,
+            ActiveTasks = namesTasks ? TaskMessages.ForMember(member.Assigned.Active) : null,
+            StandbyTasks = namesTasks ? TaskMessages.ForMember(member.Assigned.Standby) : null,
+            WarmupTasks = namesTasks ? [] : null,
             EndpointInformationEpoch = Image.EndpointsEpoch,
             PartitionsByUserEndpoint =
                 Image.EndpointsEpoch == heartbeat.EndpointInformationEpoch ? null : StreamsEndpoints.Of(Image, Topics),

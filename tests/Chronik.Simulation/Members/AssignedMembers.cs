@@ -69,6 +69,9 @@ internal sealed class SimStreamsThread(GroupClients clients, string process) : A
 
     public string Process => process;
 
+    protected override bool AcknowledgesRepetitions => false;
+
+    /// <summary>Like Kafka's client, it says everything only when it joins. After a lost answer it repeats just its tasks.</summary>
     protected override (IRequestMessage Request, short Version) Heartbeat(int epoch, bool isFull, IReadOnlyCollection<Work>? owned)
     {
         return (
@@ -77,8 +80,8 @@ internal sealed class SimStreamsThread(GroupClients clients, string process) : A
                 GroupId = Group,
                 MemberId = Id,
                 MemberEpoch = epoch,
-                RebalanceTimeoutMs = isFull ? GroupClients.RebalanceMs : -1,
-                ProcessId = isFull ? process : null,
+                RebalanceTimeoutMs = epoch == 0 ? GroupClients.RebalanceMs : -1,
+                ProcessId = epoch == 0 ? process : null,
                 Topology = epoch == 0 ? new() { Subtopologies = [Part] } : null,
                 ActiveTasks = Tasks(areStandbys: false),
                 StandbyTasks = Tasks(areStandbys: true),

@@ -80,6 +80,9 @@ internal abstract class AssignedMember : SimMember
     protected AssignedMember(GroupClients clients, string groupId)
         : base(clients, groupId) => Id = clients.NewId().ToString()[..8];
 
+    /// <summary>False for a client that says what it has only when that has changed.</summary>
+    protected virtual bool AcknowledgesRepetitions => true;
+
     /// <param name="isFull">True if the request says everything.</param>
     /// <param name="owned">Null if the coordinator knows it.</param>
     protected abstract (IRequestMessage Request, short Version) Heartbeat(int epoch, bool isFull, IReadOnlyCollection<Work>? owned);
@@ -106,7 +109,8 @@ internal abstract class AssignedMember : SimMember
         switch ((KafkaError)error)
         {
             case KafkaError.None:
-                (Epoch, _mustSayAll, _hasNews) = (epoch, false, assigned is not null);
+                (Epoch, _mustSayAll) = (epoch, false);
+                _hasNews = assigned is not null && (AcknowledgesRepetitions || !assigned.All(Owned.ContainsKey));
                 if (assigned is not null) Take(_assigned = [.. assigned]);
                 break;
             case KafkaError.FencedMemberEpoch or KafkaError.UnknownMemberId:

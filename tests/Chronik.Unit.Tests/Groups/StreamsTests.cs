@@ -52,6 +52,49 @@ public sealed class StreamsTests
         Assert.Equal(["0_0", "0_1", "0_2", "0_3"], one.Active.Concat(two.Active).Order());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_misses_an_answer_gets_its_tasks(bool restarts)
+    {
+        _rig.ChangeTopics(Complete);
+        StreamsClient one = new(_rig, "one", "p1");
+        one.Beat();
+        _rig.Pass(3_000);
+        Assert.NotEmpty(MissAnswer(one, "one").ActiveTasks!);
+        if (restarts) _rig.Restart();
+
+        // After a failure, Kafka's client repeats its tasks, and nothing else.
+        one.Adds = request => (request.ActiveTasks, request.StandbyTasks, request.WarmupTasks) = ([], [], []);
+        Assert.Equal((KafkaError.None, 4), (one.Beat(), one.Active.Count));
+    }
+
+    [Fact]
+    public void Tasks_are_repeated_until_the_member_acknowledges_them()
+    {
+        StreamsClient one = Start("one", "p1");
+        one.Beat();
+        new StreamsClient(_rig, "two", "p2").Beat();
+        MissAnswer(one, "one");
+        MissAnswer(one, "one");
+        one.Beat();
+        Assert.Equal(2, one.Active.Count);
+        MissAnswer(one, "one");
+        one.Beat();
+        one.Beat();
+        Assert.Null(one.Last!.ActiveTasks);
+    }
+
+    [Fact]
+    public void A_member_has_the_whole_interval_while_a_source_topic_is_missing()
+    {
+        StreamsClient one = Start("one", "p1");
+        _rig.ChangeTopics(new Catalogue(("store", 4)));
+        one.Beat();
+        Assert.Contains(StreamsStatus.MissingSourceTopics, one.Status);
+        Assert.Equal(5_000, one.Last!.HeartbeatIntervalMs);
+    }
+
     [Fact]
     public void Tasks_of_a_lost_member_go_to_the_others()
     {
@@ -245,6 +288,9 @@ public sealed class StreamsTests
         _rig.Pass(1_000);
         return client;
     }
+
+    private StreamsGroupHeartbeatResponse MissAnswer(StreamsClient client, string id) => _rig.Get<StreamsGroupHeartbeatResponse>(
+        new StreamsGroupHeartbeatRequest { GroupId = GroupRig.GroupName, MemberId = id, MemberEpoch = client.Epoch }, 0);
 
     private StreamsGroupDescribeResponse.DescribedGroup Describe() =>
         _rig.Get<StreamsGroupDescribeResponse>(new StreamsGroupDescribeRequest { GroupIds = [GroupRig.GroupName] }, 0).Groups.Single();
