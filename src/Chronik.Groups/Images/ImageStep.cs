@@ -10,7 +10,11 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     where TImage : GroupImage<TImage, TMember>, new()
     where TMember : ImageMember
 {
-    private const int SoonMs = 100;
+    /// <summary>
+    /// librdkafka takes the interval as the timeout of its next heartbeat, and after a timeout closes the connection, with the commits on
+    /// it. So the shortest interval must hold a round trip and a write.
+    /// </summary>
+    private const int SoonMs = 500;
 
     private Dictionary<NameList, CataloguedTopic[]>? _existing;
 

@@ -122,7 +122,7 @@ public sealed class ConsumerFailoverTests
         Assert.Equal(5_000, one.Last!.HeartbeatIntervalMs);
         _rig.Pass(1_000);
         two.Beat();
-        Assert.Equal(100, two.Last!.HeartbeatIntervalMs);
+        Assert.Equal(500, two.Last!.HeartbeatIntervalMs);
         _rig.Pass(16_000);
         two.Beat();
         Assert.Equal(2_000, two.Last.HeartbeatIntervalMs);
