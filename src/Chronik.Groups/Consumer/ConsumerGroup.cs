@@ -40,14 +40,21 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
         return Members.GetValueOrDefault(memberId)?.Classic is null ? KafkaError.UnknownMemberId : KafkaError.None;
     }
 
-    public override ConsumerGroup With(ConsumerMember member) => member.InstanceId is null
-        ? base.With(member)
-        : base.With(member) with { StaticMembers = StaticMembers.SetItem(member.InstanceId, member.Id) };
+    /// <summary>In the log of an older version, a member's instance id may change. The former one is free then.</summary>
+    public override ConsumerGroup With(ConsumerMember member)
+    {
+        if (Members.GetValueOrDefault(member.Id)?.InstanceId == member.InstanceId) return base.With(member);
+        ImmutableDictionary<string, string> others = StaticMembersWithout(member.Id);
+        return base.With(member) with { StaticMembers = member.InstanceId is { } id ? others.SetItem(id, member.Id) : others };
+    }
 
     public override ConsumerGroup Without(string memberId) =>
+        base.Without(memberId) with { StaticMembers = StaticMembersWithout(memberId) };
+
+    private ImmutableDictionary<string, string> StaticMembersWithout(string memberId) =>
         Members.GetValueOrDefault(memberId)?.InstanceId is { } instanceId && StaticMembers.GetValueOrDefault(instanceId) == memberId
-            ? base.Without(memberId) with { StaticMembers = StaticMembers.Remove(instanceId) }
-            : base.Without(memberId);
+            ? StaticMembers.Remove(instanceId)
+            : StaticMembers;
 }
 
 /// <summary>The topics that an expression matched.</summary>

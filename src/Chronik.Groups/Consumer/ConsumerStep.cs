@@ -25,6 +25,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         ConsumerMember? member = Image.Members.GetValueOrDefault(heartbeat.MemberId);
         if (heartbeat.InstanceId is { } instanceId)
         {
+            if (heartbeat.MemberEpoch == 0 && member is not null && member.InstanceId != instanceId)
+                return Refuse(input, KafkaError.FencedInstanceId, $"Member {member.Id} is in the group, but not as instance {instanceId}.");
             string? holder = Image.StaticMembers.GetValueOrDefault(instanceId);
             if (holder is not null && holder != heartbeat.MemberId)
             {
