@@ -10,7 +10,8 @@ namespace Chronik.Groups;
 /// </summary>
 internal sealed partial class TopicExpression
 {
-    private const int LengthMax = 1_000;
+    private const int BytesMax = short.MaxValue; // The key of a record holds the expression.
+    private const int PartsMax = 64;
     private const int RepetitionsMax = 1_000;
     private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
 
@@ -35,31 +36,33 @@ internal sealed partial class TopicExpression
 
     private readonly StringBuilder _result = new();
     private readonly HashSet<string> _groupNames = [];
-    private int _classStart = -1; // Where the present class in brackets begins; -1 outside.
+    private readonly List<string> _alternatives = []; // The translated parts between the bars that are in no group.
+    private int _depth; // Of groups.
+    private bool _ignoresCase; // Outside of groups. No other flag matters for the names of topics.
 
-    /// <summary>Returns an expression for whole names, or null and the reason why the text is none.</summary>
-    public static Regex? Parse(string text, out string? refusal)
+    /// <summary>Returns expressions of which one matches each whole name that the text matches; or null, and the reason.</summary>
+    public static IReadOnlyList<Regex>? Parse(string text, out string? refusal)
     {
-        refusal = text.Length > LengthMax ? $"An expression may have {LengthMax} characters." : null;
+        int bytes = Encoding.UTF8.GetByteCount(text);
+        refusal = bytes > BytesMax ? $"It has {bytes} bytes, and may have {BytesMax}." : null;
         if (refusal is not null) return null;
         try
         {
-            TopicExpression translation = new();
-            for (int at = 0; at < text.Length;) at += translation.Translate(text, at);
-            string translated = translation._result.ToString();
-            _ = new Regex(translated, Options); // Checked alone: "a)|(b" would fit into the parentheses below.
-            return new Regex($@"\A(?:{translated})\z", Options);
+            List<Regex> parts = [];
+            Compile(new TopicExpression().AlternativesOf(text), parts);
+            return parts;
         }
-        catch (Exception wrong) when (wrong is ArgumentException or NotSupportedException)
+        catch (ArgumentException wrong)
         {
-            refusal = wrong.Message;
+            // The message of .NET quotes the translation, which the client has never seen.
+            refusal = wrong is RegexParseException parsing ? $"{parsing.Error}." : wrong.Message;
             return null;
         }
     }
 
     /// <summary>The names that match, sorted.</summary>
     public static NameList Match(string text, IEnumerable<string> names) =>
-        Parse(text, out _) is { } expression ? NameList.From(names.Where(name => expression.IsMatch(name))) : NameList.Empty;
+        Parse(text, out _) is { } parts ? NameList.From(names.Where(name => parts.Any(part => part.IsMatch(name)))) : NameList.Empty;
 
     [GeneratedRegex(@"\G\{(?<count>[0-9]+)(,(?<count>[0-9]+)?)?\}")]
     private static partial Regex Repetition { get; }
@@ -78,73 +81,142 @@ internal sealed partial class TopicExpression
 
     private static string Character(int code) => string.Create(CultureInfo.InvariantCulture, $@"\u{code:X4}");
 
+    /// <summary>
+    /// The engine takes about 2,000 characters. librdkafka joins all patterns of a subscription to one expression, which can have more. So
+    /// alternatives that are too large together are divided.
+    /// </summary>
+    private static void Compile(string[] alternatives, List<Regex> parts)
+    {
+        if (parts.Count == PartsMax) throw new ArgumentException("Its alternatives have too many repetitions.");
+        try
+        {
+            parts.Add(new Regex($@"\A(?:{string.Join('|', alternatives)})\z", Options));
+        }
+        catch (NotSupportedException tooLarge)
+        {
+            if (alternatives.Length == 1)
+                throw new ArgumentException("An alternative may match about 2,000 characters, with repetitions written out.", tooLarge);
+            Compile(alternatives[..(alternatives.Length / 2)], parts);
+            Compile(alternatives[(alternatives.Length / 2)..], parts);
+        }
+    }
+
+    private string[] AlternativesOf(string text)
+    {
+        _result.Append("(?:");
+        for (int at = 0; at < text.Length;) at += Translate(text, at);
+        if (_depth > 0) throw new ArgumentException("A ( has no ).");
+        EndAlternative();
+        return [.. _alternatives];
+    }
+
+    private void EndAlternative()
+    {
+        _alternatives.Add(_result.Append(')').ToString());
+        _result.Clear().Append(_ignoresCase ? "(?i:" : "(?:");
+    }
+
     /// <summary>Translates what begins at a position, and returns its length.</summary>
     private int Translate(string text, int at)
     {
-        if (text[at] == '\\') return TranslateEscape(text, at);
-        if (_classStart >= 0) return TranslateInClass(text, at);
-        if (text.AsSpan(at).StartsWith("(?")) return TranslateGroup(GroupStart.Match(text, at));
-        CaptureCollection counts = Repetition.Match(text, at).Groups["count"].Captures;
-        if (counts.Any(count => !int.TryParse(count.Value, out int most) || most > RepetitionsMax))
-            throw new ArgumentException($"An expression may repeat {RepetitionsMax} times.");
-        if (text[at] == '[') _classStart = at;
-        return Add(text[at].ToString(), 1);
+        switch (text[at])
+        {
+            case '\\': return TranslateEscape(text, at);
+            case '[': return TranslateClass(text, at);
+            case '(' when text.AsSpan(at).StartsWith("(?"): return TranslateGroup(GroupStart.Match(text, at));
+            case '(':
+                _depth++;
+                return Add("(?:", 1);
+            case ')': return --_depth < 0 ? throw new ArgumentException("A ) has no (.") : Add(")", 1);
+            case '|' when _depth == 0:
+                EndAlternative();
+                return 1;
+            default:
+                CaptureCollection counts = Repetition.Match(text, at).Groups["count"].Captures;
+                if (counts.Any(count => !int.TryParse(count.Value, out int most) || most > RepetitionsMax))
+                    throw new ArgumentException($"An expression may repeat {RepetitionsMax} times.");
+                return Add(text[at].ToString(), 1);
+        }
     }
 
+    /// <summary>The engines read hyphens and brackets in a class differently. So each character is written as its number.</summary>
+    private int TranslateClass(string text, int start)
+    {
+        int first = start + (text.AsSpan(start).StartsWith("[^") ? Add("[^", 2) : Add("[", 1));
+        int at = first;
+        while (at < text.Length && (text[at] != ']' || at == first)) at += TranslateInClass(text, at);
+        return at < text.Length ? Add("]", at + 1 - start) : throw new ArgumentException("A [ has no ].");
+    }
+
+    /// <summary>Translates a class within a class, a character, or a range.</summary>
     private int TranslateInClass(string text, int at)
     {
         if (NamedClass.Match(text, at) is { Success: true } named)
         {
             return NamedClasses.TryGetValue(named.Groups["name"].Value, out Func<char, bool>? has)
-                ? AddClass(has, named.Groups["not"].Success, named.Length)
+                ? Add(CharactersOf(has, named.Groups["not"].Success), named.Length)
                 : throw new ArgumentException($"There is no class {named.Value}.");
         }
 
-        bool isFirst = at == _classStart + 1 || (at == _classStart + 2 && text[at - 1] == '^');
-        if (text[at] == ']' && !isFirst) _classStart = -1;
-        return Add(text[at] == '[' ? @"\[" : text[at].ToString(), 1); // A letter in RE2, but "[a-z-[b]]" means something else in .NET.
+        if (ClassEscape(text, at) is (string characters, int escapeLength)) return Add(characters, escapeLength);
+        int length = TranslateCharacter(text, at);
+        if (text.AsSpan(at + length) is not ['-', not ']', ..]) return length;
+        length += Add("-", 1);
+        return length + TranslateCharacter(text, at + length);
     }
 
     /// <summary>The names of groups do not change what matches. Nor does RE2's flag U, so it becomes n, which does not either.</summary>
     private int TranslateGroup(Match start)
     {
         if (!start.Success) throw new ArgumentException("A group may begin with (?:, (?P<name> or flags of i, m, s and U.");
+        string flags = start.Groups["flags"].Value;
+        if (!flags.EndsWith(')')) _depth++;
+        else if (_depth == 0 && flags.LastIndexOf('i') is >= 0 and int at) _ignoresCase = !flags.AsSpan(0, at).Contains('-');
         if (start.Groups["name"] is not { Success: true, Value: var name }) return Add(start.Value.Replace('U', 'n'), start.Length);
         return _groupNames.Add(name) ? Add("(?:", start.Length) : throw new ArgumentException($"Two groups have the name {name}.");
     }
 
-    /// <summary>Refuses the escapes that only .NET knows.</summary>
     private int TranslateEscape(string text, int at)
     {
+        if (ClassEscape(text, at) is (string characters, int length)) return Add($"[{characters}]", length);
+        if (text.AsSpan(at + 1) is ['A' or 'z' or 'b' or 'B', ..]) return Add(text.Substring(at, 2), 2);
+        if (text.AsSpan(at + 1) is not ['Q', ..]) return TranslateCharacter(text, at);
+        int end = text.IndexOf(@"\E", at, StringComparison.Ordinal);
+        return Add(Regex.Escape(text[(at + 2)..(end < 0 ? text.Length : end)]), end < 0 ? text.Length - at : end + 2 - at);
+    }
+
+    /// <summary>Translates one character, which may be an escape. Refuses the escapes that only .NET knows.</summary>
+    private int TranslateCharacter(string text, int at)
+    {
+        if (text[at] != '\\') return Add(Character(text[at]), 1);
         if (NumberedCharacter.Match(text, at) is { Success: true, Groups: var digits } numbered)
         {
             int code = digits["hex"].Success ? Convert.ToInt32(digits["hex"].Value, 16) : Convert.ToInt32(digits["octal"].Value, 8);
             return Add(Character(code), numbered.Length);
         }
 
-        if (UnicodeClass.Match(text, at) is { Success: true } unicode)
-        {
-            bool isNot = unicode.Groups["not"].Success != (text[at + 1] == 'P');
-            string name = unicode.Groups["name"].Value;
-            return name is "Any" or "Latin"
-                ? AddClass(NamedClasses[name == "Any" ? "ascii" : "alpha"], isNot, unicode.Length)
-                : Add($@"\{(isNot ? 'P' : 'p')}{{{name}}}", unicode.Length);
-        }
-
         char letter = at + 1 < text.Length ? text[at + 1] : throw new ArgumentException("The expression ends with a backslash.");
         if (!char.IsLetterOrDigit(letter)) return Add(Character(letter), 2);
-        if ("dDsSwWafnrtv".Contains(letter) || (_classStart < 0 && "AzbB".Contains(letter))) return Add(text.Substring(at, 2), 2);
-        if (letter != 'Q' || _classStart >= 0) throw new ArgumentException($@"There is no escape \{letter} here.");
-        int end = text.IndexOf(@"\E", at, StringComparison.Ordinal);
-        return Add(Regex.Escape(text[(at + 2)..(end < 0 ? text.Length : end)]), end < 0 ? text.Length - at : end + 2 - at);
+        return "afnrtv".Contains(letter) ? Add($@"\{letter}", 2) : throw new ArgumentException($@"There is no escape \{letter} here.");
     }
 
-    private int AddClass(Func<char, bool> has, bool isNot, int length)
+    /// <summary>An escape such as \d or \pL, as the contents of a class. Null if there is none.</summary>
+    private static (string Characters, int Length)? ClassEscape(string text, int at)
+    {
+        if (text.AsSpan(at) is ['\\', 'd' or 'D' or 's' or 'S' or 'w' or 'W', ..]) return (text.Substring(at, 2), 2);
+        if (UnicodeClass.Match(text, at) is not { Success: true } unicode) return null;
+        bool isNot = unicode.Groups["not"].Success != (text[at + 1] == 'P');
+        string name = unicode.Groups["name"].Value;
+        string characters = name is "Any" or "Latin"
+            ? CharactersOf(NamedClasses[name == "Any" ? "ascii" : "alpha"], isNot)
+            : $@"\{(isNot ? 'P' : 'p')}{{{name}}}";
+        return (characters, unicode.Length);
+    }
+
+    private static string CharactersOf(Func<char, bool> has, bool isNot)
     {
         const int NotAscii = 128; // Keeps the class from being empty.
-        string characters =
-            string.Concat(Enumerable.Range(0, NotAscii).Where(code => has((char)code) != isNot).Append(NotAscii).Select(Character));
-        return Add(_classStart >= 0 ? characters : $"[{characters}]", length);
+        return string.Concat(Enumerable.Range(0, NotAscii).Where(code => has((char)code) != isNot).Append(NotAscii).Select(Character));
     }
 
     private int Add(string translated, int length)

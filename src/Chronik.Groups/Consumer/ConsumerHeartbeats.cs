@@ -10,6 +10,8 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     /// <summary>Since this version, clients make their own member ids.</summary>
     private const short OwnIdSince = 1;
 
+    private const int QuotedMax = 200; // The message must fit into a response.
+
     public void Heartbeat(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (call.Version < OwnIdSince && request is { MemberEpoch: 0, MemberId: "" }) request.MemberId = newId().ToString("D");
@@ -20,8 +22,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
             Refuse(call, request, KafkaError.UnsupportedAssignor,
                 $"There is no assignor {assignor}, only {UniformAssignor.Name} and {RangeAssignor.Name}.");
         }
-        else if (request.SubscribedTopicRegex is { Length: > 0 } text && TopicExpression.Parse(text, out string? wrong) is null)
-            Refuse(call, request, KafkaError.InvalidRegularExpression, $"The expression {text} is not valid: {wrong}");
+        else if (WhatIsWrongWithExpression(request) is { } wrong) Refuse(call, request, KafkaError.InvalidRegularExpression, wrong);
         else if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
             Take(call, request, request.GroupId, request.MemberEpoch);
         else if (request.MemberEpoch != 0)
@@ -42,6 +43,16 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
             "A member that joins must send SubscribedTopicNames or SubscribedTopicRegex.",
         _ => null,
     };
+
+    /// <summary>A long expression takes time to check, so one that the group has already is not checked again.</summary>
+    private string? WhatIsWrongWithExpression(ConsumerGroupHeartbeatRequest request)
+    {
+        if (request.SubscribedTopicRegex is not { Length: > 0 } text) return null;
+        if (Table.TryFind(request.GroupId, out ConsumerMembership? group) && group.Image.Expressions.ContainsKey(text)) return null;
+        return TopicExpression.Parse(text, out string? wrong) is null ? $"The expression {Cut(text)} is not valid: {Cut(wrong!)}" : null;
+
+        static string Cut(string quoted) => quoted.Length > QuotedMax ? $"{quoted[..QuotedMax]}..." : quoted;
+    }
 
     protected override IImageMembership? MembershipOf(Group group, ConsumerGroupHeartbeatRequest request, ref string? refusal) =>
         group.Membership switch

@@ -25,6 +25,15 @@ public class ExpressionTests
     [InlineData("a[[:^alpha:]]b", "a.b")]
     [InlineData(@"\w{1,100}-\d{1,100}", "orders-1")]
     [InlineData("a{b}|a", "a")]
+    [InlineData("[[:alnum:]-_]+", "Orders a ab orders-1 x_y")]
+    [InlineData("[[:alpha:]-.]+", "Orders a a.b ab")]
+    [InlineData(@"[\p{Latin}-\d]+", "Orders a ab orders-1")]
+    [InlineData(@"[\w-.]{3,}", "Orders a.b orders-1 x_y")]
+    [InlineData("[[:lower:]--.]+1?", "a a.b ab orders-1")]
+    [InlineData(@"[]a-b\[-]+", "[b a ab")]
+    [InlineData("[a|b]|x_(y|z)|", "a x_y")]
+    [InlineData("(?i)A|ORDERS|(?-i)AB|X_Y", "Orders a")]
+    [InlineData("((?i)A)|AB", "a")]
     public void Expressions_match_whole_names_as_in_RE2(string expression, string expected) =>
         Assert.Equal(expected, string.Join(' ', TopicExpression.Match(expression, Names)));
 
@@ -44,10 +53,36 @@ public class ExpressionTests
     [InlineData(@"[\b]")]
     [InlineData(@"[a\Q]\E]")]
     [InlineData("(?P<n>a)(?P<n>b)")]
+    [InlineData("[a")]
+    [InlineData("[a-")]
+    [InlineData("[z-a]")]
+    [InlineData(@"[a-\d]")]
+    [InlineData("a|*")]
     public void Others_are_refused(string expression)
     {
         Assert.Null(TopicExpression.Parse(expression, out string? refusal));
         Assert.NotNull(refusal);
+    }
+
+    /// <summary>librdkafka joins the patterns of a subscription like this.</summary>
+    [Theory]
+    [InlineData(45)]
+    [InlineData(300)]
+    public void A_subscription_may_have_many_patterns(int patterns)
+    {
+        IEnumerable<int> numbers = Enumerable.Range(1_000, patterns);
+        string expression = string.Join('|', numbers.Select(number => $"(^{number}-tenant-orders.*)"));
+        string[] names = [.. numbers.Select(number => $"{number}-tenant-orders-eu")];
+        Assert.Equal<string>(names, TopicExpression.Match(expression, [.. names, "999-tenant-orders"]));
+    }
+
+    [Fact]
+    public void The_refusal_of_a_long_expression_names_the_limit_and_fits_into_a_response()
+    {
+        ConsumerClient one = new(new GroupRig(), "one") { Topics = [], Expression = new string('a', 40_000) };
+        Assert.Equal(KafkaError.InvalidRegularExpression, one.Beat());
+        Assert.EndsWith("It has 40000 bytes, and may have 32767.", one.Last!.ErrorMessage);
+        Assert.InRange(one.Last.ErrorMessage!.Length, 0, 500);
     }
 
     [Fact]
