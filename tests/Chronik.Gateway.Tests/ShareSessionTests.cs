@@ -4,6 +4,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Replication;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;
 
@@ -44,6 +45,25 @@ public sealed class ShareSessionTests
         }
 
         await Eventually.TrueAsync(async () => await FetchAsync(second, 0) == KafkaError.None, "the first session has ended");
+    }
+
+    [Fact]
+    public async Task The_refusal_at_the_limit_waits_like_a_fetch()
+    {
+        FakeTimeProvider time = new();
+        await using GatewayHost host = await GatewayHost.StartAsync(new GatewayLimits { ShareSessions = 0 }, time: time);
+        using KafkaClient client = await host.ConnectAsync();
+        ShareFetchRequest request = Fetch(0, "member");
+        request.MaxWaitMs = 5_000;
+        long began = time.GetTimestamp();
+        Task<ShareFetchResponse> refused = client.CallAsync(request, Version);
+        await Eventually.TrueAsync(() =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            return refused.IsCompleted;
+        });
+        Assert.Equal(KafkaError.ShareSessionLimitReached, (KafkaError)(await refused).ErrorCode);
+        Assert.True(time.GetElapsedTime(began) >= TimeSpan.FromMilliseconds(request.MaxWaitMs));
     }
 
     [Fact]
@@ -138,9 +158,10 @@ public sealed class ShareSessionTests
     [Fact]
     public void One_type_stands_for_all_records_or_each_has_its_own()
     {
-        AcknowledgementReader reader = new(mayRenew: false);
-        Assert.True(reader.TryAdd(3, 5, [1]));
-        Assert.True(reader.TryAdd(6, 9, [2, 2, 3, 1]));
+        AcknowledgementReader reader = new(isRenewal: false, mayRenew: true);
+        reader.Add(3, 5, [1]);
+        reader.Add(6, 9, [2, 2, 3, 1]);
+        Assert.Equal(KafkaError.None, reader.Error);
         Assert.Equal(
             [
                 (3, 6, AcknowledgeType.Accept), (6, 8, AcknowledgeType.Release), (8, 9, AcknowledgeType.Reject),
@@ -157,8 +178,44 @@ public sealed class ShareSessionTests
     [InlineData(0, 4, new sbyte[] { 1, 1 })]
     [InlineData(0, 0, new sbyte[] { 4 })]
     [InlineData(0, 0, new sbyte[] { -1 })]
-    public void Wrong_acknowledgements_are_refused(long first, long last, sbyte[] types) =>
-        Assert.False(new AcknowledgementReader(mayRenew: false).TryAdd(first, last, types));
+    public void Wrong_acknowledgements_are_refused(long first, long last, sbyte[] types)
+    {
+        AcknowledgementReader reader = new(isRenewal: false, mayRenew: true);
+        reader.Add(first, last, types);
+        reader.Add(20, 20, [1]);
+        Assert.Equal(KafkaError.InvalidRequest, reader.Error);
+    }
+
+    [Theory]
+    [InlineData(4, KafkaError.InvalidRecordState, "share.renew.acknowledge.enable = false")]
+    [InlineData(9, KafkaError.InvalidRequest, "not known")]
+    public async Task A_refused_acknowledgement_harms_neither_other_partitions_nor_the_session(sbyte type, KafkaError error, string reason)
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync();
+        host.Node.Apply(new LevelChanged(FeatureLevel.Secured));
+        Guid topic = host.Node.CreateTopic("t", partitions: 2).Id.Value;
+        ConfigReplacement config = new(new(ConfigResourceKind.Group, "g"), [new("share.renew.acknowledge.enable", "false")]);
+        Assert.Equal(KafkaError.None, (await host.Node.SubmitAsync(new AlterConfigs([config]), Eventually.Timeout))[0].Error);
+        host.Node.Shares = input => (input as AcknowledgeShares)?.Answer(KafkaError.None);
+        using KafkaClient client = await host.ConnectAsync();
+        await FetchAsync(client, 0);
+        ShareFetchRequest fetch = Fetch(1, "member");
+        ShareAcknowledgeRequest acknowledge = new() { GroupId = "g", MemberId = "member", ShareSessionEpoch = 2, IsRenewAck = true };
+        (fetch.IsRenewAck, fetch.Topics, acknowledge.Topics) = (true, [new() { TopicId = topic }], [new() { TopicId = topic }]);
+        foreach ((int i, sbyte one) in new sbyte[] { type, 1 }.Index())
+        {
+            fetch.Topics[0].Partitions.Add(new() { PartitionIndex = i, AcknowledgementBatches = [new() { AcknowledgeTypes = [one] }] });
+            acknowledge.Topics[0].Partitions.Add(
+                new() { PartitionIndex = i, AcknowledgementBatches = [new() { AcknowledgeTypes = [one] }] });
+        }
+
+        List<ShareFetchResponse.PartitionData> fetched = (await client.CallAsync(fetch, 2)).Responses.Single().Partitions;
+        Assert.Equal([error, KafkaError.None], fetched.Select(one => (KafkaError)one.AcknowledgeErrorCode));
+        Assert.Contains(reason, fetched[0].AcknowledgeErrorMessage);
+        ShareAcknowledgeResponse.ShareAcknowledgeTopicResponse acknowledged = (await client.CallAsync(acknowledge, 2)).Responses.Single();
+        Assert.Equal([error, KafkaError.None], acknowledged.Partitions.Select(one => (KafkaError)one.ErrorCode));
+        Assert.Contains(reason, acknowledged.Partitions[0].ErrorMessage);
+    }
 
     private static async Task<KafkaError> FetchAsync(KafkaClient client, int epoch, string member = "member") =>
         (KafkaError)(await client.CallAsync(Fetch(epoch, member), Version)).ErrorCode;

@@ -18,14 +18,13 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         access.Filter(
             body.Groups, AclOperation.Describe, group => AclResource.Group(group.GroupId),
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
-        access.Change(answer =>
+        foreach ((int place, DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group) in body.Groups.Index())
         {
-            foreach (DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group in answer.Groups)
-            {
-                group.Topics.RemoveAll(topic =>
-                    !access.Allows(AclOperation.Describe, AclResource.Topic(topic.TopicName), isAudited: false));
-            }
-        });
+            // The answer has the allowed groups first, in the order of the request.
+            if (group.Topics is null) access.Change(answer => HideTopics(answer.Groups[place], access));
+            else if (access.Take(group.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.TopicName)) is [_, ..] denied)
+                access.Change(answer => AddRefused(answer.Groups[place], denied));
+        }
     }
 
     protected override async ValueTask<DescribeShareGroupOffsetsResponse> HandleAsync(
@@ -35,5 +34,23 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         foreach (DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group in body.Groups)
             response.Groups.AddRange((await AskAsync(group.GroupId, new() { Groups = [group] }, request).ConfigureAwait(false)).Groups);
         return response;
+    }
+
+    private static void HideTopics(
+        DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group,
+        RequestAccess<DescribeShareGroupOffsetsResponse> access) =>
+        group.Topics.RemoveAll(topic => !access.Allows(AclOperation.Describe, AclResource.Topic(topic.TopicName), isAudited: false));
+
+    private static void AddRefused(
+        DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup group,
+        List<(DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestTopic Topic, KafkaError Error)> denied)
+    {
+        if (group.ErrorCode != (short)KafkaError.None) return;
+        foreach ((DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestTopic topic, KafkaError error) in denied)
+        {
+            group.Topics.Add(new() { TopicName = topic.TopicName });
+            foreach (int partition in topic.Partitions)
+                group.Topics[^1].Partitions.Add(new() { PartitionIndex = partition, StartOffset = -1, ErrorCode = (short)error });
+        }
     }
 }

@@ -25,19 +25,22 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         if (session is null) return Refused(error);
         ShareTerms terms = Services.ShareTermsOf(session.GroupId);
         SharePartitions partitions = new(Services, request, session);
-        List<(PartitionId At, Task<KafkaError> Answer)> answers = [];
+        List<(PartitionId At, Task<KafkaError> Answer, string? Message)> answers = [];
         foreach (ShareAcknowledgeRequest.AcknowledgeTopic topic in body.Topics)
         {
             foreach (ShareAcknowledgeRequest.AcknowledgePartition partition in topic.Partitions)
             {
                 PartitionId at = new(new TopicId(topic.TopicId), partition.PartitionIndex);
-                answers.Add((at, AcknowledgeAsync(partitions, at, partition, body.IsRenewAck && terms.MayRenew)));
+                AcknowledgementReader reader = new(body.IsRenewAck, terms.MayRenew);
+                foreach (ShareAcknowledgeRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
+                    reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
+                answers.Add((at, partitions.AcknowledgeAsync(at, reader), reader.Message));
             }
         }
 
         ShareAcknowledgeResponse response = new() { AcquisitionLockTimeoutMs = terms.LockMs };
-        foreach ((PartitionId at, Task<KafkaError> answer) in answers)
-            Add(response, at, await answer.ConfigureAwait(false), partitions);
+        foreach ((PartitionId at, Task<KafkaError> answer, string? message) in answers)
+            Add(response, at, await answer.ConfigureAwait(false), message, partitions);
         if (body.ShareSessionEpoch == ShareSessions.FinalEpoch) Services.ShareSessions.Close(request.Connection);
         foreach (BrokerAddress leader in partitions.Leaders)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
@@ -48,20 +51,8 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
 
     private static ShareAcknowledgeResponse Refused(KafkaError error) => new() { ErrorCode = (short)error };
 
-    private static Task<KafkaError> AcknowledgeAsync(
-        SharePartitions partitions, PartitionId at, ShareAcknowledgeRequest.AcknowledgePartition partition, bool mayRenew)
-    {
-        AcknowledgementReader reader = new(mayRenew);
-        foreach (ShareAcknowledgeRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
-        {
-            if (!reader.TryAdd(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes))
-                return Task.FromResult(KafkaError.InvalidRequest);
-        }
-
-        return partitions.AcknowledgeAsync(at, reader.All);
-    }
-
-    private static void Add(ShareAcknowledgeResponse response, PartitionId at, KafkaError error, SharePartitions partitions)
+    private static void Add(
+        ShareAcknowledgeResponse response, PartitionId at, KafkaError error, string? message, SharePartitions partitions)
     {
         List<ShareAcknowledgeResponse.ShareAcknowledgeTopicResponse> topics = response.Responses;
         if (topics.Count == 0 || topics[^1].TopicId != at.Topic.Value) topics.Add(new() { TopicId = at.Topic.Value });
@@ -70,6 +61,7 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         {
             PartitionIndex = at.Partition,
             ErrorCode = (short)error,
+            ErrorMessage = message,
             CurrentLeader = new() { LeaderId = leader, LeaderEpoch = epoch },
         });
     }

@@ -22,10 +22,13 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         if (string.IsNullOrEmpty(body.GroupId)) return new(Refused(KafkaError.InvalidGroupId));
         if (string.IsNullOrEmpty(body.MemberId)) return new(Refused(KafkaError.InvalidRequest));
         ShareTerms terms = Services.ShareTermsOf(body.GroupId);
-        if (Read(body, body.IsRenewAck && terms.MayRenew) is not { } acknowledged) return new(Refused(KafkaError.InvalidRequest));
+        Dictionary<PartitionId, AcknowledgementReader> acknowledged = Read(body, terms);
+        if (body.ShareSessionEpoch == ShareSessions.InitialEpoch && acknowledged.Count > 0)
+            return new(Refused(KafkaError.InvalidRequest, "A request that opens a session cannot acknowledge records."));
         (ShareSession? session, KafkaError error) =
             Services.ShareSessions.Use(request.Connection, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: true);
-        if (session is null) return new(Refused(error, ExplainLimit(error)));
+        if (error == KafkaError.ShareSessionLimitReached) return RefuseAtLimitAsync(body, request);
+        if (session is null) return new(Refused(error));
         Update(session, body);
         if (session.Partitions.Count > Services.Limits.FetchSessionPartitions)
         {
@@ -42,27 +45,33 @@ internal sealed class ShareFetchHandler(GatewayServices services)
     private static ShareFetchResponse Refused(KafkaError error, string? message = null) =>
         new() { ErrorCode = (short)error, ErrorMessage = message };
 
-    private string? ExplainLimit(KafkaError error) => error == KafkaError.ShareSessionLimitReached
-        ? $"{Services.Limits.ShareSessions} members of share groups read from this broker, its limit."
-        : null;
-
-    /// <summary>What the member did with records of each partition; null if the request breaks the protocol's rules.</summary>
-    private static Dictionary<PartitionId, IReadOnlyList<Acknowledgement>>? Read(ShareFetchRequest body, bool mayRenew)
+    /// <summary>The client asks again as soon as it is refused. So the refusal takes as long as a fetch without records.</summary>
+    private async ValueTask<ShareFetchResponse> RefuseAtLimitAsync(ShareFetchRequest body, Request request)
     {
-        Dictionary<PartitionId, IReadOnlyList<Acknowledgement>> all = [];
+        using Pause pause = new(TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs)), Services.Time);
+        request.Operation = pause;
+        await pause.Ended.ConfigureAwait(false);
+        string limit = $"{Services.Limits.ShareSessions} members of share groups read from this broker, its limit.";
+        return Refused(KafkaError.ShareSessionLimitReached, limit);
+    }
+
+    /// <summary>What the member did with records of each partition.</summary>
+    private static Dictionary<PartitionId, AcknowledgementReader> Read(ShareFetchRequest body, ShareTerms terms)
+    {
+        Dictionary<PartitionId, AcknowledgementReader> all = [];
         foreach (ShareFetchRequest.FetchTopic topic in body.Topics)
         {
             foreach (ShareFetchRequest.FetchPartition partition in topic.Partitions)
             {
                 if (partition.AcknowledgementBatches.Count == 0) continue;
-                AcknowledgementReader reader = new(mayRenew);
+                PartitionId at = new(new TopicId(topic.TopicId), partition.PartitionIndex);
+                if (!all.TryGetValue(at, out AcknowledgementReader? reader)) all.Add(at, reader = new(body.IsRenewAck, terms.MayRenew));
                 foreach (ShareFetchRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
-                    if (!reader.TryAdd(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes)) return null;
-                if (!all.TryAdd(new PartitionId(new TopicId(topic.TopicId), partition.PartitionIndex), reader.All)) return null;
+                    reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
             }
         }
 
-        return body.ShareSessionEpoch == ShareSessions.InitialEpoch && all.Count > 0 ? null : all; // The session is not there yet.
+        return all;
     }
 
     private static void Update(ShareSession session, ShareFetchRequest body)
@@ -77,7 +86,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
 
     private async ValueTask<ShareFetchResponse> FetchAsync(
         ShareFetchRequest body, Request request, ShareSession session, ShareTerms terms,
-        Dictionary<PartitionId, IReadOnlyList<Acknowledgement>> acknowledged)
+        Dictionary<PartitionId, AcknowledgementReader> acknowledged)
     {
         ShareFetchResponse response = new() { AcquisitionLockTimeoutMs = terms.LockMs };
         Dictionary<PartitionId, ShareFetchResponse.PartitionData> answers = [];
@@ -94,7 +103,11 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         }
 
         foreach ((PartitionId at, Task<KafkaError> answer) in acknowledging)
+        {
             AnswerFor(at).AcknowledgeErrorCode = (short)await answer.ConfigureAwait(false);
+            AnswerFor(at).AcknowledgeErrorMessage = acknowledged[at].Message;
+        }
+
         if (isFinal) Services.ShareSessions.Close(request.Connection);
         foreach ((PartitionId at, ShareFetchResponse.PartitionData data) in answers)
         {

@@ -4,24 +4,30 @@ using Chronik.Replication;
 namespace Chronik.Gateway.Shares;
 
 /// <summary>Reads what a member says about records of one partition. ShareFetch and ShareAcknowledge have the same form.</summary>
-internal sealed class AcknowledgementReader(bool mayRenew)
+/// <param name="isRenewal">True if the request says that it renews locks.</param>
+/// <param name="mayRenew">True if the group allows that.</param>
+internal sealed class AcknowledgementReader(bool isRenewal, bool mayRenew)
 {
     private readonly List<Acknowledgement> _all = [];
     private long _next;
 
     public IReadOnlyList<Acknowledgement> All => _all;
 
+    /// <summary>The partition's error. With an error, none of its acknowledgements count.</summary>
+    public KafkaError Error { get; private set; }
+
+    /// <summary>The reason for the error; null without one.</summary>
+    public string? Message { get; private set; }
+
     /// <summary>Adds the records from one offset to another, both included.</summary>
     /// <param name="types">One for each record, or one for all.</param>
-    /// <returns>False if the client breaks the protocol's rules.</returns>
-    public bool TryAdd(long first, long last, IReadOnlyList<sbyte> types)
+    public void Add(long first, long last, IReadOnlyList<sbyte> types)
     {
-        if (first < _next || last < first || last == long.MaxValue) return false;
-        if (types.Count == 0 || (types.Count > 1 && types.Count != last - first + 1)) return false;
-        AcknowledgeType most = mayRenew ? AcknowledgeType.Renew : AcknowledgeType.Reject;
+        if (Error != KafkaError.None) return;
+        (Error, Message) = Check(first, last, types);
+        if (Error != KafkaError.None) return;
         for (int i = 0, begin = 0; i < types.Count; i++)
         {
-            if (types[i] < 0 || types[i] > (sbyte)most) return false;
             if (i + 1 < types.Count && types[i + 1] == types[i]) continue;
             KafkaOffset next = new(i + 1 == types.Count ? last + 1 : first + i + 1);
             _all.Add(new Acknowledgement(new KafkaOffset(first + begin), next, (AcknowledgeType)types[i]));
@@ -29,6 +35,20 @@ internal sealed class AcknowledgementReader(bool mayRenew)
         }
 
         _next = last + 1;
-        return true;
+    }
+
+    private (KafkaError, string?) Check(long first, long last, IReadOnlyList<sbyte> types)
+    {
+        if (first < _next || last < first || last == long.MaxValue)
+            return (KafkaError.InvalidRequest, $"The offsets {first} to {last} must rise, from {_next} on.");
+        if (types.Count == 0 || (types.Count > 1 && types.Count != last - first + 1))
+            return (KafkaError.InvalidRequest, $"The offsets {first} to {last} need one type, or one each. They have {types.Count}.");
+        if (types.Any(type => type is < 0 or > (sbyte)AcknowledgeType.Renew))
+            return (KafkaError.InvalidRequest, $"The offsets {first} to {last} have a type of acknowledgement that is not known.");
+        if (!types.Contains((sbyte)AcknowledgeType.Renew)) return (KafkaError.None, null);
+        if (!isRenewal) return (KafkaError.InvalidRequest, "A request that renews locks must set IsRenewAck.");
+        return mayRenew
+            ? (KafkaError.None, null)
+            : (KafkaError.InvalidRecordState, "Locks cannot be renewed: the group has share.renew.acknowledge.enable = false.");
     }
 }

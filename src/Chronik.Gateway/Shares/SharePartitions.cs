@@ -25,12 +25,13 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     }
 
     /// <summary>Tells a partition's leader what the member did with its records. Completes when that is committed.</summary>
-    public Task<KafkaError> AcknowledgeAsync(PartitionId at, IReadOnlyList<Acknowledgement> all)
+    public Task<KafkaError> AcknowledgeAsync(PartitionId at, AcknowledgementReader said)
     {
+        if (said.Error != KafkaError.None) return Task.FromResult(said.Error);
         (Partition? partition, KafkaError error) = Find(at);
         if (partition is null) return Task.FromResult(error);
         TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        partition.Share(new AcknowledgeShares(session.GroupId, session.Member, all, answer.SetResult));
+        partition.Share(new AcknowledgeShares(session.GroupId, session.Member, said.All, answer.SetResult));
         return answer.Task;
     }
 
