@@ -28,7 +28,14 @@ internal sealed record OrderResult(KafkaError Error, long Start, int Epoch, long
 internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeCalls calls)
 {
     /// <summary>Returns one answer for each partition, and never fails.</summary>
-    public async Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder order, LeaderEpoch coordinatorEpoch)
+    public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder order, LeaderEpoch coordinatorEpoch) =>
+        ShareRetries.SendAsync(order, rest => SendOnceAsync(rest, coordinatorEpoch), node.Time);
+
+    /// <summary>Carries an order out in partitions that this node leads.</summary>
+    public async Task<SharesOrdered> OrderHereAsync(OrderPartitionShares order) =>
+        new(await Task.WhenAll(order.Partitions.Select(one => OrderAsync(order, one))).ConfigureAwait(false));
+
+    private async Task<IReadOnlyList<ShareAnswer>> SendOnceAsync(ShareOrder order, LeaderEpoch coordinatorEpoch)
     {
         ShareAnswer[] answers = new ShareAnswer[order.Partitions.Count];
         ILookup<NodeId, int> byLeader =
@@ -50,10 +57,6 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         })).ConfigureAwait(false);
         return answers;
     }
-
-    /// <summary>Carries an order out in partitions that this node leads.</summary>
-    public async Task<SharesOrdered> OrderHereAsync(OrderPartitionShares order) =>
-        new(await Task.WhenAll(order.Partitions.Select(one => OrderAsync(order, one))).ConfigureAwait(false));
 
     private static OrderedPartition Write(SharePlace place) =>
         new(place.Partition.Topic.Value, place.Partition.Partition, place.Offset, place.SinceMs);

@@ -1,0 +1,39 @@
+using Chronik.Groups;
+using Chronik.Model;
+
+namespace Chronik.Broker.Coordinators;
+
+/// <summary>
+/// Repeats an administrator's order for partitions whose leader changes. Java's admin client does not retry the error of a partition: it
+/// would describe or reset only the others.
+/// </summary>
+internal static class ShareRetries
+{
+    /// <summary>Longer than an election, and shorter than the console waits for an answer.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
+
+    /// <param name="send">Asks the present leaders once, and returns an answer for each partition.</param>
+    public static async Task<IReadOnlyList<ShareAnswer>> SendAsync(
+        ShareOrder order, Func<ShareOrder, Task<IReadOnlyList<ShareAnswer>>> send, TimeProvider time)
+    {
+        long began = time.GetTimestamp();
+        ShareAnswer[] answers = [.. await send(order).ConfigureAwait(false)];
+
+        // The coordinator repeats this order itself, and meanwhile assigns the other partitions.
+        if (order.Kind == ShareOrderKind.Begin) return answers;
+        while (time.GetElapsedTime(began) < Patience)
+        {
+            int[] open = [.. Enumerable.Range(0, answers.Length).Where(i => LacksLeader(answers[i]))];
+            if (open.Length == 0) break;
+            await Task.Delay(Backoff, time).ConfigureAwait(false);
+            ShareOrder rest = order with { Partitions = [.. open.Select(i => order.Partitions[i])] };
+            foreach ((int i, ShareAnswer answer) in open.Zip(await send(rest).ConfigureAwait(false))) answers[i] = answer;
+        }
+
+        return answers;
+    }
+
+    private static bool LacksLeader(ShareAnswer answer) => answer.Error is KafkaError.LeaderNotAvailable or KafkaError.NotLeaderOrFollower;
+}
