@@ -1,7 +1,14 @@
-using System.Text;
-using System.Text.RegularExpressions;
-
 namespace Chronik.Server.Api;
+
+/// <summary>A filter, or a part of one. <see cref="FilterParser"/> makes them.</summary>
+internal abstract record FilterCondition;
+
+/// <summary>Holds if all parts hold. Without parts it holds for every record.</summary>
+internal sealed record FilterAnd(FilterCondition[] Parts) : FilterCondition;
+
+internal sealed record FilterOr(FilterCondition[] Parts) : FilterCondition;
+
+internal sealed record FilterNot(FilterCondition Part) : FilterCondition;
 
 /// <summary>The part of a record that a term of a filter looks at.</summary>
 internal enum FilterSubject
@@ -13,50 +20,25 @@ internal enum FilterSubject
     Header,
 }
 
-/// <summary>One condition of a filter, such as <c>value.customer.id = 5</c>.</summary>
-/// <param name="Path">The names of nested fields in UTF-8; for a header, its name.</param>
-/// <param name="Operator">One of = != ~ &lt; &lt;= &gt; &gt;=.</param>
+/// <summary>A step of a path: a field of an object, or an element of an array.</summary>
+/// <param name="Name">In UTF-8; null for an element.</param>
+internal readonly record struct FilterStep(byte[]? Name, int Index = 0);
+
+/// <summary>One comparison, such as <c>value.customer.id = 5</c>.</summary>
+/// <param name="Path">For a header, one step with its name.</param>
+/// <param name="Operator">One of = ~ &lt; &lt;= &gt; &gt;=.</param>
 /// <param name="Text">The text or number to compare with.</param>
-/// <param name="IsNull">True for the word null without quotes.</param>
-internal sealed partial record FilterTerm(FilterSubject Subject, byte[][] Path, string Operator, string Text, bool IsNull)
+/// <param name="IsQuoted">A text in quotes is never a number, or null.</param>
+internal sealed record FilterTerm(FilterSubject Subject, FilterStep[] Path, string Operator, string Text, bool IsQuoted) : FilterCondition
 {
-    private const int LengthMax = 1000;
+    public bool IsNull { get; } = Text == "null" && !IsQuoted;
 
-    /// <summary>Splits a filter into its terms.</summary>
-    /// <exception cref="ApiException">The text is not a filter.</exception>
-    public static IReadOnlyList<FilterTerm> Parse(string filter)
+    /// <summary>The bytes that the text has in hex, such as "0a ff"; null if it is no hex.</summary>
+    public byte[]? Bytes { get; } = FromHex(Text.Replace(" ", "", StringComparison.Ordinal));
+
+    private static byte[]? FromHex(string text)
     {
-        if (filter.Length > LengthMax) throw ApiException.Misuse($"a filter has at most {LengthMax} letters");
-        List<FilterTerm> terms = [];
-        foreach (Match term in Terms().Matches(filter))
-        {
-            string written = term.Groups["text"].Value;
-            bool isQuoted = written is ['"', .., '"'] or ['\'', .., '\''];
-            string text = isQuoted ? written[1..^1] : written;
-            if (!term.Groups["operator"].Success)
-            {
-                if (written is not ("and" or "AND")) terms.Add(new FilterTerm(FilterSubject.Anything, [], "~", text, IsNull: false));
-                continue;
-            }
-
-            if (written.Length == 0) throw ApiException.Misuse($"{term.Value.Trim()}: the text to compare with is missing");
-            (FilterSubject subject, string[] path) = term.Groups["field"].Value.Split('.') switch
-            {
-                ["key", .. string[] fields] => (FilterSubject.Key, fields),
-                ["value", .. string[] fields] => (FilterSubject.Value, fields),
-                ["header" or "headers", _, ..] and [_, .. string[] name] => (FilterSubject.Header, [string.Join('.', name)]),
-                string[] fields => (FilterSubject.Value, fields),
-            };
-            string comparison = term.Groups["operator"].Value is "==" ? "=" : term.Groups["operator"].Value;
-            terms.Add(new FilterTerm(subject, [.. path.Select(Encoding.UTF8.GetBytes)], comparison, text, written == "null"));
-        }
-
-        return terms;
+        string digits = text.StartsWith("0x", StringComparison.Ordinal) ? text[2..] : text;
+        return digits.Length > 0 && digits.Length % 2 == 0 && digits.All(char.IsAsciiHexDigit) ? Convert.FromHexString(digits) : null;
     }
-
-    [GeneratedRegex("""
-        (?<field>[\w$@][\w$@.\-]*) \s* (?<operator>!=|<=|>=|==|[=~<>]) \s* (?<text>"[^"]*"|'[^']*'|\S*)
-        | (?<text>"[^"]*"|'[^']*'|\S+)
-        """, RegexOptions.IgnorePatternWhitespace)]
-    private static partial Regex Terms();
 }

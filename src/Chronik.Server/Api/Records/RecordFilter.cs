@@ -8,81 +8,118 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Server.Api;
 
 /// <summary>
-/// Decides whether a record matches all terms of a filter. The filter is data, never code. Its buffers are reused, so a valid
-/// record costs no allocation.
+/// Decides whether a record matches a filter. The filter is data, never code. Its buffers are reused, so a valid record costs no
+/// allocation.
 /// </summary>
-internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
+/// <param name="keyFormat">One of <see cref="ValueFormats.All"/>, or auto. Terms compare what this format shows.</param>
+/// <param name="valueFormat">The same for values.</param>
+internal sealed class RecordFilter(FilterCondition filter, string keyFormat = ValueFormats.Auto, string valueFormat = ValueFormats.Auto)
 {
     /// <summary>All allowed forms, for help texts.</summary>
     public const string Forms =
-        "words or \"some words\" anywhere in the record, key = x, header.NAME = x, or value.FIELD.FIELD = x for JSON and MessagePack. "
-        + "Instead of = there are !=, ~ (contains), <, <=, > and >=. All terms must match";
+        "words or \"some words\" anywhere in the record, key = x, header.NAME = x, or value.FIELD[0].FIELD = x for JSON and MessagePack. "
+        + "Instead of = there are !=, ~ (contains), <, <=, > and >=. All terms must match, unless or, not and brackets say otherwise";
 
     private const int UnpackedBytesMax = 64 << 20;
 
     private readonly ArrayBufferWriter<byte> _unpacked = new();
     private char[] _letters = new char[256];
 
-    public bool IsEmpty => terms.Count == 0;
+    public bool IsEmpty => filter is FilterAnd { Parts: [] };
 
-    public bool Matches(in RecordView record)
+    public bool Matches(in RecordView record) => Holds(filter, record);
+
+    private bool Holds(FilterCondition condition, in RecordView record) => condition switch
     {
-        for (int i = 0; i < terms.Count; i++)
-        {
-            FilterTerm term = terms[i];
-            bool isFound = term.Subject switch
-            {
-                FilterSubject.Key => Holds(term, record.Key, record.IsKeyNull),
-                FilterSubject.Value => Holds(term, record.Value, record.IsValueNull),
-                FilterSubject.Header => HoldsInHeaders(term, record),
-                _ => Holds(term, record.Value, record.IsValueNull) || Holds(term, record.Key, record.IsKeyNull)
-                    || HoldsInHeaders(term, record),
-            };
+        FilterAnd all => !HasPart(all.Parts, holds: false, record),
+        FilterOr any => HasPart(any.Parts, holds: true, record),
+        FilterNot not => !Holds(not.Part, record),
+        _ => HoldsInRecord((FilterTerm)condition, record),
+    };
 
-            // A term with != looks for the same as one with =, and must not find it.
-            if (isFound == (term.Operator == "!=")) return false;
+    private bool HasPart(FilterCondition[] parts, bool holds, in RecordView record)
+    {
+        foreach (FilterCondition part in parts)
+        {
+            if (Holds(part, record) == holds) return true;
         }
 
-        return true;
+        return false;
     }
+
+    private bool HoldsInRecord(FilterTerm term, in RecordView record) => term.Subject switch
+    {
+        FilterSubject.Key => HoldsIn(term, record.Key, record.IsKeyNull, keyFormat),
+        FilterSubject.Value => HoldsIn(term, record.Value, record.IsValueNull, valueFormat),
+        FilterSubject.Header => HoldsInHeaders(term, record),
+        _ => HoldsIn(term, record.Value, record.IsValueNull, valueFormat) || HoldsIn(term, record.Key, record.IsKeyNull, keyFormat)
+            || HoldsInHeaders(term, record),
+    };
 
     private bool HoldsInHeaders(FilterTerm term, in RecordView record)
     {
         foreach (RecordHeaderView header in record.Headers)
         {
-            if (term.Subject == FilterSubject.Header && !header.Key.SequenceEqual(term.Path[0])) continue;
-            if (header.IsValueNull ? term.IsNull : HoldsForBytes(term, header.Value)) return true;
+            if (term.Subject == FilterSubject.Header && !header.Key.SequenceEqual(term.Path[0].Name)) continue;
+            if (header.IsValueNull ? term.IsNull : !term.IsNull && HoldsAsGuessed(term, header.Value)) return true;
             if (term.Subject == FilterSubject.Anything && Compare(term, Letters(header.Key))) return true;
         }
 
         return false;
     }
 
-    private bool Holds(FilterTerm term, ReadOnlySpan<byte> bytes, bool isNull)
+    private bool HoldsIn(FilterTerm term, ReadOnlySpan<byte> bytes, bool isNull, string format)
     {
         if (isNull) return term.IsNull && term.Path.Length == 0;
         if (term.Path.Length > 0) return HoldsInFields(term, bytes);
+        if (term.IsNull) return false;
+        bool? asChosen = HoldsAsChosen(term, bytes, format);
+        if (term.Operator != "~") return asChosen ?? HoldsAsGuessed(term, bytes);
 
         // A word may hide behind the escapes of JSON, or be a number of MessagePack.
-        return HoldsForBytes(term, bytes)
-            || (term.Operator == "~" && (bytes.Contains((byte)'\\') || MessagePackJson.IsLikely(bytes)) && HoldsInFields(term, bytes));
+        return asChosen == true || (asChosen is null ? HoldsAsGuessed(term, bytes) : Compare(term, Letters(bytes, term)))
+            || ((bytes.Contains((byte)'\\') || MessagePackJson.IsLikely(bytes)) && HoldsInFields(term, bytes));
     }
 
-    private bool HoldsForBytes(FilterTerm term, ReadOnlySpan<byte> bytes)
+    /// <summary>Compares what a format shows. Null if the bytes do not fit it, so that they choose one themselves.</summary>
+    private bool? HoldsAsChosen(FilterTerm term, ReadOnlySpan<byte> bytes, string format)
     {
-        if (term.IsNull) return false;
+        switch (format)
+        {
+            case ValueFormats.Auto: return null;
+            case ValueFormats.Text: return Compare(term, Letters(bytes));
+            case ValueFormats.Hex when term.Bytes is { } wanted:
+                return term.Operator == "~" ? bytes.IndexOf(wanted) >= 0 : IsInOrder(term, bytes.SequenceCompareTo(wanted));
+            case ValueFormats.Json when bytes is [(byte)'"', .., (byte)'"']:
+                return HoldsInJson(term, bytes) || Compare(term, Letters(bytes));
+            case ValueFormats.MessagePack when !MessagePackJson.IsLikely(bytes):
+                return MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax) ? HoldsInJson(term, _unpacked.WrittenSpan) : null;
+            default:
+                Span<byte> text = stackalloc byte[64];
+                return ValueFormats.TryScalar(bytes, format, text, out int length) ? Compare(term, Letters(text[..length])) : null;
+        }
+    }
+
+    private bool HoldsAsGuessed(FilterTerm term, ReadOnlySpan<byte> bytes)
+    {
         Span<byte> text = stackalloc byte[64];
+        bytes = ValueFormats.WithoutPrefix(bytes);
         string? format = ValueFormats.FormatByLength(bytes);
-        if (format is null || ValueFormats.IsText(bytes) || !ValueFormats.TryScalar(bytes, format, text, out int length))
-            return Compare(term, Letters(bytes, term));
-        return Compare(term, Letters(text[..length])) || (term.Operator == "~" && Compare(term, Letters(bytes)));
+        if (format is not null && !ValueFormats.IsText(bytes) && ValueFormats.TryScalar(bytes, format, text, out int length))
+            return Compare(term, Letters(text[..length])) || (term.Operator == "~" && Compare(term, Letters(bytes)));
+        bool isHex = term is { Operator: "=", Bytes: { } wanted } && bytes.SequenceEqual(wanted) && !ValueFormats.IsText(bytes);
+        return isHex || Compare(term, Letters(bytes, term));
     }
 
     private bool HoldsInFields(FilterTerm term, ReadOnlySpan<byte> bytes)
     {
-        if (MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax))
-            bytes = _unpacked.WrittenSpan;
-        if (!ValueFormats.IsLikelyJson(bytes)) return false;
+        bool isPacked = MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax);
+        ReadOnlySpan<byte> json = isPacked ? _unpacked.WrittenSpan : ValueFormats.WithoutPrefix(bytes);
+        return ValueFormats.IsLikelyJson(json) && HoldsInJson(term, json);
+    }
+
+    private bool HoldsInJson(FilterTerm term, ReadOnlySpan<byte> bytes)
+    {
         try
         {
             Utf8JsonReader json = new(bytes);
@@ -94,24 +131,26 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
         }
     }
 
-    /// <summary>Looks at the reader's value. Any element of an array counts, and anything inside the last field.</summary>
-    /// <param name="depth">How many names of the term's path lead here.</param>
+    /// <summary>Looks at the reader's value. Any element counts unless the path has an index, and anything inside the last field.</summary>
+    /// <param name="depth">How many steps of the term's path lead here.</param>
     private bool HoldsBelow(FilterTerm term, ref Utf8JsonReader json, int depth)
     {
         bool isThere = depth == term.Path.Length;
         switch (json.TokenType)
         {
             case JsonTokenType.StartArray:
-                while (json.Read() && json.TokenType != JsonTokenType.EndArray)
+                bool hasIndex = !isThere && term.Path[depth].Name is null;
+                for (int i = 0; json.Read() && json.TokenType != JsonTokenType.EndArray; i++)
                 {
-                    if (HoldsBelow(term, ref json, depth)) return true;
+                    if (hasIndex && i != term.Path[depth].Index) json.Skip();
+                    else if (HoldsBelow(term, ref json, hasIndex ? depth + 1 : depth)) return true;
                 }
 
                 return false;
             case JsonTokenType.StartObject:
                 while (json.Read() && json.TokenType != JsonTokenType.EndObject)
                 {
-                    bool isWanted = isThere || json.ValueTextEquals(term.Path[depth]);
+                    bool isWanted = isThere || (term.Path[depth].Name is { } name && json.ValueTextEquals(name));
                     json.Read();
                     if (!isWanted) json.Skip();
                     else if (HoldsBelow(term, ref json, isThere ? depth : depth + 1)) return true;
@@ -132,21 +171,24 @@ internal sealed class RecordFilter(IReadOnlyList<FilterTerm> terms)
     private static bool Compare(FilterTerm term, ReadOnlySpan<char> found)
     {
         if (term.Operator == "~") return found.Contains(term.Text, StringComparison.OrdinalIgnoreCase);
-        bool isNumber = decimal.TryParse(term.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal wanted);
+        bool isNumber = decimal.TryParse(term.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal wanted) && !term.IsQuoted;
         int order;
         if (isNumber && decimal.TryParse(found, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal number))
             order = number.CompareTo(wanted);
         else if (isNumber && term.Operator[0] is '<' or '>') return false;
         else order = found.SequenceCompareTo(term.Text);
-        return term.Operator switch
-        {
-            "<" => order < 0,
-            "<=" => order <= 0,
-            ">" => order > 0,
-            ">=" => order >= 0,
-            _ => order == 0,
-        };
+        return IsInOrder(term, order);
     }
+
+    /// <param name="order">Below 0 if what was found is less than the term's text.</param>
+    private static bool IsInOrder(FilterTerm term, int order) => term.Operator switch
+    {
+        "<" => order < 0,
+        "<=" => order <= 0,
+        ">" => order > 0,
+        ">=" => order >= 0,
+        _ => order == 0,
+    };
 
     private ReadOnlySpan<char> Letters(scoped ReadOnlySpan<byte> bytes)
     {

@@ -26,7 +26,8 @@ internal static class RecordsApi
         SearchOrder order = new(
             call.Topic(AclOperation.Read).Name, range?.From ?? call.Text("from") ?? "start", range?.To ?? call.Text("to") ?? "end",
             call.Number("partition"), call.Choice("order", "oldest", "oldest", "newest") == "newest",
-            Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax), new RecordFilter(FilterTerm.Parse(call.Text("filter") ?? "")),
+            Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax),
+            new RecordFilter(FilterParser.Parse(call.Text("filter") ?? ""), FormatOf(call, "key"), FormatOf(call, "value")),
             ViewerOf(call, isOpened: false));
         SearchLimits limits = call.Api.Options.Searches;
         HttpResponse response = call.Context.Response;
@@ -114,8 +115,9 @@ internal static class RecordsApi
         }
     }
 
-    private static RecordViewer ViewerOf(ApiCall call, bool isOpened) => new(
-        call.Choice("key", ValueFormats.Auto, ValueFormats.All), call.Choice("value", ValueFormats.Auto, ValueFormats.All), isOpened);
+    private static RecordViewer ViewerOf(ApiCall call, bool isOpened) => new(FormatOf(call, "key"), FormatOf(call, "value"), isOpened);
+
+    private static string FormatOf(ApiCall call, string part) => call.Choice(part, ValueFormats.Auto, ValueFormats.All);
 
     /// <summary>Fetches the record that the path names.</summary>
     private static async Task<T> FindAsync<T>(ApiCall call, Reader<T> read)

@@ -39,6 +39,17 @@ internal sealed class ValueFormats
     /// <summary>True if the bytes begin like an object or an array.</summary>
     public static bool IsLikelyJson(ReadOnlySpan<byte> bytes) => bytes.TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..];
 
+    /// <summary>The JSON behind a byte order mark or the id of a schema. Other bytes are returned as they are.</summary>
+    public static ReadOnlySpan<byte> WithoutPrefix(ReadOnlySpan<byte> bytes) => bytes switch
+    {
+        [0xef, 0xbb, 0xbf, ..] when HasJsonAt(bytes, 3) => bytes[3..],
+        { Length: sizeof(long) } => bytes, // Some numbers end like [1].
+        [0, ..] when HasJsonAt(bytes, 5) => bytes[5..], // Confluent: an id of 4 bytes.
+        [0, ..] when HasJsonAt(bytes, 9) => bytes[9..], // Apicurio: an id of 8 bytes.
+        [3, 0, ..] when HasJsonAt(bytes, 18) => bytes[18..], // AWS Glue, without compression: a UUID.
+        _ => bytes,
+    };
+
     /// <summary>The format of bytes that are no text, by their length: a number or a UUID. Null for other lengths.</summary>
     public static string? FormatByLength(ReadOnlySpan<byte> bytes) => bytes.Length switch
     {
@@ -85,22 +96,28 @@ internal sealed class ValueFormats
         if (format == Auto) return Guess(bytes, most, hasLines);
         if (format == Text) return Cut(Text, bytes, bytes.Length, most);
         if (format == Hex) return ShowHex(bytes, most, hasLines);
-        if (format == Json && IsJson(bytes)) return ShowJson(Json, bytes, bytes.Length, most, hasLines);
+        if (format == Json && IsJson(WithoutPrefix(bytes))) return ShowJson(Json, WithoutPrefix(bytes), bytes.Length, most, hasLines);
         return (format == MessagePack ? ShowMessagePack(bytes, most, hasLines) : ShowScalar(bytes, format)) ?? Guess(bytes, most, hasLines);
     }
 
     private ShownValue Guess(ReadOnlySpan<byte> bytes, int most, bool hasLines)
     {
-        if (IsText(bytes))
+        ReadOnlySpan<byte> text = WithoutPrefix(bytes);
+        if (IsText(text))
         {
-            return IsLikelyJson(bytes) && IsJson(bytes)
-                ? ShowJson(Json, bytes, bytes.Length, most, hasLines)
+            return IsLikelyJson(text) && IsJson(text)
+                ? ShowJson(Json, text, bytes.Length, most, hasLines)
                 : Cut(Text, bytes, bytes.Length, most);
         }
 
         return (MessagePackJson.IsLikely(bytes) ? ShowMessagePack(bytes, most, hasLines) : null)
             ?? ShowScalar(bytes, FormatByLength(bytes)) ?? ShowHex(bytes, most, hasLines);
     }
+
+    /// <summary>Avro and Protobuf have the same prefixes. The first tests spare them the exception of the reader.</summary>
+    private static bool HasJsonAt(ReadOnlySpan<byte> bytes, int at) => bytes.Length > at
+        && bytes[at..].Trim(" \t\r\n"u8) is [(byte)'{', .., (byte)'}'] or [(byte)'[', .., (byte)']']
+        && IsText(bytes[at..]) && IsJson(bytes[at..]);
 
     private static bool IsJson(ReadOnlySpan<byte> bytes)
     {

@@ -48,7 +48,8 @@ export const FormatChoice = ({ part, params, found }) => html`
 
 /** Filters for records that are like this one. The broker writes each field of JSON on a line, indented by its depth. */
 function likeThis({ key, value }) {
-  const found = key && !key.isCut && /^[\w.:@-]{1,60}$/.test(key.text) && key.format !== 'hex' ? [`key = ${key.text}`] : [];
+  const isShort = key && !key.isCut && /^[\w.:@-]{1,60}$/.test(key.text) && key.format !== 'hex';
+  const found = isShort ? [key.format === 'text' ? `key = "${key.text}"` : `key = ${key.text}`] : [];
   const path = [];
   for (const line of value && isJson(value) ? value.text.split('\n', 200).slice(0, -1) : []) {
     const [, indent, name, rest] = /^( *)(?:"(.*?)": )?(.*?),?$/.exec(line) ?? [, ''];
@@ -57,7 +58,7 @@ function likeThis({ key, value }) {
     const names = path.filter(one => one !== undefined);
     if (!name || !names.every(one => /^[\w-]+$/.test(one)) || !/^("[^"\\]{1,40}"|[\w.+-]+)$/.test(rest)) continue;
     const field = (/^(key|value|headers?)$/.test(names[0]) ? 'value.' : '') + names.join('.');
-    found.push(`${field} = ${rest.replace(/^"(?!null")([\w.-]+)"$/, '$1')}`);
+    found.push(`${field} = ${rest}`);
   }
   return [...new Set(found)].slice(0, 8);
 }

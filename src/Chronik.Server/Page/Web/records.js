@@ -14,6 +14,8 @@ const filters = [
   ['anna', 'anywhere in the key, the value or a header'],
   ['customer.id = 5', 'a field of JSON or MessagePack'],
   ['amount > 100 status != paid', 'all terms must match'],
+  ['id = 1 or not (tries < 3)', 'or, and, not and brackets'],
+  ['key = "0042"', 'in quotes: exactly this text, not the number'],
   ['key ~ order-', 'the key contains this'],
   ['header.source = "web shop"', 'a header'],
   ['value = null', 'tombstones'],

@@ -1,0 +1,227 @@
+using System.Text.RegularExpressions;
+
+namespace Chronik.Server.Api;
+
+/// <summary>
+/// Reads a filter. <c>not</c> binds before <c>and</c>, and that before <c>or</c>; terms side by side must all hold.
+/// </summary>
+/// <remarks>
+/// People also paste parts of records, such as <c>not found (404)</c>. So a filter without any comparison or operator is only split into
+/// words, and a sign within a word or a value counts as a letter wherever that makes sense.
+/// </remarks>
+internal sealed partial class FilterParser
+{
+    private const int LengthMax = 1000;
+    private const int ExcerptMax = 20;
+    private const string QuoteIt = "Put a text to search for in quotes";
+
+    /// <summary>A path and an operator. It takes any index, so that a wrong one is refused, and not searched for.</summary>
+    private const string ComparisonPattern = """
+        (?<path> ("[^"]*"|'[^']*') (?=\s*(!?=|[<>~]=?\s))
+          | (?=[\w$@.]|\[[0-9*"']) (?> \."[^"]*" | [\w$@.\-] | \[("[^"]*"|'[^']*'|[^\]\s]*)\] )+ )
+        \s* (?<operator> !==? | !~ | <> | <= | >= | ={1,3} | [~<>] ) \s*
+        """;
+
+    private const RegexOptions Spaced = RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture;
+    private const RegexOptions AnyCase = Spaced | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
+
+    private readonly string _filter;
+    private int _at;
+    private int _depth; // Of brackets.
+
+    private FilterParser(string filter) => _filter = filter;
+
+    private ReadOnlySpan<char> Rest => _filter.AsSpan(_at);
+
+    private bool IsAtEnd => Rest.IsEmpty || Rest[0] == ')';
+
+    /// <exception cref="ApiException">The text is not a filter. The message names the place and the cause.</exception>
+    public static FilterCondition Parse(string filter)
+    {
+        if (filter.Length > LengthMax) throw ApiException.Misuse($"a filter has at most {LengthMax} letters");
+        MatchCollection words = Word.Matches(filter);
+        if (!words.Any(word => IsSyntax(filter, word.Index)))
+            return new FilterAnd([.. words.Where(word => word.Value is not ("and" or "AND")).Select(word => Search(word.Value))]);
+        FilterParser parser = new(filter);
+        FilterCondition all = parser.ReadOr();
+        return parser.Rest.IsEmpty ? all : throw parser.Refuse(parser._at, "this ) has no (");
+    }
+
+    [GeneratedRegex("""("[^"]*"|'[^']*'|\S+)""")]
+    private static partial Regex Word { get; }
+
+    [GeneratedRegex("""\G("[^"]*"|'[^']*')""")]
+    private static partial Regex Quoted { get; }
+
+    [GeneratedRegex(@"\G" + ComparisonPattern, Spaced)]
+    private static partial Regex Comparison { get; }
+
+    [GeneratedRegex(@"\G ([(!\s] | not(?=[\s(]))*" + ComparisonPattern, AnyCase)]
+    private static partial Regex NestedComparison { get; }
+
+    /// <summary>An operator that is not just a word of a sentence.</summary>
+    [GeneratedRegex("""\G( (?<=\S\s+) (or|&&|\|\|) (\s+\S|\() | and\s+not\s+\S | \(* (not\s*|!) ["'(] )""", AnyCase)]
+    private static partial Regex Logic { get; }
+
+    /// <summary>What other tools understand: functions, lists, patterns, and a comparison of anything but a path.</summary>
+    [GeneratedRegex("""
+        \G( (record|key|value|headers?)\.[\w.]*\( | \$(\.[a-z_.*]|\[) | (select|has|contains)\( | [\w.]+\([^\s)]*\)\s*([=!<>]=|[=<>])
+          | (?<=[\w\]]\s+) ( in\s*[(\[][^)\]]*[,'"] | like\s+['"][^'"]*% | (contains|matches)\s+['"] )
+          | (?<=\S\s+) ([=!<>]=|=)\s+\S )
+        """, AnyCase)]
+    private static partial Regex Foreign { get; }
+
+    [GeneratedRegex(@"\G(and(?=[\s(]|$)|&&)", AnyCase)]
+    private static partial Regex And { get; }
+
+    [GeneratedRegex(@"\G(or(?=[\s(]|$)|\|\|)", AnyCase)]
+    private static partial Regex Or { get; }
+
+    [GeneratedRegex(@"\G(not(?=[\s(]|$)|!(?![=~]))\s*", AnyCase)]
+    private static partial Regex Not { get; }
+
+    private static bool IsSyntax(string filter, int at) =>
+        NestedComparison.IsMatch(filter, at) || Logic.IsMatch(filter, at) || Foreign.IsMatch(filter, at);
+
+    private static FilterTerm Search(string word) =>
+        new(FilterSubject.Anything, [], "~", word is ['"', .., '"'] or ['\'', .., '\''] ? word[1..^1] : word, IsQuoted: true);
+
+    private FilterCondition ReadOr()
+    {
+        List<FilterCondition> parts = [ReadAnd(followsOperator: _depth > 0)];
+        while (Take(Or)) parts.Add(ReadAnd(followsOperator: true));
+        return parts is [FilterCondition only] ? only : new FilterOr([.. parts]);
+    }
+
+    private FilterCondition ReadAnd(bool followsOperator)
+    {
+        // The word "and" may be left out, and does no harm before the first or after the last term.
+        if (Is(And) && Rest[0] != '&') Take(And);
+        List<FilterCondition> parts = [ReadTerm(followsOperator)];
+        while (!Is(Or) && !IsAtEnd)
+        {
+            bool isSign = Rest[0] == '&';
+            followsOperator = Take(And);
+            if (isSign || !IsAtEnd) parts.Add(ReadTerm(followsOperator));
+        }
+
+        return parts is [FilterCondition only] ? only : new FilterAnd([.. parts]);
+    }
+
+    private FilterCondition ReadTerm(bool followsOperator)
+    {
+        if (Is(And) || Is(Or) || IsAtEnd) throw Refuse(_at, "a word or a comparison is missing");
+        if (Comparison.Match(_filter, _at) is { Success: true } comparison) return ReadComparison(comparison);
+        if (Rest[0] == '(') return ReadBrackets();
+        if (Not.Match(_filter, _at) is { Success: true } not && (followsOperator || !IsPlainWord(_at + not.Length)))
+        {
+            _at += not.Length;
+            return new FilterNot(ReadTerm(followsOperator: true));
+        }
+
+        if (Foreign.IsMatch(_filter, _at)) throw Refuse(_at, $"this is no comparison of a field with =, !=, ~, <, <=, > or >=. {QuoteIt}");
+        int start = _at;
+        string word = ReadQuoted() ?? ReadBare();
+        return word is "&" or "|" ? throw Refuse(start, $"write {word}{word}. {QuoteIt}") : Search(word);
+    }
+
+    private FilterCondition ReadBrackets()
+    {
+        int start = _at++;
+        _depth++;
+        FilterCondition inside = ReadOr();
+        if (Rest.IsEmpty) throw Refuse(start, "this ( has no )");
+        _depth--;
+        _at++;
+        return inside;
+    }
+
+    private FilterCondition ReadComparison(Match comparison)
+    {
+        Group sign = comparison.Groups["operator"];
+        (FilterSubject subject, FilterStep[] path) =
+            FilterPath.Parse(comparison.Groups["path"].Value, (at, cause) => Refuse(comparison.Index + at, cause));
+        int start = _at += comparison.Length;
+        string? quoted = ReadQuoted();
+        string text = quoted?[1..^1] ?? ReadBare();
+        if ((quoted is null ? WhatIsWrongWithBare(text, sign, start) : WhatIsWrongAfter(quoted)) is { } cause) throw Refuse(start, cause);
+        (string positive, bool isNot) = sign.Value switch
+        {
+            "!=" or "!==" or "<>" => ("=", true),
+            "!~" => ("~", true),
+            "==" or "===" => ("=", false),
+            _ => (sign.Value, false),
+        };
+        FilterTerm term = new(subject, path, positive, text, quoted is not null);
+        return isNot ? new FilterNot(term) : term;
+    }
+
+    private string? WhatIsWrongWithBare(string text, Group sign, int start)
+    {
+        if (text is "" or "&&" or "||") return "the text to compare with is missing";
+        if (text[0] is '"' or '\'') return $"this {text[0]} is not closed";
+        bool continuesOperator = sign.Index + sign.Length == start && (text[0] is '=' or '~' || IsArrow(sign.Value, text));
+        if (continuesOperator) return $"there is no operator {sign.Value}{text[0]}, only =, !=, ~, <, <=, > and >=";
+        if (char.IsLetterOrDigit(text[0]) && text.Count(')') > text.Count('(')) return $"a ) has no (. {QuoteIt}";
+        bool isList = text[^1] is ',' or ';' && Comparison.IsMatch(_filter, _filter.Length - Rest.TrimStart().Length);
+        return isList ? $"join comparisons with and, not with {text[^1]}. {QuoteIt}" : null;
+    }
+
+    /// <summary>=&gt; and the like. A text such as &lt;b&gt; may follow an operator, though.</summary>
+    private static bool IsArrow(string sign, string text) => text is "<" or ">" || (text[0] == '>' && sign != "~");
+
+    private string? WhatIsWrongAfter(string quoted)
+    {
+        bool isEscape = quoted[^2] == '\\' && Rest.Count(quoted[0]) % 2 == 1;
+        bool isOver = IsAtEnd || char.IsWhiteSpace(Rest[0]) || Rest.StartsWith("&&") || Rest.StartsWith("||");
+        return isEscape || !isOver ? "the text goes on after its quotes. Put a text with \" in ', and a text with ' in \"" : null;
+    }
+
+    /// <summary>Returns the text with its quotes; null if there are none.</summary>
+    private string? ReadQuoted()
+    {
+        if (Quoted.Match(_filter, _at) is not { Success: true } quoted) return null;
+        _at += quoted.Length;
+        return quoted.Value;
+    }
+
+    /// <summary>Reads up to a space, a ) that ends brackets, or an operator before a space or a comparison.</summary>
+    private string ReadBare()
+    {
+        int start = _at;
+        for (int open = 0; !Rest.IsEmpty && !char.IsWhiteSpace(Rest[0]); _at++)
+        {
+            if (Rest[0] == '(') open++;
+            if (Rest[0] == ')' && --open < 0 && _depth > 0) break;
+            bool isOperator = _at > start && (Rest.StartsWith("&&") || Rest.StartsWith("||"));
+            if (isOperator && (Rest[2..] is [' ', ..] || NestedComparison.IsMatch(_filter, _at + 2))) break;
+        }
+
+        return _filter[start.._at];
+    }
+
+    /// <summary>In <c>not found</c>, not is a word, too.</summary>
+    private bool IsPlainWord(int at) =>
+        at == _filter.Length || (_filter[at] is not ('(' or '"' or '\'') && !NestedComparison.IsMatch(_filter, at));
+
+    /// <summary>Passes over spaces, and says whether an operator follows. A field may have the name of one.</summary>
+    private bool Is(Regex sign)
+    {
+        _at = _filter.Length - Rest.TrimStart().Length;
+        return sign.IsMatch(_filter, _at) && !Comparison.IsMatch(_filter, _at);
+    }
+
+    private bool Take(Regex sign)
+    {
+        if (!Is(sign)) return false;
+        _at += sign.Match(_filter, _at).Length;
+        _at = _filter.Length - Rest.TrimStart().Length;
+        return true;
+    }
+
+    private ApiException Refuse(int at, string cause)
+    {
+        string place = at == _filter.Length ? "its end" : $"letter {at + 1} ({_filter[at..Math.Min(_filter.Length, at + ExcerptMax)]})";
+        return ApiException.Misuse($"the filter is not understood at {place}: {cause}");
+    }
+}

@@ -1,0 +1,45 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Chronik.Server.Api;
+
+/// <summary>Reads the left side of a comparison: <c>a.b[0]</c>, <c>$.a</c>, <c>.a</c>, <c>key.id</c>, <c>header["a b"]</c>.</summary>
+internal static partial class FilterPath
+{
+    /// <param name="refuse">Makes the refusal, for a place in the path and a cause.</param>
+    public static (FilterSubject Subject, FilterStep[] Steps) Parse(string path, Func<int, string, ApiException> refuse)
+    {
+        // Names of headers have dots.
+        if (Header.Match(path) is { Success: true } header) return (FilterSubject.Header, [Field(header.Groups["name"].Value)]);
+        Match root = Root.Match(path);
+        List<FilterStep> steps = [];
+        for (int at = root.Length; at < path.Length;)
+        {
+            Match step = Step.Match(path, at);
+            if (!step.Success) throw refuse(at, "a path has names, [0], [*] and [\"name\"]. Put a text to search for in quotes");
+            if (step.Groups["name"] is { Success: true } name) steps.Add(Field(name.Value));
+
+            // [*] needs no step: any element of an array counts.
+            if (step.Groups["index"] is { Success: true } index) steps.Add(new(null, int.Parse(index.Value, CultureInfo.InvariantCulture)));
+            at += step.Length;
+        }
+
+        return (root.Value == "key" ? FilterSubject.Key : FilterSubject.Value, [.. steps]);
+    }
+
+    [GeneratedRegex("""^headers?(\.(?<name>[^\["]+)|\.?\["(?<name>[^"]*)"\]|\.?\['(?<name>[^']*)'\]|\."(?<name>[^"]*)")$""")]
+    private static partial Regex Header { get; }
+
+    /// <summary>JSONPath and jq begin at the value.</summary>
+    [GeneratedRegex(@"^((key|value)(?=$|[.\[])|\$(?=[.\[])|\.$)")]
+    private static partial Regex Root { get; }
+
+    [GeneratedRegex("""
+        \G( (\.|^) ( (?<name>[\w$@\-]+) | "(?<name>[^"]*)" | '(?<name>[^']*)' )
+          | \.?\[ ( (?<index>[0-9]{1,9}) | \*? | "(?<name>[^"]*)" | '(?<name>[^']*)' ) \] )
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Step { get; }
+
+    private static FilterStep Field(string name) => new(Encoding.UTF8.GetBytes(name));
+}
