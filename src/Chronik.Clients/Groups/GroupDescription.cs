@@ -44,9 +44,8 @@ internal static class GroupDescription
             // A deleted topic has no partitions. The group keeps its offsets there for a while.
             MetadataResponse.MetadataResponseTopic described = (await cluster.MetadataAsync([topic])).Topics[0];
             int[] led = described.Led();
-            int[] fresh = [.. led.Except(committed[topic])];
             Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, led, PartitionOffsets.End);
-            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, fresh, PartitionOffsets.Start);
+            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, led, PartitionOffsets.Start);
             foreach (int partition in described.Choose(null).Union(committed[topic]).Order())
             {
                 TopicPartition key = new(topic, partition);

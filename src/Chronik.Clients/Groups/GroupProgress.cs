@@ -45,13 +45,15 @@ internal sealed class GroupProgress
         return progress;
     }
 
-    /// <summary>How many records the group has not finished; null if that is unknown. Without an offset, all records count.</summary>
+    /// <summary>
+    /// How many records the group has not finished; null if that is unknown. Without an offset, all records count. Deleted ones never do.
+    /// </summary>
     /// <param name="start">The partition's start; null if unknown.</param>
     /// <param name="end">The partition's end; null if unknown.</param>
     public long? LagOf(TopicPartition partition, long? start, long? end)
     {
         if (IsShared) return _shareLags.GetValueOrDefault(partition);
-        long? from = Committed.TryGetValue(partition, out long offset) ? offset : start;
+        long? from = Committed.TryGetValue(partition, out long offset) ? Math.Max(offset, start ?? 0) : start;
         return end - from is { } lag ? Math.Max(0, lag) : null;
     }
 }

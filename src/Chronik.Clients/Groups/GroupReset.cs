@@ -5,7 +5,12 @@ namespace Chronik.Clients;
 
 /// <param name="From">The committed offset; null if there is none.</param>
 /// <param name="To">The new offset.</param>
-internal sealed record ResetRow(string Topic, int Partition, long? From, long To);
+/// <param name="Start">The first offset that the partition still has.</param>
+internal sealed record ResetRow(string Topic, int Partition, long? From, long To, long Start = 0)
+{
+    /// <summary>How many records the group skips; negative if it reads some again. Deleted records do not count.</summary>
+    public long Skipped() => From is { } from ? To - Math.Max(from, Start) : 0;
+}
 
 /// <summary>A change of a group's offsets. Planning it changes nothing.</summary>
 internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<ResetRow> Rows)
@@ -28,8 +33,10 @@ internal sealed record GroupReset(string Group, bool IsShared, IReadOnlyList<Res
         {
             int[] some = (await cluster.TopicAsync(topic)).Choose(partitions);
             await to.RequireReachedAsync(cluster, topic, some);
+            Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, topic, some, PartitionOffsets.Start);
             Dictionary<int, long> offsets = await to.ResolveAsync(cluster, topic, some);
-            rows.AddRange(some.Select(one => new ResetRow(topic, one, progress.Committed.Find(new(topic, one)), offsets[one])));
+            foreach (int one in some)
+                rows.Add(new ResetRow(topic, one, progress.Committed.Find(new(topic, one)), offsets[one], starts[one]));
         }
 
         return new GroupReset(group, roster?.Kind == GroupRoster.Share, rows);

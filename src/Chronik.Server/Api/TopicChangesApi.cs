@@ -79,7 +79,9 @@ internal static class TopicChangesApi
         {
             Warnings = await LossesAsync(call, topic),
         };
-        if (!call.IsDry) await TopicChanges.EmptyAsync(call.Cluster, topic.Name);
+        if (call.IsDry) return change;
+        await TopicChanges.EmptyAsync(call.Cluster, topic.Name);
+        call.Api.Page.Groups.Forget();
         return change;
     }
 
@@ -99,6 +101,7 @@ internal static class TopicChangesApi
         if (call.IsDry) return change;
         DeleteTopicsResponse.DeletableTopicResult result = (await TopicChanges.DeleteAsync(call.Cluster, [topic.Name]))[0];
         Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
+        call.Api.Page.Groups.Forget();
         return change;
     }
 

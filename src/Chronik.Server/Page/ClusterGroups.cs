@@ -10,11 +10,19 @@ internal sealed class ClusterGroups
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // A node describes all its groups first.
 
     private readonly ChronikNode _node;
+    private readonly NodeGroups _own;
     private readonly Recent<Census> _census;
 
     /// <param name="own">The groups of this node.</param>
     public ClusterGroups(ChronikNode node, NodeGroups own) =>
-        (_node, _census) = (node, new(() => CollectAsync(own), TimeSpan.FromSeconds(0.5)));
+        (_node, _own, _census) = (node, own, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
+
+    /// <summary>A change has outdated the lags. The groups of other nodes follow within a moment.</summary>
+    public void Forget()
+    {
+        _own.Forget();
+        _census.Forget();
+    }
 
     /// <summary>Returns one page of the groups.</summary>
     /// <param name="query">The filter is a part of the id. The order is lag; anything else sorts by id.</param>
@@ -37,13 +45,13 @@ internal sealed class ClusterGroups
         bool IsShown(TopicLag read) => (topic is null || read.Topic == topic) && sees(AclResourceType.Topic, read.Topic);
     }
 
-    private async Task<Census> CollectAsync(NodeGroups own)
+    private async Task<Census> CollectAsync()
     {
         MetadataImage image = _node.Metadata;
         if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets)) return new Census([], [], false);
         NodeId[] nodes = [.. image.Brokers.Keys];
         GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
-            id == _node.Id ? await own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
+            id == _node.Id ? await _own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
         bool isWhole = lists.All(list => list is null || list.Groups.Count >= list.Total)
             && lists.Sum(list => list is null ? 0 : list.Coordinators ?? offsets.Partitions.Length) >= offsets.Partitions.Length;
 

@@ -31,6 +31,8 @@ internal sealed class NodeGroups
     /// <summary>All groups, by id.</summary>
     public Task<GroupList> AllAsync() => _all.GetAsync();
 
+    public void Forget() => _all.Forget();
+
     /// <summary>As many groups as fit into one answer. Nodes of older versions ask with a filter, and only for the first groups.</summary>
     public async Task<GroupList> AnswerAsync(NodeQuestion asked)
     {

@@ -4,7 +4,9 @@ using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Api;
+using Confluent.Kafka;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
+using TopicPartition = Chronik.Model.TopicPartition;
 
 namespace Chronik.Server.Tests.Api;
 
@@ -117,6 +119,43 @@ public sealed class GroupTests(ConsoleBroker broker)
         await Api.UntilAsync("groups?topic=clicks", page => page.Texts("rows.0.kind", "rows.0.members", "rows.0.lag") == "streams 1 1");
     }
 
+    [Fact]
+    public async Task Deleted_records_are_no_lag()
+    {
+        await broker.CreateAsync("emptied");
+        await broker.WriteAsync("emptied", Enumerable.Repeat(Record("k", "v"), 10));
+        await broker.CommitAsync("late", "emptied", 2);
+        await Api.UntilAsync("groups?topic=emptied", page => page.Text("rows.0.lag") == "8");
+        await Api.CallAsync("DELETE", "topics/emptied/records");
+        Assert.Equal("0", (await Api.GetAsync("groups?topic=emptied")).Text("rows.0.lag"));
+        await broker.WriteAsync("emptied", Record("k", "v"));
+        Assert.Equal("2 1", (await Api.GetAsync("groups/late")).Texts("rows.0.committed", "lag"));
+        JsonElement reset = await Api.CallAsync("POST", "groups/late/reset?dry-run=true", new { to = "end" });
+        Assert.Equal("The group will skip 1 record.", reset.Text("warnings.0"));
+    }
+
+    [Fact]
+    public async Task No_records_wait_where_only_markers_and_aborted_records_follow()
+    {
+        await broker.CreateAsync("marked");
+        ProducerConfig config = new() { BootstrapServers = $"{broker.Host.KafkaEndpoints[0]}", TransactionalId = "marked" };
+        using IProducer<string, string> producer = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
+        producer.InitTransactions(Eventually.Timeout);
+        foreach (Action end in (Action[])[producer.CommitTransaction, producer.AbortTransaction])
+        {
+            producer.BeginTransaction();
+            await producer.ProduceAsync("marked", new Message<string, string> { Value = "x" });
+            end();
+        }
+
+        await broker.CommitAsync("tills", "marked", 1);
+        JsonElement group = await Api.UntilAsync("groups/tills", now => now.Text("lag") == "3");
+        Assert.Equal("No consumer of this group is running.", group.Text("findings.0.text"));
+        Assert.Contains("marked-0 is only markers", group.Text("findings.1.text"));
+        await broker.WriteAsync("marked", Record("k", "v"));
+        Assert.Contains("left to read", (await Api.GetAsync("groups/tills")).Text("findings.0.text"));
+    }
+
     [Theory]
     [InlineData(0, 0, 0, 0, "good The group has read everything.")]
     [InlineData(500, 500, 0, 31, "warn app/host has committed nothing in t-0 for 31 s, although records wait.")]
@@ -132,6 +171,6 @@ public sealed class GroupTests(ConsoleBroker broker)
         LagPast past = new(
             [new LagSample(0, before, 9000 - written), new LagSample(30_000, lag, 9000)],
             new Dictionary<TopicPartition, TimeSpan> { [partition] = TimeSpan.FromSeconds(standing) });
-        Assert.Contains(finding, GroupFindings.Of(group, past).Select(one => $"{one.Level} {one.Text}"));
+        Assert.Contains(finding, GroupFindings.Of(group, past, new HashSet<TopicPartition>()).Select(one => $"{one.Level} {one.Text}"));
     }
 }

@@ -16,12 +16,16 @@ internal static class GroupFindings
 
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
 
-    public static IReadOnlyList<Finding> Of(GroupDetails group, LagPast past)
+    /// <param name="onlyMarkers">The partitions in which no record waits, although they have lag.</param>
+    public static IReadOnlyList<Finding> Of(GroupDetails described, LagPast past, IReadOnlySet<TopicPartition> onlyMarkers)
     {
+        LagRow[] waiting = [.. described.Partitions.Select(row => IsRead(row) ? row with { Lag = 0 } : row)];
+        GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
+        Finding? trend = HasDeletedLag(described) ? null : Trend(past.Samples);
         bool isWorking = group is { Members.Count: > 0, State: "Stable" };
         Finding?[] all = isWorking
-            ? [Unknown(group), Unread(group), Stuck(group, past), Trend(past.Samples), Skew(group, lag), Idle(group)]
+            ? [Unknown(group), Unread(group), Stuck(group, past), trend, Skew(group, lag), Idle(group)]
             : [group.Members.Count == 0 ? Empty(group, lag) : Rebalance(group), Unknown(group)];
         List<Finding> found = [.. all.OfType<Finding>()];
         if (isWorking && found.TrueForAll(finding => finding.Level == Note))
@@ -31,8 +35,16 @@ internal static class GroupFindings
                 : new Finding(Note, $"The group has members, and {Words.Count(lag, "record")} left to read."));
         }
 
+        if (NamesOf(described.Partitions.Where(IsRead)) is { Length: > 0 } names)
+            found.Add(new Finding(Note, $"The lag of {names} is only markers of transactions, or aborted records."));
         return found;
+
+        bool IsRead(LagRow row) => onlyMarkers.Contains(new TopicPartition(row.Topic, row.Partition));
     }
+
+    /// <summary>Records that are deleted unread lower the lag, which must not pass for reading.</summary>
+    private static bool HasDeletedLag(GroupDetails group) =>
+        group.Kind != GroupRoster.Share && group.Partitions.Any(row => row.Lag > 0 && row.Committed + row.Lag < row.End);
 
     private static Finding Empty(GroupDetails group, long lag) => lag == 0
         ? new Finding(Note, "No consumer of this group is running.")

@@ -19,7 +19,8 @@ internal static class GroupsApi
         ListQuery query = call.List;
         bool isRanked = call.Choice("order", "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
-        LagPast past = call.Api.Lags.Watch(call.Caller.Client, group);
+        IReadOnlySet<TopicPartition> onlyMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
+        LagPast past = call.Api.Lags.Watch(call.Caller, group, onlyMarkers);
         Dictionary<TopicPartition, long?> lags =
             group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
         LagRow[] rows = [.. group.Partitions.Where(row => query.Matches($"{row.Topic}-{row.Partition}"))];
@@ -31,7 +32,7 @@ internal static class GroupsApi
                 Total(member.Partitions.Select(one => lags.GetValueOrDefault(one))), member.WaitsFor));
         return new GroupAnswer(
             group.Group, group.Kind, group.State, Total(lags.Values), [.. group.Partitions.Select(row => row.Topic).Distinct()],
-            GroupFindings.Of(group, past), group.Members.Count, [.. members], rows.Length, query.Offset,
+            GroupFindings.Of(group, past, onlyMarkers), group.Members.Count, [.. members], rows.Length, query.Offset,
             query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows), past.Samples,
             call.OperationsOn(AclResource.Group(group.Group)));
     }
@@ -45,12 +46,17 @@ internal static class GroupsApi
 
         // The broker would refuse some topics, and commit the others.
         foreach (string topic in reset.Rows.Select(row => row.Topic).Distinct()) call.Require(AclOperation.Read, AclResource.Topic(topic));
-        if (!call.IsDry) await reset.ApplyAsync(call.Cluster);
+        if (!call.IsDry)
+        {
+            await reset.ApplyAsync(call.Cluster);
+            call.Api.Page.Groups.Forget();
+        }
+
         List<string> command = ["group", "reset", id, "--to", asked.To];
         if (asked.Topic is not null) command.AddRange("-t", asked.Topic);
         if (asked.Partition is not null) command.AddRange("-p", $"{asked.Partition}");
-        long again = reset.Rows.Sum(row => Math.Max(0, row.From - row.To ?? 0));
-        long skipped = reset.Rows.Sum(row => Math.Max(0, row.To - row.From ?? 0));
+        long again = reset.Rows.Sum(row => Math.Max(0, -row.Skipped()));
+        long skipped = reset.Rows.Sum(row => Math.Max(0, row.Skipped()));
         List<string> warnings = [];
         if (again > 0) warnings.Add($"The group will read {Words.Count(again, "record")} again.");
         if (skipped > 0) warnings.Add($"The group will skip {Words.Count(skipped, "record")}.");

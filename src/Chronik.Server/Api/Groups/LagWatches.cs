@@ -2,12 +2,13 @@ using System.Diagnostics;
 using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Security;
+using Chronik.Server.Hosting;
 
 namespace Chronik.Server.Api;
 
 /// <summary>The recent past of a group.</summary>
 /// <param name="Samples">The oldest comes first.</param>
-/// <param name="Standing">For each partition with lag: how long its committed offset has stood still while it had lag.</param>
+/// <param name="Standing">For each partition in which records wait: how long its committed offset has stood still meanwhile.</param>
 internal sealed record LagPast(IReadOnlyList<LagSample> Samples, IReadOnlyDictionary<TopicPartition, TimeSpan> Standing);
 
 /// <summary>
@@ -30,27 +31,30 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
     private static long NowMs => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
     /// <summary>Notes a description that a user has asked for, and keeps asking for it. Returns the group's past.</summary>
-    public LagPast Watch(Client caller, GroupDetails group)
+    /// <param name="onlyMarkers">See <see cref="MarkerLag"/>.</param>
+    public LagPast Watch(HttpCaller user, GroupDetails group, IReadOnlySet<TopicPartition> onlyMarkers)
     {
+        Client caller = user.Client;
         lock (_lock)
         {
             if (!_watches.TryGetValue((caller, group.Group), out Watched? watch))
             {
                 if (_watches.Count == WatchesMax) _watches.Remove(_watches.MinBy(one => one.Value.SeenMs).Key);
                 _watches[(caller, group.Group)] = watch = new Watched();
-                _ = FollowAsync(caller, group.Group, watch);
+                _ = FollowAsync(user, group.Group, watch);
             }
 
             watch.SeenMs = NowMs;
-            watch.Note(group);
+            watch.Note(group, onlyMarkers);
             return new LagPast(
                 [.. watch.Samples],
                 watch.Standing.ToDictionary(one => one.Key, one => TimeSpan.FromMilliseconds(NowMs - one.Value.SinceMs)));
         }
     }
 
-    private async Task FollowAsync(Client caller, string id, Watched watch)
+    private async Task FollowAsync(HttpCaller user, string id, Watched watch)
     {
+        Client caller = user.Client;
         for (TimeSpan rest = Step; await Task.WhenAny(Task.Delay(rest), ended) != ended;)
         {
             lock (_lock)
@@ -61,10 +65,12 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
 
             long began = Stopwatch.GetTimestamp();
             GroupDetails? group = null;
+            IReadOnlySet<TopicPartition> onlyMarkers = new HashSet<TopicPartition>();
             try
             {
                 using KafkaCluster cluster = api.Connect(caller, ApiCall.ReadPatience, CancellationToken.None);
                 group = await GroupDescription.OfAsync(cluster, id);
+                onlyMarkers = await MarkerLag.FindAsync(cluster, user, group);
                 rest = TimeSpan.FromTicks(Math.Max(Step.Ticks, RestFactor * Stopwatch.GetElapsedTime(began).Ticks));
             }
             catch (ClientException e) when (!e.IsTemporary)
@@ -78,7 +84,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
                 // The chart shows a gap.
             }
 
-            lock (_lock) watch.Note(group);
+            lock (_lock) watch.Note(group, onlyMarkers);
         }
     }
 
@@ -92,7 +98,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
         public Dictionary<TopicPartition, (long? Committed, long SinceMs)> Standing { get; private set; } = [];
 
         /// <param name="group">Null if the group could not be described.</param>
-        public void Note(GroupDetails? group)
+        public void Note(GroupDetails? group, IReadOnlySet<TopicPartition> onlyMarkers)
         {
             long now = NowMs;
             IReadOnlyList<LagRow> rows = group?.Partitions ?? [];
@@ -103,7 +109,9 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             Samples.RemoveAll(sample => now - sample.Time > SpanMs);
 
             // A member that has just got a partition starts with a clean slate.
-            Standing = rows.Where(row => row is { Lag: > 0, Client: not null }).ToDictionary(
+            IEnumerable<LagRow> waiting =
+                rows.Where(row => row is { Lag: > 0, Client: not null } && !onlyMarkers.Contains(new(row.Topic, row.Partition)));
+            Standing = waiting.ToDictionary(
                 row => new TopicPartition(row.Topic, row.Partition),
                 row => Standing.TryGetValue(new(row.Topic, row.Partition), out (long? Committed, long SinceMs) known)
                     && known.Committed == row.Committed ? known : (row.Committed, now));

@@ -8,9 +8,10 @@ import { say, Table } from './parts.js';
 
 const rowsMax = 100;
 
-function effect({ from, to }) {
+function effect({ from, to, start }) {
   if (!known(from)) return 'begins here';
-  return from === to ? 'stays' : from > to ? `reads ${count(from - to)} again` : `skips ${count(to - from)}`;
+  const next = Math.max(from, start); // Deleted records are not skipped.
+  return next === to ? 'stays' : next > to ? `reads ${count(next - to)} again` : `skips ${count(to - next)}`;
 }
 
 function Offsets({ offsets }) {
