@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Chronik.Clients;
-using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Api;
 using Confluent.Kafka;
