@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Actor;
 using Chronik.Broker;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Forwarding;
 using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Logins;
@@ -37,6 +38,7 @@ public sealed class GatewayServices
         Time = time;
         Audit = new AuditLog(audit ?? log, time);
         Logins = new LoginLog(audit ?? log, time);
+        FatalAnswers = new FatalAnswerLog(node, log, time);
         Access = new AccessControl(settings.Access, node, Audit);
         RequestMemory = new MemoryBudget(settings.Limits.EffectiveRequestMemory, BufferPool.BlockBytes(settings.Limits.MaxRequestBytes));
         Forwarding = new ForwardingShare((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
@@ -83,6 +85,9 @@ public sealed class GatewayServices
 
     /// <summary>Gets who logged in, and who could not.</summary>
     internal LoginLog Logins { get; }
+
+    /// <summary>Gets the answers that end a producer or a group member.</summary>
+    internal FatalAnswerLog FatalAnswers { get; }
 
     /// <summary>For request bodies.</summary>
     internal BufferPool Buffers { get; }

@@ -104,8 +104,15 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
             return;
         }
 
-        if (answer.IsCompletedSuccessfully) Finish(answer.Result, request, access);
-        else _ = AwaitAsync(answer, body, request, access);
+        if (!answer.IsCompletedSuccessfully)
+        {
+            _ = AwaitAsync(answer, body, request, access);
+            return;
+        }
+
+        TResponse response = answer.Result;
+        Services.FatalAnswers.Note(request, body, response);
+        Finish(response, request, access);
     }
 
     /// <summary>The memory that the body points into stays valid until the task completes.</summary>
@@ -135,6 +142,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         try
         {
             response = await answer.ConfigureAwait(false);
+            Services.FatalAnswers.Note(request, body, response);
             access?.Complete(response);
         }
         catch (Exception e)

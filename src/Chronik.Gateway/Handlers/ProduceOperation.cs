@@ -195,7 +195,9 @@ internal sealed class ProduceOperation(
         TopicConfig config = partition.View.Config;
         error = ProducedBatch.Validate(services, request.Version, batch, config, state);
         if (error != KafkaError.None) return;
-        (error, string? refusal) = CheckTransaction(slot, new RecordBatchView(batch.Span));
+        RecordBatchView header = new(batch.Span);
+        state.Producer = (header.ProducerId, header.ProducerEpoch, header.BaseSequence);
+        (error, string? refusal) = CheckTransaction(slot, header);
         if (error is not (KafkaError.None or KafkaError.NotEnoughReplicas))
         {
             state.Refuse(error, refusal);
@@ -203,7 +205,7 @@ internal sealed class ProduceOperation(
         }
 
         PooledBuffer? compressed = null;
-        if (RecordBatchCompressor.CodecOf(config.CompressionType) is { } codec && codec != new RecordBatchView(batch.Span).Compression)
+        if (RecordBatchCompressor.CodecOf(config.CompressionType) is { } codec && codec != header.Compression)
         {
             compressed = ProducedBatch.Compress(services, batch, codec, config, state);
             if (compressed is null) return;
@@ -242,6 +244,7 @@ internal sealed class ProduceOperation(
     {
         AppendResult result = slot.Result;
         services.Metrics.Produced((short)result.Error);
+        if (result.Error != KafkaError.None) services.FatalAnswers.Note(request, body, topic, index, slot);
         ProduceResponse.PartitionProduceResponse described = new()
         {
             Index = index,

@@ -20,6 +20,9 @@ internal sealed class ProduceSlot
     /// <summary>Indexes in the batch.</summary>
     public IReadOnlyList<int> BadRecords { get; private set; } = [];
 
+    /// <summary>From the header of a valid batch, for the log: the batch is gone when the answer is made.</summary>
+    public (long Id, short Epoch, int Sequence)? Producer { get; set; }
+
     /// <summary>Call once, from any thread.</summary>
     public void Answer(in AppendResult result)
     {

@@ -1,0 +1,45 @@
+using Chronik.Model;
+
+namespace Chronik.Gateway.FatalAnswers;
+
+/// <summary>
+/// Limits the lines about fatal answers: a client that is restarted gets the same answer again and again. Each error has its own limit, so
+/// that a frequent one cannot hide a rare one. Thread-safe.
+/// </summary>
+internal sealed class FatalAnswerLimit(TimeProvider time)
+{
+    /// <summary>Lines per error and interval, each about another transaction, group or client.</summary>
+    public const int LinesMax = 10;
+
+    public static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<KafkaError, Lines> _lines = [];
+
+    /// <summary>True if the answer may be logged.</summary>
+    /// <param name="error">The answer's error.</param>
+    /// <param name="subject">Whom the answer is about.</param>
+    /// <param name="omitted">How many answers with this error were not logged since the last one that was.</param>
+    public bool Allows(KafkaError error, string subject, out long omitted)
+    {
+        lock (_lock)
+        {
+            if (!_lines.TryGetValue(error, out Lines? lines)) _lines.Add(error, lines = new Lines());
+            if (time.GetElapsedTime(lines.Since) >= Interval) lines.Subjects.Clear();
+            if (lines.Subjects.Count == 0) lines.Since = time.GetTimestamp();
+            bool allows = lines.Subjects.Count < LinesMax && lines.Subjects.Add(subject);
+            omitted = lines.Omitted;
+            lines.Omitted = allows ? 0 : omitted + 1;
+            return allows;
+        }
+    }
+
+    private sealed class Lines
+    {
+        public HashSet<string> Subjects { get; } = new(StringComparer.Ordinal);
+
+        public long Since { get; set; }
+
+        public long Omitted { get; set; }
+    }
+}
