@@ -90,6 +90,14 @@ groups:
           summary: 'A follower of {{ $labels.instance }} is {{ $value }} records behind, and falls further'
           runbook: docs/troubleshooting.md#a-follower-falls-behind
 
+      - alert: ChronikDiskSlow
+        expr: chronik_disk_slow == 1
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is far slower than those of the other nodes'
+          runbook: docs/troubleshooting.md#a-disk-is-slow
+
       - alert: ChronikSyncSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(chronik_wal_sync_duration_seconds_bucket[5m]))) > 0.1
         for: 10m

@@ -142,6 +142,9 @@ public sealed class ChronikNode : IBrokerNode
 
     public StorageStatus Storage => _parts.Storage;
 
+    /// <summary>Says so while this node's disk is far slower than those of the other nodes; otherwise null.</summary>
+    public string? DiskProblem => _parts.Node.Disks[Id]?.Problem;
+
     public CompactionReport Compaction => _parts.Node.Compaction.Report;
 
     public Partition? Find(TopicPartition name) =>

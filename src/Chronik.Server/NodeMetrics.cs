@@ -55,6 +55,8 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("chronik.cluster.controller", "{flag}", "1 on the node that is the controller.", () => node.Controller == node.Id ? 1 : 0);
         Gauge("chronik.storage.refusing", "{flag}", "1 while this node refuses Produce requests because its disk is too full.",
             () => storage.HasRoom ? 0 : 1);
+        Gauge("chronik.disk.slow", "{flag}", "1 while this node's disk is far slower than those of the other nodes, or hangs.",
+            () => node.DiskProblem is null ? 0 : 1);
         Gauge("chronik.buffers.lent", "By", "Bytes of pooled buffers in use.", () => buffers.LentBytes);
         Gauge("chronik.buffers.kept", "By", "Bytes of pooled buffers kept for reuse.", () => buffers.KeptBytes);
         _meter.CreateObservableGauge(

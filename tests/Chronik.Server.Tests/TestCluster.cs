@@ -3,6 +3,8 @@ using Chronik.Broker.Controller;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
+using Chronik.Storage;
 
 namespace Chronik.Server.Tests;
 
@@ -17,6 +19,9 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>True when the nodes have the first one as their seed node.</summary>
     public bool NamesSeeds { get; init; } = true;
+
+    /// <summary>Gives each node its disk; null for real ones.</summary>
+    public Func<int, IDisk>? Disks { get; init; }
 
     public ChronikHost this[int id] => _hosts.Find(node => node.Id == id).Host;
 
@@ -60,7 +65,8 @@ internal sealed class TestCluster : IAsyncDisposable
         ];
         if (NamesSeeds && _hosts is [var seed, ..] && !more.Any(one => one.Key == Seeds))
             values.Add(SeedAt(seed.Host.AkkaPort));
-        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), progress ?? TextWriter.Null);
+        HostParts parts = Disks is null ? new() : new() { Disk = Disks(id) };
+        ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), progress ?? TextWriter.Null, parts);
         _hosts.Add((id, host));
         return host;
     }

@@ -73,6 +73,8 @@ internal sealed class LeaderMover(
             return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} cannot be reached");
         if (move.To.IsSome && peers.IsStopping(move.To))
             return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} is stopping");
+        if (move.To.IsSome && peers.Options.Disks.IsSlow(move.To))
+            return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} has a slow disk");
         if (move.To.IsSome && published.Image.Brokers.TryGetValue(move.To, out BrokerImage? broker) && broker.IsDraining)
             return new ItemResult(KafkaError.PreferredLeaderNotAvailable, $"node {move.To} is being drained");
         return location.Leader.IsSome ? null : new ItemResult(KafkaError.LeaderNotAvailable, "it has no leader at the moment");

@@ -39,7 +39,7 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
         move.Partition = partition;
         move.BeganAt = setup.Node.Time.GetTimestamp();
         _underWay.Add(move.Group, move);
-        partition.Replica.Tell(new TransferLeadership(move.To) { Avoid = Draining() }, self);
+        partition.Replica.Tell(new TransferLeadership(move.To) { Avoid = Unwelcome() }, self);
     }
 
     /// <summary>Takes a replica's answer to the request for a transfer.</summary>
@@ -58,8 +58,13 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
         foreach (PendingMove move in _underWay.Values.ToArray()) Examine(move);
     }
 
-    private ImmutableArray<NodeId> Draining() =>
-        [.. setup.Published.Image.Brokers.Values.Where(broker => broker.IsDraining).Select(broker => broker.Id)];
+    /// <summary>The nodes that would soon pass a leadership on.</summary>
+    private ImmutableArray<NodeId> Unwelcome() =>
+    [
+        .. from broker in setup.Published.Image.Brokers.Values
+           where broker.IsDraining || setup.Node.Disks.IsSlow(broker.Id)
+           select broker.Id,
+    ];
 
     private void Examine(PendingMove move)
     {

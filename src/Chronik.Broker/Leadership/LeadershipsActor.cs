@@ -8,7 +8,8 @@ using Chronik.Model;
 namespace Chronik.Broker.Leadership;
 
 /// <summary>
-/// /user/chronik/leaderships: transfers this node's leaderships when the node stops, on request, and when a preferred leader is back.
+/// /user/chronik/leaderships: transfers this node's leaderships when the node stops, on request, when a preferred leader is back, and
+/// while its disk is slow.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -33,6 +34,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private readonly LeaderMoves _moves;
     private readonly ShutdownTransfer _stop;
     private readonly PreferredLeaders _preferred;
+    private readonly SlowDiskTransfer _slowDisk;
     private readonly List<Batch> _batches = [];
 
     public LeadershipsActor(LeadershipsSetup setup)
@@ -42,6 +44,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         _moves = new LeaderMoves(setup, _self);
         _stop = new ShutdownTransfer(setup, _moves);
         _preferred = new PreferredLeaders(setup, _moves, Context.GetLogger());
+        _slowDisk = new SlowDiskTransfer(setup, _moves, Context.GetLogger());
         Receive<TransferAll>(Begin);
         Receive<MoveLeaders>(Begin);
         Receive<TransferAnswer>(_moves.Answered);
@@ -68,7 +71,10 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
     private void LookAround()
     {
-        if (_stop.HasBegun || !_preferred.Look()) return;
+        if (_stop.HasBegun) return;
+        bool leavesDisk = _slowDisk.Look();
+        bool returns = _preferred.Look();
+        if (!leavesDisk && !returns) return;
         Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         GoOn();
     }
@@ -77,6 +83,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     {
         if (!_stop.HasBegun) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         _preferred.Stop();
+        _slowDisk.Stop();
         _stop.Begin(request, Sender);
         GoOn();
     }
@@ -122,6 +129,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
         _stop.GoOn();
         _preferred.GoOn();
+        _slowDisk.GoOn();
         if (IsIdle) Timers.Cancel(nameof(Poll));
     }
 
@@ -192,7 +200,9 @@ internal sealed record LeadershipsSetup(
     /// <summary>The election timeout. It decides when a transfer has failed.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How often this node checks for preferred leaders.</summary>
+    public SlowDiskLimits SlowDisk { get; init; } = new();
+
+    /// <summary>How often this node checks its disk, and for preferred leaders.</summary>
     public TimeSpan LookInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How often this node checks transfers.</summary>

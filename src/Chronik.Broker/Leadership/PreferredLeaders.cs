@@ -1,5 +1,6 @@
 using Akka.Event;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
@@ -17,6 +18,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     // Partitions that this node leads, with the time since when the preferred leader could lead them.
     private readonly Dictionary<PartitionId, (NodeId To, long At)> _readySince = [];
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
+    private readonly HashSet<NodeId> _slow = []; // The nodes whose disks were slow at the last look.
     private int _returning;
     private (long Metadata, long Announcements)? _settled; // The versions at which no partition had a reachable, better leader.
 
@@ -33,6 +35,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     public bool Look()
     {
         _toReturn.Clear();
+        NoteSlowDisks();
         Dictionary<PartitionId, NodeId> wanted = WhatOthersShouldLead();
         long now = setup.Node.Time.GetTimestamp();
         foreach (PartitionId group in _readySince.Keys.ToArray())
@@ -66,6 +69,17 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
         }
     }
 
+    /// <summary>A slow disk counts like a loss of its node: if it is slow again and again, the node waits longer each time.</summary>
+    private void NoteSlowDisks()
+    {
+        foreach (PeerEntry peer in setup.Others.All)
+        {
+            bool isSlow = setup.Node.Disks.IsSlow(peer.Id);
+            bool hasChanged = isSlow ? _slow.Add(peer.Id) : _slow.Remove(peer.Id);
+            if (hasChanged) _backoff.Seen(peer.Id, isAlive: !isSlow);
+        }
+    }
+
     /// <summary>Partitions that this node leads although their preferred leader is in sync.</summary>
     private Dictionary<PartitionId, NodeId> WhatOthersShouldLead()
     {
@@ -91,6 +105,6 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     }
 
     private bool MayLead(NodeId node) =>
-        !setup.Node.Peers.IsStopping(node)
+        !setup.Node.Peers.IsStopping(node) && !_slow.Contains(node)
         && !(setup.Published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsDraining);
 }

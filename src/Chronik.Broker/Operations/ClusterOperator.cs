@@ -206,6 +206,7 @@ public sealed class ClusterOperator
             Replicas = image.ReplicaCounts.GetValueOrDefault(broker.Id),
             Stuck = stuck,
             Disk = facts?.Disk,
+            DiskProblem = isReachable ? _setup.Node.Disks[broker.Id]?.Problem : null,
             Standby = facts?.Standby,
         };
     }

@@ -24,6 +24,9 @@ internal sealed record NodeContext(
     /// </summary>
     public int Level => Storage.Identity.Level;
 
+    /// <summary>Which nodes have a slow disk.</summary>
+    public DiskReports Disks => Peers.Options.Disks;
+
     public SnapshotTransfers Snapshots { get; init; } = new(Storage.Meters, Limits, Time);
 
     public CompactionStatus Compaction { get; } = new(Storage.Meters, Time);

@@ -42,9 +42,12 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
     /// <summary>The sender's <see cref="PingRouter.Neighbours"/>.</summary>
     public long Neighbours { get; init; }
 
+    /// <summary>The sender's disk. Null from old nodes, which do not measure it.</summary>
+    public DiskReport? Disk { get; init; }
+
     public FrameRecord Kind => FrameRecord.Ping;
 
-    public int Bytes => 7 * sizeof(long);
+    public int Bytes => (7 * sizeof(long)) + DiskReport.Bytes;
 
     public void Write(ref FrameWriter writer)
     {
@@ -55,6 +58,7 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
         writer.Long(Contact);
         writer.Long(Held.GetValueOrDefault().Ticks);
         writer.Long(Neighbours);
+        Disk.GetValueOrDefault().Write(ref writer);
     }
 
     public static Ping? Read(ref FrameReader reader)
@@ -65,6 +69,7 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
         {
             Held = reader.Left > 0 ? new TimeSpan(reader.Long()) : null,
             Neighbours = reader.Left > 0 ? reader.Long() : 0,
+            Disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null,
         };
         return reader.Failed ? null : ping;
     }

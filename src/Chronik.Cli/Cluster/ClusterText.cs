@@ -42,6 +42,7 @@ internal static class ClusterText
         text.AppendJoin('\n', nodes.Lines("  ")).AppendLine();
         foreach (NodeStatus node in status.Nodes)
         {
+            if (node.DiskProblem is { } problem) text.AppendLine(CultureInfo.InvariantCulture, $"node {node.Id}: {problem}");
             if (node.Standby is { } standby) text.AppendLine($"standby {node.Id} {Copy(standby)}");
         }
 

@@ -101,6 +101,9 @@ public sealed record NodeStatus
     /// <summary>Null when the node did not answer.</summary>
     public DiskStatus? Disk { get; init; }
 
+    /// <summary>Says so while its disk is far slower than those of the other nodes; otherwise null.</summary>
+    public string? DiskProblem { get; init; }
+
     /// <summary>How complete its copy of the cluster is; null when it is no standby, or did not answer.</summary>
     public StandbyStatus? Standby { get; init; }
 }

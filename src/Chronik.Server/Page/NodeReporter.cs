@@ -51,7 +51,7 @@ internal sealed class NodeReporter(
             Version = typeof(NodeReporter).Assembly.GetName().Version?.ToString(3) ?? "",
             UptimeSeconds = (long)(DateTime.Now - StartTime.Value).TotalSeconds,
             Clock = DateTimeOffset.UtcNow.ToUnixTimeSeconds(),
-            Problem = host.WhyNotReady ?? host.Remark,
+            Problem = host.WhyNotReady ?? host.Remark ?? node.DiskProblem,
             Directory = status.DataDirectory,
             DiskTotal = status.TotalBytes,
             DiskFree = status.FreeBytes,

@@ -14,6 +14,15 @@ internal sealed class StallWatch(TimeSpan patience, Action<string?> changed) : I
     private bool _isTimed;
     private bool _isSaid;
 
+    /// <summary>How long the present write has taken so far; zero without one.</summary>
+    public TimeSpan Running
+    {
+        get
+        {
+            lock (_lock) return _writingSince == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Environment.TickCount64 - _writingSince);
+        }
+    }
+
     public void Begin()
     {
         lock (_lock)

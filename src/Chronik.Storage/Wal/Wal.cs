@@ -50,6 +50,9 @@ public sealed class Wal
     /// <summary>Size of the WAL's files up to the last write, without spare files.</summary>
     public long SizeBytes => _index.SizeBytes;
 
+    /// <summary>How long the present write and its sync have taken so far; zero without one.</summary>
+    public TimeSpan RunningWrite => Writer.RunningWrite;
+
     /// <summary>The code of the WAL's thread.</summary>
     internal WalWriter Writer { get; }
 
@@ -72,6 +75,12 @@ public sealed class Wal
 
         write.QueuedBytes = bytes;
         if (!_queue.TryAdd(write)) write.Complete(new ObjectDisposedException(nameof(Wal)));
+    }
+
+    /// <summary>Has an idle WAL sync one block without records, so that <see cref="NodeStorage.SyncTimes"/> shows the disk.</summary>
+    public void Probe()
+    {
+        if (QueueBytes == 0) Append(new WalWrite { Group = PartitionId.Metadata });
     }
 
     /// <summary>

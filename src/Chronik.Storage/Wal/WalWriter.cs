@@ -35,6 +35,7 @@ internal sealed class WalWriter
     private WalFile? _current;
     private uint _nextGeneration;
     private WalPosition _durable;
+    private int _stalledSegments;
     private bool _unsynced;
     private bool _isShort; // The last write lacked space or a file handle.
 
@@ -47,7 +48,7 @@ internal sealed class WalWriter
         _queue = queue;
         _index = index;
         _encoder = new WalEncoder(pool);
-        _syncs = new SyncThreads(options, disk, latch, queue.Wake, stall => ShortageChanged?.Invoke(stall));
+        _syncs = new SyncThreads(options, disk, latch, queue.Wake, SegmentStalled);
         _direct = new DirectWrites(options, queue, _syncs);
         _latch = latch;
         _meters = meters;
@@ -65,6 +66,16 @@ internal sealed class WalWriter
 
     /// <summary>Raised when the maintenance thread has work.</summary>
     public event Action? MaintenanceWanted;
+
+    /// <summary>See <see cref="Wal.RunningWrite"/>. The sync of a segment counts only once it is reported: it may be large.</summary>
+    public TimeSpan RunningWrite
+    {
+        get
+        {
+            TimeSpan own = _stalls?.Running ?? TimeSpan.Zero;
+            return Volatile.Read(ref _stalledSegments) > 0 && own < LongestWrite ? LongestWrite : own;
+        }
+    }
 
     /// <summary>Creates the first file, so that a folder without write permission shows at start.</summary>
     public void Start() => FileFor(0);
@@ -119,6 +130,12 @@ internal sealed class WalWriter
 
         _encoder.Dispose();
         _stalls?.Dispose();
+    }
+
+    private void SegmentStalled(string? stall)
+    {
+        Interlocked.Add(ref _stalledSegments, stall is null ? -1 : 1);
+        ShortageChanged?.Invoke(stall);
     }
 
     private void WriteGroup()

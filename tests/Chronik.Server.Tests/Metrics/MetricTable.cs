@@ -47,6 +47,7 @@ internal static class MetricTable
         ["chronik.client.request.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.request.time\""),
         ["chronik.client.throttle.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.throttle.time\""),
         ["chronik.certificate.expiry.days"] = ("tests/Chronik.Server.Tests/Tls/TlsTests.cs", "chronik_certificate_expiry_days{"),
+        ["chronik.disk.slow"] = ("tests/Chronik.Server.Tests/SlowDiskTests.cs", "chronik_disk_slow"),
         ["chronik.standby.lag"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag{"),
         ["chronik.standby.lag.time"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag_time_seconds{"),
         ["chronik.peer.refused.frames"] = ("tests/Chronik.Broker.Tests/Cluster/PeerHubTests.cs", "Meters.RefusedFrames > "),

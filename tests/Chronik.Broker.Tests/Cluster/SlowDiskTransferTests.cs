@@ -1,0 +1,115 @@
+using Akka.Actor;
+using Chronik.Broker.Leadership;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Transport;
+using Chronik.Metadata;
+using Chronik.Model;
+using Xunit;
+
+namespace Chronik.Broker.Tests.Cluster;
+
+/// <summary>Nodes with real replicas and pings, of which the first has a slow disk.</summary>
+public sealed class SlowDiskTransferTests
+{
+    private static readonly NodeId One = new(1);
+    private static readonly NodeId Two = new(2);
+    private static readonly TimeSpan SyncTime = TimeSpan.FromMilliseconds(150);
+
+    [Fact]
+    public async Task A_slow_disk_leads_again_only_when_it_is_well()
+    {
+        await using ReplicaCluster cluster = await StartAsync(nodes: 3);
+        await SlowDownAsync(cluster);
+        await Eventually.TrueAsync(() => !cluster.At(One).Published.IsLeader);
+        await Eventually.TrueAsync(() => cluster[One].Lines.Any(line => line.StartsWith("the disk is slow", StringComparison.Ordinal)));
+        await cluster.ProduceAsync("elsewhere");
+
+        // Only probes write now. The replica catches up, and would then lead again within a few of them.
+        await SyncsAsync(cluster, 4);
+        LeaderEpoch epoch = cluster.At(One).Published.Epoch;
+        await SyncsAsync(cluster, 8);
+        Assert.Equal((false, epoch), (cluster.At(One).Published.IsLeader, cluster.At(One).Published.Epoch));
+
+        cluster[One].Disk.SyncTime = TimeSpan.Zero;
+        await Eventually.TrueAsync(() => cluster.At(One).Published.IsLeader && !cluster[Two].Context.Disks.IsSlow(One));
+
+        // The blocks of the probes do not end the log.
+        await cluster.ProduceAsync("last");
+        List<string> values = [.. NodeFixture.Values(await cluster.LeaderAsync())];
+        await cluster.KillAsync(One);
+        Partition restarted = await cluster.RestartAsync(One);
+        Assert.Null(cluster[One].Storage.Damage);
+        await Eventually.TrueAsync(() => NodeFixture.Values(restarted).SequenceEqual(values));
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_slow_disk_keeps_a_partition_that_has_no_majority_without_it()
+    {
+        await using ReplicaCluster cluster = await StartAsync(nodes: 2);
+        await SlowDownAsync(cluster);
+        LeaderEpoch epoch = cluster.At(One).Published.Epoch;
+        await SyncsAsync(cluster, 6);
+        cluster[One].Disk.SyncTime = TimeSpan.Zero;
+        Assert.Equal((true, epoch), (cluster.At(One).Published.IsLeader, cluster.At(One).Published.Epoch));
+    }
+
+    [Fact]
+    public void A_ping_carries_the_report_behind_the_fields_that_older_versions_read()
+    {
+        const int OldBytes = 7 * sizeof(long);
+        Ping ping = new(1, 2, 3, new KafkaOffset(4), 5) { Held = TimeSpan.Zero, Disk = new DiskReport(SyncTime, TimeSpan.Zero) };
+        byte[] bytes = new byte[ping.Bytes];
+        FrameWriter writer = new(bytes);
+        ping.Write(ref writer);
+        FrameReader whole = new(bytes);
+        Assert.Equal(ping, Ping.Read(ref whole));
+        FrameReader old = new(bytes.AsSpan(0, OldBytes));
+        Assert.Equal(ping with { Disk = null }, Ping.Read(ref old));
+    }
+
+    /// <summary>Returns when the first node, which is the preferred leader, leads.</summary>
+    private static async Task<ReplicaCluster> StartAsync(int nodes)
+    {
+        // Slow ticks, so that replicas start elections only when told to.
+        ReplicaCluster cluster = await ReplicaCluster.StartAsync(nodes, new() { TickInterval = TimeSpan.FromMilliseconds(300) });
+        foreach (ClusterNode node in cluster.Nodes)
+        {
+            PartitionLocator locator = new(node.Id, node.Replicas, node.Hub.Leaders);
+            LeadershipsSetup setup = new(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerBook())
+            {
+                Patience = TimeSpan.FromSeconds(5),
+                InSyncTime = TimeSpan.FromMilliseconds(50),
+                SteadyTime = TimeSpan.FromMilliseconds(50),
+                LookInterval = TimeSpan.FromMilliseconds(50),
+                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, WellAfter = SyncTime },
+            };
+            setup.Published.Set(ReplicaCluster.Saying(cluster.Group, new PartitionImage([.. cluster.Ids])), new KafkaOffset(1));
+            foreach (ClusterNode other in cluster.Nodes.Where(other => other != node))
+                setup.Others.Set(new PeerEntry(other.Id, other.Directory, new Address("akka", "test"), ActorRefs.Nobody));
+            node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
+        }
+
+        await cluster.ProduceAsync("first");
+        await Eventually.TrueAsync(() => cluster.At(One).Published.IsLeader);
+        return cluster;
+    }
+
+    private static Task SlowDownAsync(ReplicaCluster cluster)
+    {
+        cluster[One].Disk.SyncTime = SyncTime;
+        return Eventually.TrueAsync(async () =>
+        {
+            await cluster.ProduceAsync("slowly");
+            return cluster.Nodes.All(node => node.Context.Disks.IsSlow(One));
+        });
+    }
+
+    /// <summary>Waits for more syncs of the slow disk.</summary>
+    private static Task SyncsAsync(ReplicaCluster cluster, int count)
+    {
+        DurationCounts syncs = cluster[One].Storage.SyncTimes;
+        long before = syncs.Picture().Sum();
+        return Eventually.TrueAsync(() => syncs.Picture().Sum() >= before + count);
+    }
+}
