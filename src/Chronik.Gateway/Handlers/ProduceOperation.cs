@@ -244,7 +244,8 @@ internal sealed class ProduceOperation(
     {
         AppendResult result = slot.Result;
         services.Metrics.Produced((short)result.Error);
-        if (result.Error != KafkaError.None) services.FatalAnswers.Note(request, body, topic, index, slot);
+        bool isAudited = access is { Refusal: not KafkaError.None }; // A client without rights must not cause work for a coordinator.
+        if (result.Error != KafkaError.None && !isAudited) services.FatalAnswers.Note(request, body, topic, index, slot);
         ProduceResponse.PartitionProduceResponse described = new()
         {
             Index = index,
