@@ -38,7 +38,7 @@ internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, Time
         string producer = slot.Producer is var (id, epoch, sequence) ? $"producer {id}, epoch {epoch}, sequence {sequence}, " : "";
         Note(request, new FatalAnswer(slot.Result.Error, $"{producer}partition {partition}")
         {
-            TransactionalId = body.TransactionalId,
+            TransactionalId = slot.Producer is null ? null : body.TransactionalId, // A client without rights must not reach a coordinator.
             Message = slot.Result.Message,
             Batch = slot.Producer is { } known ? (partition, known.Id) : null,
         });

@@ -244,7 +244,7 @@ internal sealed class ProduceOperation(
     {
         AppendResult result = slot.Result;
         services.Metrics.Produced((short)result.Error);
-        bool isAudited = access is { Refusal: not KafkaError.None }; // A client without rights must not cause work for a coordinator.
+        bool isAudited = access is { Refusal: not KafkaError.None };
         if (result.Error != KafkaError.None && !isAudited) services.FatalAnswers.Note(request, body, topic, index, slot);
         ProduceResponse.PartitionProduceResponse described = new()
         {
