@@ -158,6 +158,7 @@ internal sealed class PeerLink
         _hub.Notice(this, Contact.Take(ping.SentAt, ping.Echo, ping.Contact, now));
         if (Route.Take(ping, now)) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
+        _hub.Options.Disks[Node] = ping.Disk;
         lock (_announcing)
         {
             bool wentBack = ping.Heard < _heardByPeer;
@@ -189,6 +190,7 @@ internal sealed class PeerLink
         {
             Held = _hub.Time.GetElapsedTime(arrivedAt, now),
             Neighbours = _hub.Router.Neighbours,
+            Disk = _hub.Options.Disks[_hub.Self],
         };
     }
 

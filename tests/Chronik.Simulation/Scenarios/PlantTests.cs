@@ -58,6 +58,7 @@ public sealed class PlantTests
         { "ShareActiveTasks", 1, 100 },
         { "IgnoreProcesses", 1, 100 },
         { "AssignWithoutTopics", 1, 100 },
+        { "NameTasksOnce", 1, 100 },
         { "ArchiveAtOnce", 1, 100 },
         { "BeginAgain", 1, 100 },
         { "ReferBeforeSync", 3, 100 },
