@@ -105,6 +105,15 @@ internal sealed class LeaderRole(
         if (state.IsLeader) replication.Send(peer);
     }
 
+    /// <summary>
+    /// A sleeping leader only notes whether the follower's log has an end to rely on. Any message in return would release a follower that
+    /// the lease still counts on.
+    /// </summary>
+    public void TakeLateReply(in RaftMessage reply)
+    {
+        if (reply.Kind == MessageKind.AppendReply && members.Find(reply.From) is { } peer) peer.NextOffset = reply.NextOffset;
+    }
+
     /// <summary>Called when a snapshot has replaced this leader's state machine, and more is committed than the leader knew.</summary>
     /// <param name="isFirst">True if the leader had not committed an entry in its term before.</param>
     public void SnapshotInstalled(bool isFirst)

@@ -11,7 +11,13 @@ internal sealed class MessageReceiver(
 
     public void Receive(in RaftMessage message)
     {
-        if (message.To != state.Self || message.From == state.Self || IsLateReply(message)) return;
+        if (message.To != state.Self || message.From == state.Self) return;
+        if (IsLateReply(message))
+        {
+            leader.TakeLateReply(message);
+            return;
+        }
+
         quiescence.Wake(speak: false);
         HearFrom(message.From);
         if (message.Term > state.Term && !AdoptsTerm(message)) return;
@@ -91,7 +97,6 @@ internal sealed class MessageReceiver(
     private static RaftMessage WithoutPromise(in RaftMessage message) =>
         message with { Round = 0, Flags = message.Flags & ~(MessageFlags.Sleep | MessageFlags.Quiesce) };
 
-    /// <summary>A sleeping leader ignores these. Any message in return would release a follower that its lease still counts on.</summary>
     private bool IsLateReply(in RaftMessage message) =>
         state.IsAsleep && state.IsLeader && message.Term == state.Term && message.Round < rounds.Latest
         && message.Kind is (MessageKind.HeartbeatReply or MessageKind.AppendReply);

@@ -8,7 +8,7 @@ namespace Chronik.Simulation;
 /// <summary>
 /// The properties of one run, drawn from its seed. Times are in microseconds of virtual time. Faults with the interval 0 do not happen.
 /// </summary>
-internal sealed partial record Parameters
+internal sealed record Parameters
 {
     public required ulong Seed { get; init; }
 
@@ -265,4 +265,71 @@ internal sealed partial record Parameters
         ReadEvery = 0,
         CommandEvery = 0,
     };
+
+    /// <summary>Adds a transactional producer, with at least two partitions for it. Its coordinator's log is never deleted.</summary>
+    public Parameters WithTransactions() =>
+        this with { HasTransactions = true, Partitions = Math.Max(3, Partitions), DeleteEvery = 0, RetentionEvery = 0 };
+
+    /// <summary>Adds groups with members. Their coordinator takes the place of that of transactions.</summary>
+    public Parameters WithMembers() =>
+        this with { HasMembers = true, HasShares = true, HasTransactions = false, DeleteEvery = 0, RetentionEvery = 0 };
+
+    /// <summary>Adds a standby, which must continue alone at the end.</summary>
+    public Parameters WithStandby() =>
+        this with { IsPlaced = false, MayRelax = false, HasStandby = true, Nodes = Nodes + 1 };
+
+    /// <summary>Adds an object store, from which another cluster restores everything at the end.</summary>
+    public Parameters WithStore() => this with
+    {
+        RetentionEvery = RetentionEvery > 0 ? RetentionEvery : 1_000_000,
+        Store = StoreParameters.Draw(Seed),
+    };
+
+    /// <summary>Makes sure that logs are compacted.</summary>
+    public Parameters WithCompaction() => this with { CompactEvery = CompactEvery > 0 ? CompactEvery : 300_000 };
+
+    /// <summary>Makes sure that batches are written directly, always or only now and then.</summary>
+    public Parameters WithDirectWrites()
+    {
+        SimRandom random = new(~Seed);
+        long bytes = random.Chance(0.5) ? 1 : random.Logarithmic(100, 2_000);
+        return this with { DirectBytes = bytes, DirectQueueBytes = random.Chance(0.7) ? 0 : 2 * bytes, MayRelax = false };
+    }
+
+    /// <summary>Lets disks run full often, and often just when a batch begins a segment.</summary>
+    public Parameters WithFullDisks() => this with { FullDiskEvery = 2_000_000, SegmentBytes = Math.Min(SegmentBytes, 2 << 10) };
+
+    /// <summary>Makes clients so rare that groups mostly sleep, while contacts break often. Leases then rest on pings.</summary>
+    public Parameters WithIdleGroups()
+    {
+        SimRandom random = new(Seed ^ 0x1D1E);
+        Parameters idle = this with
+        {
+            Duration = 2 * Duration,
+            IsCrowded = random.Chance(0.6),
+            ProduceEvery = random.Logarithmic(2_000_000, 20_000_000),
+            ReadEvery = random.Logarithmic(500_000, 5_000_000),
+            CommandEvery = 10_000_000,
+            IdempotentEvery = 0,
+            PauseEvery = random.Logarithmic(1_000_000, 8_000_000),
+            PauseMax = 5 * ElectionTicks * TickMicros,
+            BrokenLinkEvery = random.Logarithmic(3_000_000, 30_000_000),
+            NewContactEvery = random.Logarithmic(500_000, 10_000_000),
+            HangEvery = random.Logarithmic(5_000_000, 50_000_000),
+        };
+
+        // Each crash and each move wakes the groups.
+        return random.Chance(0.3) ? idle : idle with
+        {
+            PowerLossEvery = 0,
+            KillEvery = 0,
+            TornWriteEvery = 0,
+            WipeEvery = 0,
+            CrashAllEvery = 0,
+            PlannedStopEvery = 0,
+            PartitionEvery = 0,
+            MembershipEvery = 0,
+            MoveEvery = 0,
+        };
+    }
 }

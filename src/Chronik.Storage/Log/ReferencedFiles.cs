@@ -33,7 +33,8 @@ internal sealed class ReferencedFiles(IReadOnlyList<ReferencedFile> files)
     {
         int bytes = 0;
         int count = 0;
-        while (count < batches.Length && segment.Bytes + bytes + batches[count].Length <= segment.PlacedTo) bytes += batches[count++].Length;
+        while (count < batches.Length && segment.Bytes + bytes + batches[count].Length <= segment.PlacedTo)
+            bytes += batches[count++].Length;
         if (count == 0) return 0;
         PooledBuffer buffer = pool.Rent(bytes);
         try

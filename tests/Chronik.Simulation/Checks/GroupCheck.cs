@@ -143,7 +143,7 @@ internal sealed class GroupCheck
         Commits?.Invoke(entry, payload);
     }
 
-    /// <summary>Records a committed entry that a node cannot apply yet, for lack of space. It may show some of the entries before.</summary>
+    /// <summary>Records a committed entry that a node cannot apply yet, for lack of space. It may show some entries before it.</summary>
     public void AwaitsSpace(in LogEntry entry) => _unappliedEnd = Math.Max(_unappliedEnd, entry.NextOffset.Value);
 
     /// <summary>Checks the high watermark that a node shows. It must not sink while the process runs.</summary>

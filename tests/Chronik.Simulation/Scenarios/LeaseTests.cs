@@ -18,7 +18,7 @@ public sealed class LeaseTests
     {
         for (ulong seed = 1; seed <= 40; seed++)
         {
-            Outcome outcome = Runner.Run(Parameters.Draw(seed) with
+            Outcome outcome = Runner.Run(RandomRun.Draw(seed) with
             {
                 Skew = 0.01 * (seed % 10), // As much as two clocks may differ by in production.
                 ElectionTicks = 10,

@@ -48,7 +48,7 @@ internal sealed class Scenario : IDisposable
     {
         for (ulong seed = 1; seed <= (ulong)seeds; seed++)
         {
-            Outcome outcome = Runner.Run(change(Parameters.Draw(seed)));
+            Outcome outcome = Runner.Run(change(RandomRun.Draw(seed)));
             Assert.True(outcome.Failure is null, outcome.Describe(seed));
         }
     }

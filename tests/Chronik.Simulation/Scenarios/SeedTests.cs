@@ -16,7 +16,7 @@ public sealed class SeedTests
     {
         for (ulong seed = 1; seed <= 20; seed++)
         {
-            Parameters parameters = Parameters.Draw(seed) with
+            Parameters parameters = RandomRun.Draw(seed) with
             {
                 Nodes = 1,
                 Replicas = 1,
@@ -38,8 +38,8 @@ public sealed class SeedTests
         {
             StringWriter first = new();
             StringWriter second = new();
-            Outcome one = Runner.Run(Parameters.Draw(seed), trace: first);
-            Outcome two = Runner.Run(Parameters.Draw(seed), trace: second);
+            Outcome one = Runner.Run(RandomRun.Draw(seed), trace: first);
+            Outcome two = Runner.Run(RandomRun.Draw(seed), trace: second);
             Assert.Equal(one.Fingerprint, two.Fingerprint);
             Assert.Equal(first.ToString(), second.ToString());
         }

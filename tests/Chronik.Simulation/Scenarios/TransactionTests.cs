@@ -13,7 +13,7 @@ public sealed class TransactionTests
         int aborted = 0;
         for (ulong seed = 1; seed <= 40; seed++)
         {
-            Simulation simulation = new(Parameters.Draw(seed).WithTransactions());
+            Simulation simulation = new(RandomRun.Draw(seed).WithTransactions());
             try
             {
                 simulation.Run();

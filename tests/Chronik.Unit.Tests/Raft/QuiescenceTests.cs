@@ -326,10 +326,13 @@ public sealed class QuiescenceTests
         Member leader = network[1];
 
         // It says that the follower has nothing, which an awake leader would answer with a probe.
-        leader.Step(RaftInput.Receive(
-            new RaftMessage { Kind = MessageKind.HeartbeatReply, From = new NodeId(2), To = leader.Id, Term = leader.Core.Term, Round = 1 }));
+        RaftMessage late = new() { Kind = MessageKind.HeartbeatReply, From = new NodeId(2), To = leader.Id, Term = new Term(1), Round = 1 };
+        leader.Step(RaftInput.Receive(late));
+        leader.Step(RaftInput.Receive(late with { Kind = MessageKind.AppendReply, NextOffset = KafkaOffset.Unknown }));
         Assert.True(leader.Core.IsAsleep);
         Assert.Empty(leader.Outbox);
+        Assert.True(leader.Core.TryGetProgress(late.From, out PeerProgress progress));
+        Assert.Equal(KafkaOffset.Unknown, progress.NextOffset);
     }
 
     /// <summary>Ticks the leader until it asks a follower to sleep, and returns that request.</summary>
