@@ -17,6 +17,7 @@ internal sealed class GroupCheck
     private long _acknowledgedEnd;
     private long _deletedEnd;
     private long _unappliedEnd;
+    private long _unappliedIndex;
     private long _readEnd;
 
     /// <param name="name">The group's name.</param>
@@ -60,10 +61,14 @@ internal sealed class GroupCheck
     /// <summary>The members after the last applied membership entry; null before the first.</summary>
     public Membership? Members { get; private set; }
 
+    /// <summary>False while no node has had space to apply all committed entries: they may change the members.</summary>
+    public bool KnowsMembers => CommittedIndex >= _unappliedIndex;
+
     /// <summary>Records that a replica is deleted. It no longer counts towards a majority.</summary>
     public void Deletes(int node)
     {
-        if (Members?.IsVoter(new NodeId(node)) == true) throw Wrong($"node {node} deletes what it has, and the members are {Members}");
+        if (KnowsMembers && Members?.IsVoter(new NodeId(node)) == true)
+            throw Wrong($"node {node} deletes what it has, and the members are {Members}");
     }
 
     public bool IsDamaged(int node) => _damagedAt[node] >= 0;
@@ -144,7 +149,11 @@ internal sealed class GroupCheck
     }
 
     /// <summary>Records a committed entry that a node cannot apply yet, for lack of space. It may show some entries before it.</summary>
-    public void AwaitsSpace(in LogEntry entry) => _unappliedEnd = Math.Max(_unappliedEnd, entry.NextOffset.Value);
+    public void AwaitsSpace(in LogEntry entry)
+    {
+        _unappliedEnd = Math.Max(_unappliedEnd, entry.NextOffset.Value);
+        _unappliedIndex = Math.Max(_unappliedIndex, entry.Index.Value);
+    }
 
     /// <summary>Checks the high watermark that a node shows. It must not sink while the process runs.</summary>
     public void Shows(int node, KafkaOffset watermark)
