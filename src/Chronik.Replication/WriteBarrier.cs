@@ -9,6 +9,7 @@ namespace Chronik.Replication;
 internal sealed class WriteBarrier
 {
     private readonly Queue<(ulong Write, RaftMessage Message)> _waiting = new();
+    private ulong _lastAwaited; // The write for which the newest message waits.
 
     public ulong Latest { get; set; }
 
@@ -17,9 +18,11 @@ internal sealed class WriteBarrier
     /// <summary>Called when the oldest pending write is durable; returns its number.</summary>
     public ulong Complete() => ++Durable;
 
-    /// <summary>Holds a message, and retains its payloads.</summary>
+    /// <summary>Holds a message, and retains its payloads. It replaces one that it repeats and that waits for the same write.</summary>
     public void Hold(ulong write, in RaftMessage message)
     {
+        if (write == _lastAwaited) DropRepeated(write, message);
+        _lastAwaited = write;
         for (int i = 0; i < message.Entries?.Count; i++) message.Entries[i].Payload.Retain();
         _waiting.Enqueue((write, message));
     }
@@ -42,5 +45,20 @@ internal sealed class WriteBarrier
     public void Clear()
     {
         while (_waiting.TryDequeue(out (ulong Write, RaftMessage Message) waiting)) Release(waiting.Message);
+    }
+
+    private static bool Repeats(in RaftMessage newer, in RaftMessage older) => newer.Kind == MessageKind.HeartbeatReply
+        ? older.Kind == newer.Kind && older.To == newer.To
+        : older with { Round = newer.Round } == newer;
+
+    /// <summary>While a write hangs, the other members ask again and again. Raft tolerates the loss of the older answers.</summary>
+    private void DropRepeated(ulong write, in RaftMessage newer)
+    {
+        for (int left = _waiting.Count; left > 0; left--)
+        {
+            (ulong Write, RaftMessage Message) older = _waiting.Dequeue();
+            if (older.Write == write && Repeats(newer, older.Message)) Release(older.Message);
+            else _waiting.Enqueue(older);
+        }
     }
 }
