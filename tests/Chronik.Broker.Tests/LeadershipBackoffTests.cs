@@ -32,7 +32,7 @@ public sealed class LeadershipBackoffTests
     public void A_node_that_fails_repeatedly_must_run_longer_each_time()
     {
         _steadiness.Seen(Node, isAlive: true);
-        int[] waits = [10, 20, 40, 80, 160, 320, 600];
+        int[] waits = [10, 20, 40, 80, 160, 320, 600, 600, 600];
         foreach (int wait in waits)
         {
             _steadiness.Seen(Node, isAlive: false);
@@ -40,7 +40,8 @@ public sealed class LeadershipBackoffTests
             Assert.Equal(wait, SecondsUntilSteady());
         }
 
-        // Ten minutes without a loss clear the record.
+        // Ten minutes as a leader without a loss clear the record.
+        _clock.Advance(TimeSpan.FromMinutes(10));
         _steadiness.Seen(Node, isAlive: false);
         _steadiness.Seen(Node, isAlive: true);
         Assert.Equal(10, SecondsUntilSteady());

@@ -88,6 +88,43 @@ public sealed class SlowDiskDetectorTests
         Assert.Equal(0, _changes);
     }
 
+    [Theory]
+    [InlineData(6)]
+    [InlineData(14)]
+    public void Two_long_syncs_of_a_quiet_node_do_not_count(int secondsApart)
+    {
+        Sync(2, 2, 2, 2);
+        Sync(2, 150, 2, 2);
+        Sync(secondsApart - 2, null, 2, 2);
+        Sync(2, 150, 2, 2);
+        Assert.Equal(0, _changes);
+    }
+
+    [Fact]
+    public void A_disk_is_probed_from_the_first_suspicion_until_it_is_well()
+    {
+        Sync(2, 2, 2, 2);
+        Assert.False(_nodes[0].NeedsProbe);
+        Sync(2, 150, 2, 2);
+        Assert.True(_nodes[0].NeedsProbe);
+        Sync(2, 2, 2, 2);
+        Assert.False(_nodes[0].NeedsProbe);
+        Sync(8, 150, 2, 2);
+        Assert.Equal(("1", true), (Slow, _nodes[0].NeedsProbe));
+        Sync(12, 2, 2, 2);
+        Assert.False(_nodes[0].NeedsProbe);
+    }
+
+    [Theory]
+    [InlineData("", 999)]
+    [InlineData("1", 1_000)]
+    public void A_running_write_counts_instead_of_fast_syncs_only_when_it_is_stuck(string expected, int milliseconds)
+    {
+        Sync(2, 2, 2, 2);
+        for (int i = 0; i < 10; i++) Look(node => (TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(node == 0 ? milliseconds : 0)));
+        Assert.Equal(expected, Slow);
+    }
+
     [Fact]
     public void A_disk_near_the_limit_stays_slow()
     {

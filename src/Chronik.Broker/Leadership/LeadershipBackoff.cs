@@ -9,7 +9,8 @@ namespace Chronik.Broker.Leadership;
 /// <param name="time">The clock.</param>
 /// <param name="first">The required time for a node that is new, or was lost once.</param>
 /// <param name="longest">
-/// The required time doubles with each loss, up to this limit. A node that runs for this long starts over without losses.
+/// The required time doubles with each loss, up to this limit. A node that runs for this long after its wait starts over without
+/// losses. The wait itself proves little: a disk may be slow only while its node leads.
 /// </param>
 internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeSpan longest)
 {
@@ -19,7 +20,7 @@ internal sealed class LeadershipBackoff(TimeProvider time, TimeSpan first, TimeS
     public void Seen(NodeId node, bool isAlive)
     {
         Record before = _nodes.GetValueOrDefault(node);
-        bool isClean = IsThere(before, longest);
+        bool isClean = IsThere(before, WaitAfter(before.Losses) + longest);
         int losses = isClean ? 0 : before.Losses;
         _nodes[node] = isAlive ? new Record(time.GetTimestamp(), losses) : new Record(null, losses + 1);
     }

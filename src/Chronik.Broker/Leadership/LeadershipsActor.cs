@@ -194,7 +194,7 @@ internal sealed record LeadershipsSetup(
     /// </summary>
     public TimeSpan SteadyTime { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>After running for this long, a node's earlier losses are forgotten.</summary>
+    /// <summary>After running for this long beyond its wait, a node's earlier losses are forgotten.</summary>
     public TimeSpan LongestSteadyTime { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The election timeout. It decides when a transfer has failed.</summary>

@@ -14,6 +14,12 @@ internal sealed record SlowDiskLimits
     /// <summary>Both must hold for this long, so that one long sync or a pause of the process does not count.</summary>
     public TimeSpan SlowAfter { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>And in this many measurements in a row, because a quiet node has few.</summary>
+    public int Measurements { get; init; } = 3;
+
+    /// <summary>A write that is this old counts instead of the syncs that have ended. A younger one may be a single long sync.</summary>
+    public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>A slow disk must be well for this long.</summary>
     public TimeSpan WellAfter { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -28,9 +34,13 @@ internal sealed record SlowDiskLimits
 internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
 {
     private long _measuredAt;
-    private long? _differsSince; // Since when every measurement has contradicted the report.
+    private int _differing; // How many measurements in a row have contradicted the report.
+    private long _differsSince; // The time of the first of them.
 
     public DiskReport Report { get; private set; }
+
+    /// <summary>True while the disk is slow or seems so. Without clients, nothing else would show that it is well.</summary>
+    public bool NeedsProbe => Report.IsSlow || _differing > 0;
 
     /// <summary>Takes a measurement, and updates <see cref="Report"/>.</summary>
     /// <param name="synced">The median of the syncs since the last call; null without any.</param>
@@ -40,10 +50,10 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
     {
         long now = time.GetTimestamp();
         // A write that has just begun says nothing yet. One that hangs is the only measurement there is.
-        bool isStuck = running >= limits.SyncTime && running > synced.GetValueOrDefault();
+        bool isStuck = synced is null ? running >= limits.SyncTime : running >= limits.StuckAfter && running > synced;
         if ((isStuck ? running : synced) is not { } own)
         {
-            if (!Report.IsSlow && time.GetElapsedTime(_measuredAt, now) >= limits.ForgetAfter) (Report, _differsSince) = (default, null);
+            if (!Report.IsSlow && time.GetElapsedTime(_measuredAt, now) >= limits.ForgetAfter) (Report, _differing) = (default, 0);
             return;
         }
 
@@ -51,10 +61,11 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         TimeSpan? others = MedianOf(peers) ?? Report.SlowerThan;
         // An older version would return the leaderships at once.
         bool seemsSlow = !peers.Contains(null) && IsFarSlower(own, others);
-        _differsSince = seemsSlow == Report.IsSlow ? null : _differsSince ?? now;
+        _differing = seemsSlow == Report.IsSlow ? 0 : _differing + 1;
+        if (_differing == 1) _differsSince = now;
         TimeSpan patience = Report.IsSlow ? limits.WellAfter : limits.SlowAfter;
-        bool changes = _differsSince is { } since && time.GetElapsedTime(since, now) >= patience;
-        if (changes) _differsSince = null;
+        bool changes = _differing >= limits.Measurements && time.GetElapsedTime(_differsSince, now) >= patience;
+        if (changes) _differing = 0;
         bool isSlow = changes ? seemsSlow : Report.IsSlow;
         if (!isSlow) Report = new DiskReport(own);
         else if (seemsSlow) Report = new DiskReport(own, others);

@@ -12,10 +12,12 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
 {
     private const double Median = 0.5;
 
+    private static readonly TimeSpan LongestBackoff = TimeSpan.FromMinutes(1);
+
     private readonly SlowDiskDetector _detector = new(setup.SlowDisk, setup.Node.Time);
     private readonly NodeStorage _storage = setup.Node.Storage;
     private readonly PeerHub _peers = setup.Node.Peers;
-    private readonly Queue<Partition> _toTransfer = [];
+    private readonly TransferQueue _toTransfer = new(setup.Node.Time, setup.LookInterval, LongestBackoff);
     private long[] _syncs = setup.Node.Storage.SyncTimes.Picture();
 
     /// <summary>Ends the transfers, because the node stops.</summary>
@@ -24,27 +26,35 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
     /// <summary>Judges the disk, and finds the partitions that another node should lead; true if there are any.</summary>
     public bool Look()
     {
-        _toTransfer.Clear();
         if (setup.Node.StandsAlone) return false;
         Judge();
-        if (!_detector.Report.IsSlow) return false;
-        _storage.Wal.Probe(); // Without clients, nothing else would show that the disk is well again.
-        foreach (Partition partition in setup.Partitions.All.Where(WorksWithoutThisDisk)) _toTransfer.Enqueue(partition);
-        return _toTransfer.Count > 0;
+        if (_detector.NeedsProbe) _storage.Wal.Probe();
+        if (_detector.Report.IsSlow) _toTransfer.Refill(setup.Partitions.All.Where(WorksWithoutThisDisk).Select(partition => partition.Id));
+        else _toTransfer.Clear();
+        return !_toTransfer.IsEmpty;
     }
 
-    /// <summary>Starts the next transfers. The next <see cref="Look"/> repeats those that fail.</summary>
+    /// <summary>Starts the next transfers. A later <see cref="Look"/> repeats those that fail.</summary>
     public void GoOn()
     {
-        while (moves.Count < setup.AtOnce && _toTransfer.TryDequeue(out Partition? partition))
+        while (moves.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
         {
-            if (moves.Contains(partition.Id)) continue;
-            TopicPartition name = partition.Name;
-            moves.Begin(new PendingMove(partition.Id, NodeId.None, (error, message) =>
-            {
-                if (error != KafkaError.None) logger.Debug("{0} could not leave the slow disk: {1}", name, message);
-            }));
+            if (moves.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
+            if (!WorksWithoutThisDisk(partition)) continue; // It may have waited for several looks.
+            moves.Begin(new PendingMove(id, NodeId.None, (error, message) => Ended(partition, error, message)));
         }
+    }
+
+    private void Ended(Partition partition, KafkaError error, string? message)
+    {
+        if (error == KafkaError.None)
+        {
+            _toTransfer.Succeeded(partition.Id);
+            return;
+        }
+
+        _toTransfer.Failed(partition.Id);
+        logger.Debug("{0} could not leave the slow disk: {1}", partition.Name, message);
     }
 
     private void Judge()
