@@ -138,6 +138,9 @@ public sealed class GroupCoordinator : Coordinator
             membership.Take(new GroupInput(null, null, default, search));
     });
 
+    /// <summary>Takes the result of a check that the coordinator has asked for.</summary>
+    public void Checked(ExpressionCheck check) => Step(() => _consumers.Checked(check));
+
     /// <summary>Deletes the offsets of a deleted topic. Offsets that belong to another topic of that name stay.</summary>
     public void DeleteTopicOffsets(string topic, TopicId topicId) => Step(() => _deletions.DeleteTopicOffsets(topic, topicId));
 

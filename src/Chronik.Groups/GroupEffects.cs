@@ -32,10 +32,13 @@ public sealed class GroupEffects : CoordinatorEffects
 
     public List<TopicSearch> Searches { get; } = [];
 
+    public List<ExpressionCheck> Checks { get; } = [];
+
     public override void Clear()
     {
         base.Clear();
         Orders.Clear();
         Searches.Clear();
+        Checks.Clear();
     }
 }

@@ -6,11 +6,12 @@ namespace Chronik.Groups;
 
 /// <summary>
 /// Expressions that subscribe to topics. Clients write them for RE2, the engine of Kafka's brokers; this class translates them for .NET.
-/// Like RE2's, the engine takes a time that is linear in the length of a name, so no expression can block the coordinator.
+/// Like RE2's, the engine takes a time that is linear in the length of a name, but compiling can take seconds.
 /// </summary>
 internal sealed partial class TopicExpression
 {
     private const int BytesMax = short.MaxValue; // The key of a record holds the expression.
+    private const int NotAscii = 128; // Stands for all characters that no name can have.
     private const int PartsMax = 64;
     private const int RepetitionsMax = 1_000;
     private const RegexOptions Options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
@@ -43,8 +44,7 @@ internal sealed partial class TopicExpression
     /// <summary>Returns expressions of which one matches each whole name that the text matches; or null, and the reason.</summary>
     public static IReadOnlyList<Regex>? Parse(string text, out string? refusal)
     {
-        int bytes = Encoding.UTF8.GetByteCount(text);
-        refusal = bytes > BytesMax ? $"It has {bytes} bytes, and may have {BytesMax}." : null;
+        refusal = WhyTooLong(text);
         if (refusal is not null) return null;
         try
         {
@@ -59,6 +59,9 @@ internal sealed partial class TopicExpression
             return null;
         }
     }
+
+    public static string? WhyTooLong(string text) =>
+        Encoding.UTF8.GetByteCount(text) is > BytesMax and int bytes ? $"It has {bytes} bytes, and may have {BytesMax}." : null;
 
     /// <summary>The names that match, sorted.</summary>
     public static NameList Match(string text, IEnumerable<string> names) =>
@@ -79,7 +82,8 @@ internal sealed partial class TopicExpression
     [GeneratedRegex(@"\G\\(x((?<hex>[0-9A-Fa-f]{2})|\{(?<hex>[0-9A-Fa-f]{1,4})\})|(?<octal>0[0-7]{0,2}|[1-7][0-7]{1,2}))")]
     private static partial Regex NumberedCharacter { get; }
 
-    private static string Character(int code) => string.Create(CultureInfo.InvariantCulture, $@"\u{code:X4}");
+    /// <summary>The time to compile grows steeply with the number of different characters, so those beyond ASCII become one.</summary>
+    private static string Character(int code) => string.Create(CultureInfo.InvariantCulture, $@"\u{Math.Min(code, NotAscii):X4}");
 
     /// <summary>
     /// The engine takes about 2,000 characters. librdkafka joins all patterns of a subscription to one expression, which can have more. So
@@ -135,7 +139,7 @@ internal sealed partial class TopicExpression
                 CaptureCollection counts = Repetition.Match(text, at).Groups["count"].Captures;
                 if (counts.Any(count => !int.TryParse(count.Value, out int most) || most > RepetitionsMax))
                     throw new ArgumentException($"An expression may repeat {RepetitionsMax} times.");
-                return Add(text[at].ToString(), 1);
+                return Add(char.IsAscii(text[at]) ? text[at].ToString() : Character(text[at]), 1);
         }
     }
 
@@ -182,7 +186,8 @@ internal sealed partial class TopicExpression
         if (text.AsSpan(at + 1) is ['A' or 'z' or 'b' or 'B', ..]) return Add(text.Substring(at, 2), 2);
         if (text.AsSpan(at + 1) is not ['Q', ..]) return TranslateCharacter(text, at);
         int end = text.IndexOf(@"\E", at, StringComparison.Ordinal);
-        return Add(Regex.Escape(text[(at + 2)..(end < 0 ? text.Length : end)]), end < 0 ? text.Length - at : end + 2 - at);
+        string quoted = text[(at + 2)..(end < 0 ? text.Length : end)];
+        return Add(string.Concat(quoted.Select(one => Character(one))), end < 0 ? text.Length - at : end + 2 - at);
     }
 
     /// <summary>Translates one character, which may be an escape. Refuses the escapes that only .NET knows.</summary>
@@ -215,7 +220,7 @@ internal sealed partial class TopicExpression
 
     private static string CharactersOf(Func<char, bool> has, bool isNot)
     {
-        const int NotAscii = 128; // Keeps the class from being empty.
+        // The last character keeps the class from being empty.
         return string.Concat(Enumerable.Range(0, NotAscii).Where(code => has((char)code) != isNot).Append(NotAscii).Select(Character));
     }
 

@@ -12,6 +12,9 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
 
     private const int QuotedMax = 200; // The message must fit into a response.
 
+    private readonly List<(GroupCall Call, ConsumerGroupHeartbeatRequest Request)> _waiting = []; // The first one's expression is checked.
+    private ExpressionCheck? _lastCheck; // Members join with the same expression, and a refused client may repeat it.
+
     public void Heartbeat(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (call.Version < OwnIdSince && request is { MemberEpoch: 0, MemberId: "" }) request.MemberId = newId().ToString("D");
@@ -22,6 +25,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
             Refuse(call, request, KafkaError.UnsupportedAssignor,
                 $"There is no assignor {assignor}, only {UniformAssignor.Name} and {RangeAssignor.Name}.");
         }
+        else if (MustWait(request)) AwaitCheck(call, request);
         else if (WhatIsWrongWithExpression(request) is { } wrong) Refuse(call, request, KafkaError.InvalidRegularExpression, wrong);
         else if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
             Take(call, request, request.GroupId, request.MemberEpoch);
@@ -30,6 +34,14 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         else if (upgrades.FindUnknownTopic(classic) is { } topic)
             Refuse(call, request, KafkaError.CoordinatorLoadInProgress, $"The group reads {topic}, which the coordinator does not know.");
         else Take(call, request, request.GroupId, request.MemberEpoch);
+    }
+
+    public void Checked(ExpressionCheck check)
+    {
+        _lastCheck = check;
+        (GroupCall, ConsumerGroupHeartbeatRequest)[] waiting = [.. _waiting];
+        _waiting.Clear();
+        foreach ((GroupCall call, ConsumerGroupHeartbeatRequest request) in waiting) Heartbeat(call, request);
     }
 
     private static string? WhatIsWrong(ConsumerGroupHeartbeatRequest request) => request switch
@@ -44,12 +56,26 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         _ => null,
     };
 
-    /// <summary>A long expression takes time to check, so one that the group has already is not checked again.</summary>
+    /// <summary>A member's heartbeats keep their order. Otherwise it could leave before it joins, and so stay.</summary>
+    private bool MustWait(ConsumerGroupHeartbeatRequest request) =>
+        NeedsCheck(request) || _waiting.Exists(one => one.Request.MemberId == request.MemberId && one.Request.GroupId == request.GroupId);
+
+    private bool NeedsCheck(ConsumerGroupHeartbeatRequest request) =>
+        request.SubscribedTopicRegex is { Length: > 0 } text && text != _lastCheck?.Expression && TopicExpression.WhyTooLong(text) is null
+        && !(Table.TryFind(request.GroupId, out ConsumerMembership? group) && group.Image.Expressions.ContainsKey(text));
+
+    /// <summary>One check runs at a time, so that clients cannot occupy the thread pool.</summary>
+    private void AwaitCheck(GroupCall call, ConsumerGroupHeartbeatRequest request)
+    {
+        if (_waiting.Count == 0) Table.Effects.Checks.Add(new ExpressionCheck(request.SubscribedTopicRegex!));
+        _waiting.Add((call, request));
+    }
+
     private string? WhatIsWrongWithExpression(ConsumerGroupHeartbeatRequest request)
     {
-        if (request.SubscribedTopicRegex is not { Length: > 0 } text) return null;
-        if (Table.TryFind(request.GroupId, out ConsumerMembership? group) && group.Image.Expressions.ContainsKey(text)) return null;
-        return TopicExpression.Parse(text, out string? wrong) is null ? $"The expression {Cut(text)} is not valid: {Cut(wrong!)}" : null;
+        if (request.SubscribedTopicRegex is not { } text) return null;
+        string? wrong = text == _lastCheck?.Expression ? _lastCheck.Refusal : TopicExpression.WhyTooLong(text);
+        return wrong is null ? null : $"The expression {Cut(text)} is not valid: {Cut(wrong)}";
 
         static string Cut(string quoted) => quoted.Length > QuotedMax ? $"{quoted[..QuotedMax]}..." : quoted;
     }

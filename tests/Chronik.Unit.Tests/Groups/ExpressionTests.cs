@@ -34,6 +34,7 @@ public class ExpressionTests
     [InlineData("[a|b]|x_(y|z)|", "a x_y")]
     [InlineData("(?i)A|ORDERS|(?-i)AB|X_Y", "Orders a")]
     [InlineData("((?i)A)|AB", "a")]
+    [InlineData(@"ä|aö*|[^ü]\Qbß\E?|[y-é]", "[b a ab")]
     public void Expressions_match_whole_names_as_in_RE2(string expression, string expected) =>
         Assert.Equal(expected, string.Join(' ', TopicExpression.Match(expression, Names)));
 
@@ -118,6 +119,46 @@ public class ExpressionTests
     }
 
     [Fact]
+    public void Characters_that_no_name_can_have_are_compiled_as_one()
+    {
+        string letters = string.Concat(Enumerable.Range(0x100, 20).Select(code => (char)code));
+        string same = new('ä', letters.Length);
+        Assert.Equal(Compiled(same), Compiled(letters));
+
+        static string Compiled(string text) => TopicExpression.Parse($@"{text}[{text}]\Q{text}\E", out _)!.Single().ToString();
+    }
+
+    [Theory]
+    [InlineData("ord.*", KafkaError.None)]
+    [InlineData("(", KafkaError.InvalidRegularExpression)]
+    public void An_expression_is_checked_once_while_the_coordinator_serves_others(string expression, KafkaError expected)
+    {
+        GroupRig rig = new() { HoldChecks = true };
+        int[] joins = [Join(rig, "one", expression), Join(rig, "two", expression)];
+        Assert.Equal(KafkaError.None, new ConsumerClient(rig, "by-name").Beat());
+        Assert.DoesNotContain(joins, rig.IsAnswered);
+        rig.Check();
+        Assert.All([.. joins, Join(rig, "three", expression)], join => Assert.Equal(expected, ErrorOf(rig, join)));
+        Assert.Empty(rig.Checks);
+    }
+
+    [Fact]
+    public void Checks_run_one_at_a_time_and_a_member_does_not_leave_before_it_joins()
+    {
+        GroupRig rig = new() { HoldChecks = true };
+        int wrong = Join(rig, "one", "(");
+        int join = Join(rig, "two", "ord.*");
+        ConsumerGroupHeartbeatRequest leaving = new() { GroupId = GroupRig.GroupName, MemberId = "two", MemberEpoch = -1 };
+        int leave = rig.Ask(leaving, ConsumerClient.Version);
+        Assert.Single(rig.Checks);
+        rig.Check();
+        Assert.Equal(KafkaError.InvalidRegularExpression, ErrorOf(rig, wrong));
+        Assert.False(rig.IsAnswered(leave));
+        rig.Check();
+        Assert.Equal((KafkaError.None, KafkaError.None), (ErrorOf(rig, join), ErrorOf(rig, leave)));
+    }
+
+    [Fact]
     public void A_group_gets_only_topics_that_its_member_may_see()
     {
         GroupRig rig = new();
@@ -125,4 +166,9 @@ public class ExpressionTests
         rig.Ask(join, 1, maySee: topic => topic != "orders");
         Assert.Equal(["returns"], rig.Searches.Single().Find().Results[".*"]);
     }
+
+    private static int Join(GroupRig rig, string member, string expression) =>
+        rig.Ask(new ConsumerClient(rig, member) { Topics = [], Expression = expression }.Joining(), ConsumerClient.Version);
+
+    private static KafkaError ErrorOf(GroupRig rig, int token) => (KafkaError)rig.Reply<ConsumerGroupHeartbeatResponse>(token).ErrorCode;
 }

@@ -39,6 +39,12 @@ internal sealed class GroupRig
 
     public bool HoldWrites { get; set; }
 
+    /// <summary>Checks of expressions end only with <see cref="Check"/>.</summary>
+    public bool HoldChecks { get; set; }
+
+    /// <summary>Checks of expressions that have not ended.</summary>
+    public Queue<ExpressionCheck> Checks { get; } = [];
+
     /// <summary>The topics that the coordinator knows.</summary>
     public Catalogue Topics { get; private set; } = new(("orders", 4), ("returns", 2));
 
@@ -105,6 +111,9 @@ internal sealed class GroupRig
     {
         foreach (TopicSearch search in Searches.ToList()) Step(() => Core.Found(search.Find()));
     }
+
+    /// <summary>Runs the oldest check.</summary>
+    public void Check() => Step(() => Core.Checked(Checks.Dequeue().Run()));
 
     public void ChangeTopics(Catalogue topics)
     {
@@ -217,7 +226,9 @@ internal sealed class GroupRig
                 foreach (CoordinatorRecord record in write.Records)
                     _transactions.Add(record.Key, transaction);
         _held.AddRange(Core.Effects.Writes);
+        foreach (ExpressionCheck check in Core.Effects.Checks) Checks.Enqueue(check);
         if (!HoldWrites) Commit();
+        if (!HoldChecks && Checks.Count > 0) Check();
     }
 }
 
