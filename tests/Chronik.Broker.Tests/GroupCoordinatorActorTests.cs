@@ -72,6 +72,16 @@ public class GroupCoordinatorActorTests
     }
 
     [Fact]
+    public async Task A_heartbeat_is_answered_when_its_expression_is_checked()
+    {
+        await using NodeFixture node = await StartAsync();
+        ConsumerGroupHeartbeatRequest join =
+            new() { GroupId = "g", MemberId = "m", RebalanceTimeoutMs = 60_000, TopicPartitions = [], SubscribedTopicRegex = "(" };
+        ConsumerGroupHeartbeatResponse refused = await AskAsync<ConsumerGroupHeartbeatResponse>(node, join, 1);
+        Assert.EndsWith("A ( has no ).", refused.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_offsets_of_a_deleted_topic_are_deleted()
     {
         await using NodeFixture node = await StartAsync();

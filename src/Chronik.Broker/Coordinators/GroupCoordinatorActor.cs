@@ -22,6 +22,7 @@ namespace Chronik.Broker.Coordinators;
 ///   nodes --- TopicsShown ---->|             |
 ///   itself -- Wake ----------->|             |
 ///   thread pool - TopicSearch >|             |
+///   pool -- ExpressionCheck -->|             |
 /// </code>
 /// </remarks>
 internal sealed class GroupCoordinatorActor : CoordinatorActor
@@ -75,6 +76,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             case TopicsRead read: Log.WhenFree(() => Forget(read)); break;
             case TopicsShown shown: Log.WhenFree(() => Learn(shown)); break;
             case TopicSearch search: Log.WhenFree(() => Step(() => _core.Found(search))); break;
+            case ExpressionCheck check: Log.WhenFree(() => Step(() => _core.Checked(check))); break;
             case ReadTopics: ReadMetadata(); break;
             case SharesAnswered answered: Log.WhenFree(() => Step(() => _core.SharesOrdered(answered.Id, answered.Answers))); break;
             default: base.OnReceive(message); break;
@@ -151,6 +153,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         foreach (ShareOrder order in _core.Effects.Orders)
             _orderShares(order, Log.Epoch).PipeTo(Self, success: answers => new SharesAnswered(order.Id, answers));
         foreach (TopicSearch search in _core.Effects.Searches) Task.Run(search.Find).PipeTo(Self, failure: _ => search);
+        foreach (ExpressionCheck check in _core.Effects.Checks) Task.Run(check.Run).PipeTo(Self, failure: _ => check);
         base.CarryOut();
     }
 
