@@ -26,6 +26,9 @@ public sealed record GatewaySettings
     /// <summary>How this node logs in there; null: it does not. Key: <c>sasl.jaas.config</c>.</summary>
     public SaslCredentials? InterBrokerLogin { get; init; }
 
+    /// <summary>The SASL mechanisms of all listeners together. Key: <c>sasl.enabled.mechanisms</c>.</summary>
+    public IReadOnlyList<string> Mechanisms { get; init; } = [];
+
     /// <summary>How delegation tokens are made; null: there are none.</summary>
     public TokenSettings? Tokens { get; init; }
 

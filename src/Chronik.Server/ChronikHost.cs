@@ -264,7 +264,9 @@ public sealed class ChronikHost : IAsyncDisposable
                     + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}";
             if (_node?.Progress is var (led, all) && led < all) return $"{all - led} of {all} partitions have no leader";
             return Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null)
-                ?? (Entrances.Nodes?.Warning is null ? null : $"anybody can join as a node: {NodeEntrances.NodesCure}");
+                ?? (Entrances.Nodes is { NeedsProof: false, Warning: not null }
+                    ? $"anybody can join as a node: {NodeEntrances.NodesCure}"
+                    : null);
         }
     }
 

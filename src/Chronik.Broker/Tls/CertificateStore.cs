@@ -47,7 +47,7 @@ public sealed class CertificateStore : IDisposable
         (byte[] keyStore, byte[]? trustStore) = ReadFiles(files);
         _current = LoadedCertificates.Load(files, keyStore, trustStore);
         _used = _seen = HashOf(keyStore, trustStore);
-        foreach (string problem in _current.Skipped) warning($"{problem}; the rest of the file is used");
+        WarnOfSkipped();
         WarnOfExpiry();
         _timer = time.CreateTimer(_ => Look(), null, Interval, Interval);
     }
@@ -118,7 +118,12 @@ public sealed class CertificateStore : IDisposable
             EnabledSslProtocols = settings.Protocols,
             AllowTlsResume = false,
             CertificateChainPolicy = PolicyOf(current),
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) => Accepts(current, certificate, chain, errors, refused),
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+            {
+                bool hidesName = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && !TrustStore.IsForHost(chain, host);
+                if (hidesName && current.Trusted?.TrustsBelowRoot(chain) == true) errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
+                return Accepts(current, certificate, chain, errors, refused);
+            },
         };
     }
 
@@ -207,7 +212,13 @@ public sealed class CertificateStore : IDisposable
         _former = _current;
         _current = next;
         _warnedOf = int.MaxValue;
+        WarnOfSkipped();
         _info($"new connections use the new certificate in {File}, valid until {next.FirstExpiry.Time:yyyy-MM-dd}");
+    }
+
+    private void WarnOfSkipped()
+    {
+        foreach (SkippedBlock block in _current.Skipped) _warning($"{block.Problem}; the rest of the file is used");
     }
 
     /// <summary>Warns once at each limit.</summary>

@@ -43,10 +43,12 @@ internal sealed class LoadedCertificates : IDisposable
     public Expiry FirstExpiry => _firstExpiry;
 
     /// <summary>The blocks of the files that cannot be used, each with its file and the reason.</summary>
-    public required IReadOnlyList<string> Skipped { get; init; }
+    public required IReadOnlyList<SkippedBlock> Skipped { get; init; }
 
     /// <summary>The host names and addresses that the certificate is for.</summary>
     public HashSet<string> Names { get; }
+
+    private IEnumerable<string> Damages => Skipped.Where(block => block.IsDamaged).Select(block => block.Problem);
 
     private X509Certificate2? LastAuthority => Trusted?.Certificates.MaxBy(one => one.NotAfter);
 
@@ -56,7 +58,7 @@ internal sealed class LoadedCertificates : IDisposable
     {
         string file = files.TrustStore ?? files.KeyStore;
         LoadedCertificates? loaded = null;
-        List<string> skipped = [];
+        List<SkippedBlock> skipped = [];
         try
         {
             TrustStore? trusted = trustStore is null ? null : CertificateFile.ReadTrusted(trustStore, files.TrustStorePassword, Skip);
@@ -71,11 +73,11 @@ internal sealed class LoadedCertificates : IDisposable
             or OperationCanceledException or InvalidOperationException)
         {
             loaded?.Dispose();
-            throw new InvalidDataException(
-                string.Join("; ", skipped.Prepend($"{file} cannot be used: {e.Message.ReplaceLineEndings(" ")}")), e);
+            string problem = $"{file} cannot be used: {e.Message.ReplaceLineEndings(" ")}";
+            throw new InvalidDataException(string.Join("; ", skipped.Select(block => block.Problem).Prepend(problem)), e);
         }
 
-        void Skip(string problem) => skipped.Add($"{file}: {problem}");
+        void Skip(SkippedBlock block) => skipped.Add(block with { Problem = $"{file}: {block.Problem}" });
     }
 
     /// <summary>
@@ -94,7 +96,7 @@ internal sealed class LoadedCertificates : IDisposable
     /// <summary>Why this certificate must not take the place of another one; null if it may.</summary>
     public string? WhyNotAfter(LoadedCertificates former, DateTime now)
     {
-        if (Skipped.Count > former.Skipped.Count) return string.Join("; ", Skipped);
+        if (Damages.Count() > former.Damages.Count()) return string.Join("; ", Damages);
         DateTime until = _shown.Min(one => one.NotAfter).ToUniversalTime();
         if (until <= now) return $"it expired on {until:yyyy-MM-dd}";
         DateTime from = _shown.Max(one => one.NotBefore).ToUniversalTime();

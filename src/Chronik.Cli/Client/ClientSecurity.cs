@@ -24,19 +24,19 @@ internal sealed class ClientSecurity : IDisposable
     private readonly ClientTlsKeys? _keys;
     private readonly X509Certificate2Collection _keyStore = [];
 
-    private ClientSecurity(ClientProperties properties)
+    private ClientSecurity(ClientProperties properties, Action<string> warn)
     {
         _properties = properties;
         Login = properties.Login;
         if (!properties.HasTls) return;
         _keys = new ClientTlsKeys(properties);
         if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
-            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), RefuseIn("truststore"));
+            _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), SkipIn("truststore", warn));
         byte[]? keyStore = PemOf("ssl.keystore.certificate.chain", "ssl.keystore.location");
         if (properties.Find("ssl.keystore.key") is { } key) keyStore = [.. keyStore ?? [], (byte)'\n', .. Encoding.UTF8.GetBytes(key)];
         if (keyStore is null) return;
         (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(
-            keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), RefuseIn("keystore"));
+            keyStore, properties.Find("ssl.keystore.password"), properties.Find("ssl.key.password"), SkipIn("keystore", warn));
         _keyStore = [own, .. chain];
         _own = SslStreamCertificateContext.Create(own, chain, offline: true);
     }
@@ -48,12 +48,15 @@ internal sealed class ClientSecurity : IDisposable
     public bool HasTls => _properties.HasTls;
 
     /// <summary>Reads a file.</summary>
+    /// <param name="file">Its path.</param>
+    /// <param name="warnings">Told of intact PEM blocks that are not used.</param>
     /// <exception cref="FormatException">The file, or one that it names, cannot be used. The message says why, without secrets.</exception>
-    public static ClientSecurity Read(string file)
+    public static ClientSecurity Read(string file, TextWriter? warnings = null)
     {
         try
         {
-            return new ClientSecurity(new ClientProperties(TextOf(File.ReadAllBytes(file))));
+            ClientProperties properties = new(TextOf(File.ReadAllBytes(file)));
+            return new ClientSecurity(properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or CryptographicException
             or ArgumentException or InvalidOperationException)
@@ -80,7 +83,12 @@ internal sealed class ClientSecurity : IDisposable
         foreach (X509Certificate2 certificate in _keyStore) certificate.Dispose();
     }
 
-    private static Action<string> RefuseIn(string store) => problem => throw new FormatException($"the {store}: {problem}");
+    private static Action<SkippedBlock> SkipIn(string store, Action<string> warn) => block =>
+    {
+        string problem = $"the {store}: {block.Problem}";
+        if (block.IsDamaged) throw new FormatException(problem);
+        warn(problem);
+    };
 
     /// <summary>Java's own encoding of these files is Latin-1. Editors save UTF-8, or another one with a byte order mark.</summary>
     private static string TextOf(byte[] content)
@@ -92,9 +100,12 @@ internal sealed class ClientSecurity : IDisposable
     private string? WhyRefused(string host, X509Chain? chain, SslPolicyErrors errors)
     {
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable)) return "it has no certificate";
-        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && _trusted?.TrustsBelowRoot(chain) != true)
+        bool hasChainErrors = errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors);
+        if (hasChainErrors && _trusted?.TrustsBelowRoot(chain) != true)
             return $"its certificate is refused: {TrustStore.ProblemsOf(chain)}. Check the authority in ssl.truststore.location.";
-        return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) && _keys!.ChecksHost
+        bool isForOtherHost =
+            errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) || (hasChainErrors && !TrustStore.IsForHost(chain, host));
+        return isForOtherHost && _keys!.ChecksHost
             ? $"its certificate is not for {host}. Use a name that it has; an empty {ClientTlsKeys.HostCheck} turns this check off."
             : null;
     }

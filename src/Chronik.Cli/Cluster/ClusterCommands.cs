@@ -84,7 +84,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         {
             double seconds = parsed.GetValue(_timeout);
             string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is Waits or LeavesAtOnce);
-            using ClientSecurity? security = common.SecurityOf(parsed);
+            using ClientSecurity? security = common.SecurityOf(parsed, terminal.Errors);
             using ClusterClient client = new(parsed.GetValue(_http)!, security);
             try
             {

@@ -98,7 +98,7 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
             using CancellationTokenSource limit = new(CompletionTime);
             try
             {
-                using SocketDialer dialer = common.DialerOf(context.ParseResult);
+                using SocketDialer dialer = common.DialerOf(context.ParseResult, TextWriter.Null);
                 using KafkaCluster cluster = new(dialer, CompletionTime, limit.Token);
                 return list(cluster).GetAwaiter().GetResult().ToList();
             }

@@ -40,15 +40,15 @@ internal sealed class CommonOptions
     };
 
     /// <exception cref="CommandException">The file of --command-config cannot be used.</exception>
-    public SocketDialer DialerOf(ParseResult parsed) =>
-        new(parsed.GetValue(Brokers) ?? Environment.GetEnvironmentVariable(BrokersVariable) ?? DefaultBrokers, SecurityOf(parsed));
+    public SocketDialer DialerOf(ParseResult parsed, TextWriter warnings) => new(
+        parsed.GetValue(Brokers) ?? Environment.GetEnvironmentVariable(BrokersVariable) ?? DefaultBrokers, SecurityOf(parsed, warnings));
 
     /// <exception cref="CommandException">The file cannot be used.</exception>
-    public ClientSecurity? SecurityOf(ParseResult parsed)
+    public ClientSecurity? SecurityOf(ParseResult parsed, TextWriter warnings)
     {
         try
         {
-            return parsed.GetValue(Config) is { } file ? ClientSecurity.Read(file) : null;
+            return parsed.GetValue(Config) is { } file ? ClientSecurity.Read(file, warnings) : null;
         }
         catch (FormatException e)
         {
@@ -80,7 +80,7 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
 
     public TimeSpan Timeout { get; } = common.TimeoutOf(parsed);
 
-    public SocketDialer Dialer { get; } = common.DialerOf(parsed);
+    public SocketDialer Dialer { get; } = common.DialerOf(parsed, terminal.Errors);
 
     public KafkaCluster Cluster => field ??= new(Dialer, Timeout, stop);
 

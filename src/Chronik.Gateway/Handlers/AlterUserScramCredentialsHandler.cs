@@ -31,16 +31,14 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
             .. body.Deletions.Select(one => new CredentialChange(new ScramUser(one.Name, (ScramMechanism)one.Mechanism), null)),
             .. body.Upsertions.Select(Read),
         ];
-        IReadOnlyList<ItemResult> results =
-            await Services.Node.SubmitAsync(new AlterCredentials(changes), Services.Limits.AdminTimeout).ConfigureAwait(false);
         AlterUserScramCredentialsResponse response = new();
-        foreach (UserResult result in results.Cast<UserResult>())
+        foreach (UserResult result in await SubmitAsync(changes, request.Connection).ConfigureAwait(false))
         {
-            response.Results.Add(Describe(result.User, result.Error, result.Message));
-            if (result.Error != KafkaError.None) continue;
             CredentialChange change = changes.First(one => one.User.Name == result.User);
-            string what = $"{Scram.NameOf(change.User.Mechanism)} password of user {result.User}";
-            Services.Audit.Changed(request.Connection.Client, $"{(change.Credential is null ? "deleted" : "set")} the {what}");
+            UserResult answer = result.Error == KafkaError.None && change.Credential is not null
+                ? await EndFirstPasswordAsync(change.User, request.Connection).ConfigureAwait(false) ?? result
+                : result;
+            response.Results.Add(Describe(answer.User, answer.Error, answer.Message));
         }
 
         return response;
@@ -71,4 +69,43 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
 
     private static AlterUserScramCredentialsResponse.AlterUserScramCredentialsResult Describe(
         string user, KafkaError error, string? message) => new() { User = user, ErrorCode = (short)error, ErrorMessage = message };
+
+    private static bool LogsInWith(KafkaConnection connection, ScramUser user)
+    {
+        if (connection.Principal != Principal.OfUser(user.Name) || connection.Login is not { Mechanism: { } mechanism }) return false;
+
+        // A plain password is compared with the stronger credential.
+        return user.Mechanism == (mechanism == PlainExchange.Name ? ScramMechanism.Sha512 : Scram.Find(mechanism));
+    }
+
+    private async Task<UserResult[]> SubmitAsync(CredentialChange[] changes, KafkaConnection connection)
+    {
+        IReadOnlyList<ItemResult> results =
+            await Services.Node.SubmitAsync(new AlterCredentials(changes), Services.Limits.AdminTimeout).ConfigureAwait(false);
+        UserResult[] users = [.. results.Cast<UserResult>()];
+        foreach (UserResult result in users.Where(one => one.Error == KafkaError.None))
+        {
+            CredentialChange change = changes.First(one => one.User.Name == result.User);
+            string what = $"{Scram.NameOf(change.User.Mechanism)} password of user {result.User}";
+            Services.Audit.Changed(connection.Client, $"{(change.Credential is null ? "deleted" : "set")} the {what}");
+        }
+
+        return users;
+    }
+
+    /// <summary>
+    /// A request can change only one mechanism of a user, so a new password also deletes the <see cref="FirstPassword"/> of the other one,
+    /// unless that could lock the user out. Returns null, or why the deletion has failed.
+    /// </summary>
+    private async Task<UserResult?> EndFirstPasswordAsync(ScramUser set, KafkaConnection connection)
+    {
+        ScramUser other = set with { Mechanism = set.Mechanism == ScramMechanism.Sha512 ? ScramMechanism.Sha256 : ScramMechanism.Sha512 };
+        if (!FirstPassword.IsIn(Services.Node.Metadata.Security.Credentials.GetValueOrDefault(other))) return null;
+        bool isOnlyWayIn = IsEnabled(other) && !IsEnabled(set);
+        if (isOnlyWayIn || LogsInWith(connection, other)) return null;
+        UserResult[] deleted = await SubmitAsync([new CredentialChange(other, null)], connection).ConfigureAwait(false);
+        return Array.Find(deleted, one => one.Error is not (KafkaError.None or KafkaError.ResourceNotFound));
+
+        bool IsEnabled(ScramUser user) => Services.Settings.Mechanisms.Contains(Scram.NameOf(user.Mechanism));
+    }
 }

@@ -48,6 +48,9 @@ internal sealed class ClientLogin
     /// <summary>Whether the client used a delegation token. Such a client cannot create tokens.</summary>
     public bool IsByToken => _session.Identity?.IsByToken == true;
 
+    /// <summary>The mechanism that the client has logged in with.</summary>
+    public string? Mechanism => _session.Mechanism;
+
     private GatewayServices Services => _connection.Services;
 
     private long NowMs => Services.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -14,22 +14,9 @@ internal static class CredentialCommands
             Refusal? refusal = tooLow ?? Refuse(draft, change);
             if (refusal is null && changes.Skip(1).Any())
                 refusal = new Refusal(KafkaError.DuplicateResource, "A user credential cannot be altered twice in the same request");
-            if (refusal is null) Apply(draft, change);
+            if (refusal is null) draft.Add(new ScramChanged(change.User, change.Credential));
             yield return new UserResult(refusal?.Error ?? KafkaError.None, refusal?.Message, changes.Key);
         }
-    }
-
-    /// <remarks>
-    /// The first user gets one password for both mechanisms, and a request can change only one of them. So replacing either one deletes the
-    /// other, unlike in Kafka: nothing stored tells whether that is still the first password. Adding it again deletes nothing.
-    /// </remarks>
-    private static void Apply(Draft draft, CredentialChange change)
-    {
-        ScramMechanism otherMechanism = change.User.Mechanism == ScramMechanism.Sha512 ? ScramMechanism.Sha256 : ScramMechanism.Sha512;
-        ScramUser other = change.User with { Mechanism = otherMechanism };
-        bool hasBoth = draft.Image.Security.Credentials.ContainsKey(change.User) && draft.Image.Security.Credentials.ContainsKey(other);
-        if (hasBoth && change is { User.Name: ScramUser.FirstName, Credential: not null }) draft.Add(new ScramChanged(other, null));
-        draft.Add(new ScramChanged(change.User, change.Credential));
     }
 
     private static Refusal? Refuse(Draft draft, CredentialChange change)

@@ -74,9 +74,6 @@ public sealed record SecurityImage
 /// <param name="Mechanism">The mechanism.</param>
 public readonly record struct ScramUser(string Name, ScramMechanism Mechanism) : IComparable<ScramUser>
 {
-    /// <summary>The name of the user that a cluster can be created with.</summary>
-    public const string FirstName = "admin";
-
     public int CompareTo(ScramUser other)
     {
         int order = string.CompareOrdinal(Name, other.Name);

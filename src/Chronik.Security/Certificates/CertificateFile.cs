@@ -18,7 +18,7 @@ public static class CertificateFile
     /// <remarks>Dispose all of them: until then, Windows keeps their private keys as files in the user's profile.</remarks>
     /// <exception cref="CryptographicException">The file is damaged or incomplete, or the password is wrong.</exception>
     public static (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn(
-        byte[] content, string? password, string? keyPassword, Action<string> skipped)
+        byte[] content, string? password, string? keyPassword, Action<SkippedBlock> skipped)
     {
         PemFile? pem = PemFile.Read(content, skipped);
         X509Certificate2Collection all = pem?.Certificates ?? ReadBinary(content, password);
@@ -33,7 +33,7 @@ public static class CertificateFile
     /// <param name="password">That of a PKCS#12 file.</param>
     /// <param name="skipped">Told of each block of a PEM file that cannot be used.</param>
     /// <exception cref="CryptographicException">The file is damaged or empty, or the password is wrong.</exception>
-    public static TrustStore ReadTrusted(byte[] content, string? password, Action<string> skipped)
+    public static TrustStore ReadTrusted(byte[] content, string? password, Action<SkippedBlock> skipped)
     {
         X509Certificate2Collection trusted = PemFile.Read(content, skipped)?.Certificates ?? ReadBinary(content, password);
         return trusted.Count > 0 ? new TrustStore(trusted) : throw new CryptographicException("it has no certificate");

@@ -14,13 +14,13 @@ internal sealed partial class PemFile
 
     private readonly List<string> _keys = [];
 
-    private PemFile(string text, Action<string> skipped)
+    private PemFile(string text, Action<SkippedBlock> skipped)
     {
         foreach (Match block in Block().Matches(text))
         {
-            if (Add(block) is not { } problem) continue;
+            if (Add(block) is not { } unused) continue;
             int line = text.AsSpan(0, block.Index).Count('\n') + 1;
-            skipped($"the block in line {line} {problem}");
+            skipped(unused with { Problem = $"the block in line {line} {unused.Problem}" });
         }
     }
 
@@ -29,7 +29,7 @@ internal sealed partial class PemFile
     /// <summary>Null if the file is not PEM.</summary>
     /// <param name="content">The file.</param>
     /// <param name="skipped">Told of each block that cannot be used.</param>
-    public static PemFile? Read(byte[] content, Action<string> skipped)
+    public static PemFile? Read(byte[] content, Action<SkippedBlock> skipped)
     {
         // PEM is ASCII. This takes out byte order marks and the zeros of UTF-16, also where such files were joined.
         string text = Encoding.ASCII.GetString([.. content.Where(one => one is > 0 and < 0x80)]);
@@ -71,17 +71,21 @@ internal sealed partial class PemFile
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.Singleline)]
     private static partial Regex Block();
 
+    private static SkippedBlock Damaged(string problem) => new(problem, IsDamaged: true);
+
+    private static SkippedBlock Intact(string problem) => new(problem, IsDamaged: false);
+
     private bool IsIssuer(X509Certificate2 certificate) =>
         Certificates.Any(other => other.Issuer == certificate.Subject && other.Subject != certificate.Subject);
 
     /// <summary>Returns why the block cannot be used; null if it can, or if TLS has no use for it.</summary>
-    private string? Add(Match block)
+    private SkippedBlock? Add(Match block)
     {
-        if (!block.Groups["label"].Success) return "is incomplete";
+        if (!block.Groups["label"].Success) return Damaged("is incomplete");
         (string label, string body) = (block.Groups["label"].Value, block.Groups["body"].Value);
         if (body.Contains("Proc-Type:", StringComparison.Ordinal))
-            return "is a key in OpenSSL's old encryption; convert it: openssl pkcs8 -topk8 -in FILE";
-        if (!Base64.IsValid(body)) return "is damaged";
+            return Intact("is a key in OpenSSL's old encryption; convert it: openssl pkcs8 -topk8 -in FILE");
+        if (!Base64.IsValid(body)) return Damaged("is damaged");
         switch (label)
         {
             case "CERTIFICATE" or "X509 CERTIFICATE":
@@ -93,15 +97,15 @@ internal sealed partial class PemFile
                 return label switch
                 {
                     "EC PARAMETERS" or "DH PARAMETERS" or "PUBLIC KEY" or "CERTIFICATE REQUEST" => null,
-                    "TRUSTED CERTIFICATE" => "has OpenSSL's trust settings; convert it: openssl x509 -in FILE",
-                    "PKCS7" => "is PKCS#7; convert it: openssl pkcs7 -print_certs -in FILE",
-                    "X509 CRL" => "is a revocation list, and revocation is not checked",
-                    _ => $"has the unknown type {label}",
+                    "TRUSTED CERTIFICATE" => Intact("has OpenSSL's trust settings; convert it: openssl x509 -in FILE"),
+                    "PKCS7" => Intact("is PKCS#7; convert it: openssl pkcs7 -print_certs -in FILE"),
+                    "X509 CRL" => Intact("is a revocation list, and revocation is not checked"),
+                    _ => Intact($"has the unknown type {label}"),
                 };
         }
     }
 
-    private string? AddCertificate(byte[] encoded)
+    private SkippedBlock? AddCertificate(byte[] encoded)
     {
         try
         {
@@ -110,7 +114,7 @@ internal sealed partial class PemFile
         }
         catch (CryptographicException)
         {
-            return "is not a valid certificate";
+            return Damaged("is not a valid certificate");
         }
     }
 

@@ -32,6 +32,20 @@ public sealed class TrustStore
     public static string ProblemsOf(X509Chain? chain) =>
         string.Join("; ", (chain?.ChainStatus ?? []).Select(status => status.StatusInformation.Trim()).Distinct());
 
+    /// <summary>Whether a chain's first certificate is for a host. A client must ask this after <see cref="TrustsBelowRoot"/>.</summary>
+    /// <remarks>Windows reports only the first error of a chain, so one above the trusted authority hides a wrong name.</remarks>
+    public static bool IsForHost(X509Chain? chain, string host)
+    {
+        try
+        {
+            return chain is { ChainElements.Count: > 0 } && chain.ChainElements[0].Certificate.MatchesHostname(host);
+        }
+        catch (Exception e) when (e is ArgumentException or CryptographicException)
+        {
+            return false; // The host, or the certificate's list of names, is malformed.
+        }
+    }
+
     /// <summary>A policy for one handshake. Where it refuses a chain, ask <see cref="TrustsBelowRoot"/>.</summary>
     public X509ChainPolicy NewPolicy()
     {

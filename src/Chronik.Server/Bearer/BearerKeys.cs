@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Chronik.Server.Logging;
 using Microsoft.IdentityModel.Tokens;
 
@@ -83,6 +84,10 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         return isDone ? now : now with { Problem = now.Problem ?? $"{location} has not answered yet" };
     }
 
+    /// <summary>An empty list withdraws all keys. But the library also makes one of an error message in JSON with status 200.</summary>
+    private static bool ListsKeys(string text) =>
+        JsonElement.Parse(text).TryGetProperty("keys", out JsonElement keys) && keys.ValueKind == JsonValueKind.Array;
+
     private Task Load()
     {
         lock (_lock) return _loading = _loading.IsCompleted ? Task.Run(LoadAsync) : _loading;
@@ -96,9 +101,9 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
                 ? await File.ReadAllTextAsync(location.LocalPath).ConfigureAwait(false)
                 : await Http.GetStringAsync(location).ConfigureAwait(false);
 
-            // The library makes an empty set of any JSON object, such as an error message with status 200.
             IReadOnlyList<SecurityKey> keys = [.. new JsonWebKeySet(text).GetSigningKeys()];
-            _loaded = keys.Count > 0 ? new Loaded(keys, null) : _loaded with { Problem = $"{location} has no keys for signatures" };
+            string? problem = keys.Count > 0 ? null : $"{location} has no keys for signatures";
+            _loaded = new Loaded(keys.Count > 0 || ListsKeys(text) ? keys : _loaded.Keys, problem);
         }
         catch (Exception e)
         {
@@ -107,7 +112,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
         }
     }
 
-    /// <param name="Keys">The keys of the last successful attempt.</param>
+    /// <param name="Keys">The keys that the issuer has listed last.</param>
     /// <param name="Problem">Why they may be incomplete; null if the last attempt was successful.</param>
     internal sealed record Loaded(IReadOnlyList<SecurityKey> Keys, string? Problem);
 }

@@ -12,6 +12,9 @@ internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> said)
 {
     private readonly HashSet<BrokerKey> _used = [];
 
+    /// <summary>The keys that <see cref="Find"/> has returned.</summary>
+    public IEnumerable<BrokerKey> Used => said.Where(_used.Contains);
+
     /// <summary>The keys that no <see cref="Find"/> has returned.</summary>
     public IEnumerable<BrokerKey> Unused => said.Where(key => !_used.Contains(key));
 
@@ -35,7 +38,7 @@ internal sealed class ListenerKeys(IReadOnlyList<BrokerKey> said)
         .Where(key => key.Name == name && key.Text.Length > 0)
         .Where(key => key.Listener is null || key.Listener == port)
         .Where(key => key.Mechanism is null || key.Mechanism == mechanism)
-        .OrderBy(key => (key.Mechanism is null, key.Listener is null, key.Full.Any(char.IsUpper))) // Kafka reads only lower case.
+        .OrderBy(key => (key.Mechanism is null, key.Listener is null, key.HasCapitals))
         .FirstOrDefault();
 
     /// <summary>As <see cref="Find"/>, for a number with a default.</summary>

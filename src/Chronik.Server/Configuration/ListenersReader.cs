@@ -44,6 +44,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
                 continue;
             }
 
+            RefuseProtectedHttp(text, protocols);
             if (!protocols.TryGetValue(name, out ListenerProtocol protocol))
                 throw layers.Wrong(Key, $"{name} is no protocol; say which one it has, as {ConfigurationLayers.BrokerSection}.{MapName} = "
                     + $"\"{name}:SSL\"");
@@ -92,6 +93,14 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
         bool isWayAround = listeners.Exists(other => other.Info.HasLogin || other.Tls is { Clients: ClientCertificates.Required });
         if (isWayAround && tls.HasOnlyOwnAuthorities(InterBroker))
             listeners[at] = nodes with { Tls = settings with { Clients = ClientCertificates.Required } };
+    }
+
+    /// <summary>HTTP:// counts as no name, so the listener would open as PLAINTEXT, whatever the map says.</summary>
+    private void RefuseProtectedHttp(string listener, Dictionary<string, ListenerProtocol> protocols)
+    {
+        if (!listener.StartsWith($"{TlsReader.HttpName}://", StringComparison.OrdinalIgnoreCase)) return;
+        if (protocols.GetValueOrDefault(TlsReader.HttpName, ListenerProtocol.Plaintext) == ListenerProtocol.Plaintext) return;
+        throw layers.Wrong(Key, $"{TlsReader.HttpName} names the HTTP port; give the listener another name, here and in {MapName}");
     }
 
     /// <summary>A list, or a text with commas as Kafka writes it.</summary>

@@ -34,7 +34,15 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     public ChronikOptions Read()
     {
         BrokerKeysReader broker = new(layers);
-        List<BrokerKey> said = broker.Read();
+        List<BrokerKey> all = broker.Read();
+        return CapitalKeys.Read(all, layers.Warnings, said => new OptionsReader(layers).Read(broker, all, said));
+    }
+
+    /// <param name="broker">Checks the values of Kafka's keys.</param>
+    /// <param name="all">The keys below chronik.broker.</param>
+    /// <param name="said">Those of them that may take effect.</param>
+    private ChronikOptions Read(BrokerKeysReader broker, List<BrokerKey> all, List<BrokerKey> said)
+    {
         int node = Int("chronik.node-id", 0, int.MaxValue);
         string data = Named("chronik.data", DataFolder.Read(layers));
         string rack = Text("chronik.rack");
@@ -71,6 +79,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 InterBrokerLogin = listeners.FirstOrDefault(listener => listener.Info.Name == interBroker) is { } nodes
                     ? logins.ReadForNodes(nodes, forwards, access)
                     : null,
+                Mechanisms = [.. listeners.SelectMany(listener => listener.Info.Login?.Mechanisms ?? []).Distinct()],
                 Rack = rack.Length > 0 ? rack : null,
                 DataCenter = dataCenter.Length > 0 ? dataCenter : null,
                 FollowerReads = FollowerReads(),
@@ -94,7 +103,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
                 CompactionRate = Size("chronik.compaction.rate", 0),
             },
             Groups = Groups(isAlone: cluster is null),
-            Broker = Broker(store is not null, broker.Check(said, [TlsReader.HttpName, .. listeners.Select(one => one.Info.Name)])),
+            Broker = Broker(store is not null, broker.Check(all, [TlsReader.HttpName, .. listeners.Select(one => one.Info.Name)])),
             ObjectStore = store,
             Cluster = cluster,
             Balances = Switch("chronik.balancer.enabled"),
@@ -102,7 +111,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             Akka = layers.Akka,
             BearerKeys = bearer.KeySets,
         };
-        new IneffectiveKeys(layers, options).Name(said, keys.Unused);
+        new IneffectiveKeys(layers, options).Name(all, keys.Unused);
+        CapitalKeys.Name(keys.Used, layers.Warnings);
         return options with
         {
             Warnings = layers.Warnings.Lines,

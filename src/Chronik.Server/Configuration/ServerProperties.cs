@@ -29,13 +29,22 @@ internal static class ServerProperties
     public static bool IsOurs(string name) => name.Split('.')[0] is "chronik" or "akka";
 
     /// <summary>The keys with their values, which Kafka trims.</summary>
-    /// <exception cref="FormatException">The file is no text, or an escape is wrong.</exception>
+    /// <exception cref="FormatException">The file is no text, an escape is wrong, or one of our keys has a substitution.</exception>
     public static IEnumerable<(string Name, string Value)> Read(string path)
     {
         foreach ((string name, string value) in new ClientProperties(ConfigurationFile.TextOf(path).ReplaceLineEndings("\n")).Values)
         {
             if (value.Contains(NotUtf8, StringComparison.Ordinal))
                 throw new FormatException($"{name} has a character that is not UTF-8: save the file as UTF-8");
+
+            // The file may be meant as HOCON. Taken literally, ${SECRET} would be a secret that anybody can guess.
+            if (IsOurs(name) && value.Contains("${", StringComparison.Ordinal))
+            {
+                throw new FormatException(
+                    $"{name} has ${{...}}, which Java's format does not replace. If the file is HOCON, it has a mistake, such as a "
+                    + "variable that is not set: name it *.conf to see which");
+            }
+
             yield return (name, value.Trim());
         }
     }

@@ -20,6 +20,7 @@ internal sealed class NodeEntrances
     private readonly Entrance? _encrypted;
     private readonly bool _areLocal;
     private readonly bool _checksRights;
+    private readonly string _interBroker;
 
     public NodeEntrances(ChronikOptions options)
     {
@@ -28,6 +29,7 @@ internal sealed class NodeEntrances
         _encrypted = Array.Find(kafka, one => one.IsEncrypted);
         _areLocal = Array.TrueForAll(kafka, one => one.IsLocal);
         _checksRights = options.Gateway.Access.Mode == AccessMode.On;
+        _interBroker = options.Gateway.InterBrokerListener;
         Kafka = [.. kafka.Select(one => Judge(one, KafkaWeakness))];
         Http = Judge(OfHttp(options.Http), HttpWeakness);
         Nodes = options.Cluster is { } cluster ? Judge(OfNodes(cluster), NodesWeakness) : null;
@@ -70,6 +72,12 @@ internal sealed class NodeEntrances
     private static string? CertificateFor(Listener port) =>
         port.Tls is { Clients: ClientCertificates.Required } tls ? $"a certificate of {Path.GetFileName(tls.Files.TrustStore)}" : null;
 
+    private static bool SharesAuthority(Entrance kafka, Entrance other) =>
+        kafka.Port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == other.Port.Tls?.Files.TrustStore;
+
+    private static bool AdmitsAllCertificatesOf(Entrance kafka, Entrance http) =>
+        SharesAuthority(kafka, http) && kafka.NeedsProof && kafka.Port.Info is { HasLogin: false, Names: null };
+
     private Entrance OfHttp(Listener port)
     {
         string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";
@@ -100,6 +108,12 @@ internal sealed class NodeEntrances
         string cure = $"set {http.Port.Key} = 127.0.0.1:{http.Port.Endpoint.Port}";
         if (obeysAnybody && _guarded is { } guarded)
             return $"lets anybody remove nodes, although {guarded.Name} asks who they are: set chronik.kafka.acls = on, or {cure}";
+        if (!_checksRights && _guarded is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
+        {
+            return $"lets anybody with {CertificateFor(http.Port)} remove nodes, although that is not enough for {_guarded.Name}: "
+                + $"set chronik.kafka.acls = on, or {cure}";
+        }
+
         if (obeysAnybody && _areLocal) return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {cure}";
         return !http.IsEncrypted && _encrypted is { } encrypted
             ? $"has no TLS, unlike {encrypted.Name}: set {http.Port.Key} = https://{http.Port.Text}"
@@ -108,10 +122,22 @@ internal sealed class NodeEntrances
 
     private string? NodesWeakness(Entrance nodes)
     {
+        if (nodes.NeedsProof) return SharedAuthority(nodes);
         bool isKafkaProtected = _guarded is not null || _encrypted is not null || _areLocal || _checksRights;
-        return !nodes.NeedsProof && isKafkaProtected
+        return isKafkaProtected
             ? $"lets anybody join as a node, who can then read and change everything, passwords and rights included: {NodesCure} "
                 + "(in a running cluster first accept, then send)"
+            : null;
+    }
+
+    private string? SharedAuthority(Entrance nodes)
+    {
+        // The listener between brokers is that of clients, too, unless they can reach another one.
+        Entrance[] others = [.. Kafka.Where(kafka => kafka.Name != _interBroker)];
+        IEnumerable<Entrance> forClients = others.All(kafka => kafka.IsLocal) ? Kafka : others;
+        return forClients.FirstOrDefault(kafka => SharesAuthority(kafka, nodes)) is { } shared
+            ? $"trusts the same authorities as {shared.Name}, so a client whose certificate has a host name can join as a node: "
+                + "give inter.broker.listener.name a listener for nodes alone, with its own ssl.truststore.location"
             : null;
     }
 }

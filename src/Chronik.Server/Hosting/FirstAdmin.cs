@@ -11,7 +11,9 @@ internal static class FirstAdmin
     public const string Key = "chronik.admin-password-file";
 
     /// <summary>The name of the user.</summary>
-    public const string Name = ScramUser.FirstName;
+    public const string Name = "admin";
+
+    private static readonly ScramMechanism[] Mechanisms = [ScramMechanism.Sha256, ScramMechanism.Sha512];
 
     /// <summary>The credentials for the password in a file; none without a file.</summary>
     /// <exception cref="IOException">The file cannot be read, or is empty.</exception>
@@ -29,13 +31,17 @@ internal static class FirstAdmin
         }
 
         if (password.Length == 0) throw new IOException($"{Key} = {file}: the file is empty");
-        return CredentialsOf(Name, password);
+        return
+        [
+            .. Mechanisms.Select(mechanism => new ScramChanged(
+                new ScramUser(Name, mechanism), FirstPassword.CredentialOf(mechanism, password, RandomNumberGenerator.GetBytes(32)))),
+        ];
     }
 
     /// <summary>The credentials of a user, for all mechanisms.</summary>
     public static IReadOnlyList<ScramChanged> CredentialsOf(string user, string password) =>
     [
-        .. new[] { ScramMechanism.Sha256, ScramMechanism.Sha512 }.Select(mechanism => new ScramChanged(
+        .. Mechanisms.Select(mechanism => new ScramChanged(
             new ScramUser(user, mechanism),
             Scram.CredentialOf(mechanism, password, Encoding.ASCII.GetBytes(Scram.TextOf(RandomNumberGenerator.GetBytes(32)))))),
     ];

@@ -31,6 +31,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
     private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
 
     private readonly AccessMode _mode = access.Mode;
+    private readonly Authorizer _rules = new(access.SuperUsers);
     private readonly ConcurrentDictionary<string, Known> _known = new();
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
     private volatile GatewayServices? _services;
@@ -111,7 +112,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
         // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
         bool isStranger = isAnonymous
             ? caller.WhyNoClient is not null
-            : !admission.HasKafkaIdentity(arrival) && !IsNamed(services, client.Principal);
+            : !admission.HasKafkaIdentity(arrival) && !IsNamed(services, client, operation);
         if (isStranger && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
         bool isAllowed = isStranger
             ? _mode == AccessMode.Log
@@ -122,11 +123,12 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
         return (StatusCodes.Status403Forbidden, isStranger ? $"{refusal}: {Unnamed}" : refusal);
     }
 
-    /// <summary>True for a super user, and for a user to whom a rule on the cluster grants something by name.</summary>
-    private bool IsNamed(GatewayServices services, Principal user)
+    /// <summary>True for a super user, and for a user about whose operation a rule with its name decides.</summary>
+    private bool IsNamed(GatewayServices services, Client client, AclOperation operation)
     {
-        AclFilter own = new(AclResourceType.Cluster, Principal: user.Text, Permission: AclPermission.Allow);
-        return access.SuperUsers.Contains(user) || services.Node.Metadata.Security.Acls.Select(own).Count > 0;
+        AclTable acls = services.Node.Metadata.Security.Acls;
+        AclDecision decision = _rules.Decide(acls, client, operation, AclResourceType.Cluster, AclRule.ClusterName);
+        return decision.Reason == AclReason.SuperUser || decision.Rule?.Principal == client.Principal.Text;
     }
 
     private void Audit(HttpContext context, GatewayServices services, Client client, string reason) => services.Audit.Refused(

@@ -11,18 +11,23 @@ public sealed class ServiceInstallTests : IDisposable
         chown() { :; }
         chgrp() { echo "chgrp $*" >>"$ROOT/calls"; }
         systemd-run() { echo "systemd-run $*" >>"$ROOT/calls"; [ "$STATE" != unreadable ]; }
-        journalctl() { [ "$STATE" != active ] || echo 'chronik ready: kafka'; }
+        sleep() { :; }
+        journalctl() { [ "$STATE $OUTPUT" != "active journal" ] || echo 'chronik ready: kafka'; }
         systemctl() {
             case $* in
                 is-active*) echo active ;;
                 *=User*|*=Group*) echo broker ;;
                 *=EnvironmentFiles*) printf '%s\n' '/a/secrets (ignore_errors=no)' '/a/more (ignore_errors=yes)' ;;
                 *=ActiveState*) echo "$STATE" ;;
+                *=StandardOutput*) echo "$OUTPUT" ;;
+                *=WorkingDirectory*) echo '!/a/work' ;;
+                *=BindReadOnlyPaths*) echo /a/keys:/b/keys:rbind ;;
+                cat*) printf '%s\n' '#LoadCredential=old:/a/old' 'LoadCredential = \' 'key:/a/key' 'User=broker' ;;
                 show*) ;;
                 *) echo "systemctl $*" >>"$ROOT/calls" ;;
             esac
         }
-        export -f id getent chown chgrp systemd-run journalctl systemctl
+        export -f id getent chown chgrp systemd-run sleep journalctl systemctl
         cd "$ROOT"
         mkdir -p etc/chronik etc/systemd/system run/systemd/system opt/chronik usr/local/bin archive/program
         touch etc/systemd/system/chronik.service archive/chronik.service
@@ -44,8 +49,17 @@ public sealed class ServiceInstallTests : IDisposable
         string said = await UpgradeAsync("active");
         Assert.Matches("^Upgraded and ready.*\nexit 0, mode 640\n", said);
         Assert.Matches("systemd-run .*=User=broker .*=EnvironmentFile=/a/secrets .*=EnvironmentFile=-/a/more .*chronik --check", said);
+        Assert.Matches("=WorkingDirectory=-/a/work .*=BindReadOnlyPaths=/a/keys:/b/keys:rbind --property=LoadCredential=key:/a/key ", said);
         Assert.Contains("chgrp broker", said, StringComparison.Ordinal);
     }
+
+    [LinuxFact]
+    public async Task An_upgrade_does_not_wait_for_a_ready_line_that_goes_to_a_file() =>
+        Assert.Matches("^Upgraded and running.*/health/ready.*\nexit 0", await UpgradeAsync("active", "append"));
+
+    [LinuxFact]
+    public async Task An_upgrade_fails_if_a_new_version_that_logs_to_a_file_ends() =>
+        Assert.Matches("the new version has ended.*\nexit 1", await UpgradeAsync("activating", "append"));
 
     [LinuxFact]
     public async Task An_upgrade_fails_if_the_new_version_does_not_become_ready() =>
@@ -59,6 +73,7 @@ public sealed class ServiceInstallTests : IDisposable
         Assert.DoesNotContain("systemctl stop", said, StringComparison.Ordinal);
     }
 
-    private Task<string> UpgradeAsync(string state) => Shell.RunAsync(
-        "env", $"ROOT={_root}", $"STATE={state}", $"SCRIPT={Shell.Repository}/deploy/systemd/install", "bash", "-c", Machine);
+    private Task<string> UpgradeAsync(string state, string output = "journal") => Shell.RunAsync(
+        "env", $"ROOT={_root}", $"STATE={state}", $"OUTPUT={output}", $"SCRIPT={Shell.Repository}/deploy/systemd/install",
+        "bash", "-c", Machine);
 }

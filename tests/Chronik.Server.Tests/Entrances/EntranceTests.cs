@@ -32,10 +32,13 @@ public sealed class EntranceTests
                 Expect(kafka, (asks && !AsksWho(port)) || (encrypts && port.Tls is null), key);
             }
 
-            bool obeysStrangers = !AsksWho(options.Http) && (asks || hides);
+            bool takesCertificates = options.Kafka.Any(port => AsksWho(port) && !port.Info.HasLogin);
+            bool obeysStrangers = AsksWho(options.Http) ? asks && !takesCertificates : asks || hides;
             Expect(entrances.Http, !hasRights && (obeysStrangers || (encrypts && options.Http.Tls is null)), "set chronik.");
             bool isRequired = options.Cluster!.TlsMode == PeerTlsMode.Require;
-            Expect(entrances.Nodes!, !isRequired && (asks || encrypts || hides || hasRights), "set chronik.cluster.tls = require");
+            bool sharesTrust = options.Kafka.Any(port => port.Tls is { Clients: not ClientCertificates.None });
+            if (isRequired) Expect(entrances.Nodes!, sharesTrust, "its own ssl.truststore.location");
+            else Expect(entrances.Nodes!, asks || encrypts || hides || hasRights, "set chronik.cluster.tls = require");
 
             void Expect(Entrance entrance, bool isWeaker, string key)
             {
@@ -45,6 +48,29 @@ public sealed class EntranceTests
                 if (!isRight) Assert.Fail($"{entrance.Name}: {entrance.Warning}\n{hasRights}\n{string.Join('\n', entrances.All)}");
             }
         }
+    }
+
+    [Fact]
+    public void A_certificate_is_as_good_as_its_authority_and_the_rules_for_its_name()
+    {
+        Listener usual = PortOf(IPAddress.Any, ClientCertificates.Required);
+        Listener own = usual with { Tls = usual.Tls! with { Files = usual.Tls.Files with { TrustStore = "own.pem" } } };
+        Listener mapped = usual with { Info = usual.Info with { Names = new PrincipalMapper("RULE:^CN=kafka-(.*)$/$1/") } };
+        Assert.NotNull(With(own).Http.Warning);
+        Assert.NotNull(With(mapped).Http.Warning);
+        Assert.Null(With(own).Nodes!.Warning);
+
+        Listener between = usual with { Info = new ListenerInfo("NODES", ListenerProtocol.Ssl) };
+        Assert.Null(With(own, between).Nodes!.Warning);
+        Assert.NotNull(With(between).Nodes!.Warning);
+
+        NodeEntrances With(params Listener[] kafka) => new(Defaults with
+        {
+            Kafka = kafka,
+            Http = usual,
+            Gateway = Defaults.Gateway with { InterBrokerListener = "NODES" },
+            Cluster = new ClusterSettings { Listener = usual, Seeds = [], BootstrapExpect = 1, TlsMode = PeerTlsMode.Require },
+        });
     }
 
     [Fact]

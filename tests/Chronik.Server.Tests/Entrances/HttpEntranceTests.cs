@@ -107,6 +107,10 @@ public sealed class HttpEntranceTests : IDisposable
         await AllowAsync(broker, "User:CN=printer", AclOperation.Describe);
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(printer, "GET", "/cluster/status"));
         Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(printer, "GET", "topics"));
+        await AllowAsync(broker, "User:*", AclOperation.Alter);
+        Assert.Equal(HttpStatusCode.Forbidden, await StatusAsync(printer, "DELETE", Moves));
+        await AllowAsync(broker, "User:CN=printer", AclOperation.Alter);
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(printer, "DELETE", Moves));
 
         HttpClient ClientWith(X509Certificate2 certificate)
         {

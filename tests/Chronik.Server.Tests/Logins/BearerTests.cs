@@ -156,7 +156,7 @@ public sealed class BearerTests : IDisposable
 
     [Theory]
     [InlineData(200, """{"error":"maintenance"}""")]
-    [InlineData(200, """{"keys":[]}""")]
+    [InlineData(200, """{"keys":null}""")]
     [InlineData(200, "<html>")]
     [InlineData(503, "")]
     public async Task An_answer_without_keys_keeps_the_former_ones_and_a_withdrawn_key_ends(int status, string text)
@@ -185,6 +185,20 @@ public sealed class BearerTests : IDisposable
             time.Advance(keys.RefreshInterval);
             return condition();
         });
+    }
+
+    [Fact]
+    public void An_empty_list_withdraws_all_keys()
+    {
+        FakeTimeProvider time = new();
+        BearerKeys keys = new(_address, time);
+        BearerExchange exchange = new(keys, new BearerRules(Issuer, [Audience]));
+        byte[] message = Message(Token(new() { ["sub"] = "dave" }));
+        Assert.NotNull(exchange.Next(message, null!).Identity);
+        _answer = new Answer(200, """{"keys":[]}""");
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Empty(keys.For("unknown").Keys);
+        Assert.Null(exchange.Next(message, null!).Identity);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Chronik.Clients;
 using Chronik.Gateway.Tests;
 using Chronik.Metadata;
@@ -48,34 +49,68 @@ public sealed class FirstAdminTests
         }
     }
 
-    [Fact]
-    public async Task The_first_password_ends_with_the_change_for_one_mechanism()
+    /// <summary>A step names who logs in and how, and the mechanism for which admin's password is set (+) or deleted (-).</summary>
+    [Theory]
+    [InlineData("admin 512 +512", "none second")]
+    [InlineData("admin 256 +256", "second none")]
+    [InlineData("admin 512 +256, admin 512 +512", "second second")]
+    [InlineData("admin 256 +512, admin 256 +256", "second second")]
+    [InlineData("admin PLAIN +256, admin PLAIN +512", "second second")]
+    [InlineData("root 512 -512", "first none")]
+    [InlineData("root 512 -512, root 512 +512", "none second")]
+    [InlineData("root 512 +512, root 512 +256, root 512 +512", "second second")]
+    [InlineData("root 512 +256", "second first", "SCRAM-SHA-512")]
+    public async Task A_new_password_ends_the_first_one_unless_admin_needs_it_to_log_in(
+        string steps, string passwords, string enabled = "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN")
     {
         using SecretFile password = new("first");
-        await using LoginHost broker = await LoginHost.StartAsync((File, password.Name), Checks, (SuperUsers, "User:admin"));
-        await broker.AddUserAsync("admin", "second", ScramMechanism.Sha512);
-        Assert.Equal((false, false), await LogsInAsync("admin", "first"));
-        Assert.Equal((false, true), await LogsInAsync("admin", "second"));
-
-        // With both again, it works the other way round, too. A script that sets one after the other keeps both.
-        await broker.AddUserAsync("admin", "second", ScramMechanism.Sha256);
-        Assert.Equal((true, true), await LogsInAsync("admin", "second"));
-        await broker.AddUserAsync("admin", "third", ScramMechanism.Sha256);
-        Assert.Equal((false, false), await LogsInAsync("admin", "second"));
-
-        // Other users are as in Kafka.
-        await broker.AddUserAsync("alice", "old", ScramMechanism.Sha256, ScramMechanism.Sha512);
-        await broker.AddUserAsync("alice", "new", ScramMechanism.Sha512);
-        Assert.Equal((true, false), await LogsInAsync("alice", "old"));
-
-        async Task<(bool Sha256, bool Sha512)> LogsInAsync(string user, string text) =>
-            (await WithAsync(ScramMechanism.Sha256, user, text), await WithAsync(ScramMechanism.Sha512, user, text));
-
-        async Task<bool> WithAsync(ScramMechanism mechanism, string user, string text)
+        await using LoginHost broker =
+            await LoginHost.StartAsync((File, password.Name), ("chronik.broker.sasl.enabled.mechanisms", enabled));
+        await broker.AddUserAsync("root", "first");
+        foreach (string[] step in steps.Split(", ").Select(one => one.Split(' ')))
         {
             using KafkaClient client = await KafkaClient.ConnectAsync(broker.Host.KafkaEndpoints[0]);
-            return await client.LogInAsync(new ScramClient(mechanism, user, text), Scram.NameOf(mechanism)) is null;
+            await LogInAsync(client, step[0], step[1]);
+            sbyte mechanism = (sbyte)Scram.Find($"SCRAM-SHA-{step[2][1..]}");
+            AlterUserScramCredentialsRequest request = step[2][0] == '-'
+                ? new() { Deletions = [new() { Name = "admin", Mechanism = mechanism }] }
+                : new() { Upsertions = [Second(mechanism)] };
+            Assert.Equal(KafkaError.None, (KafkaError)(await client.CallAsync(request, 0)).Results[0].ErrorCode);
         }
+
+        Assert.Equal(passwords, $"{PasswordOf(ScramMechanism.Sha256)} {PasswordOf(ScramMechanism.Sha512)}");
+        if (passwords.Contains("none", StringComparison.Ordinal))
+        {
+            string other = passwords.StartsWith("none", StringComparison.Ordinal) ? "256" : "512";
+            await Eventually.TrueAsync(() => broker.Log.Contains($"deleted the SCRAM-SHA-{other} password", StringComparison.Ordinal));
+        }
+
+        string PasswordOf(ScramMechanism mechanism) =>
+            broker.Host.Node!.Metadata.Security.Credentials.GetValueOrDefault(new ScramUser("admin", mechanism)) is not { } stored ? "none"
+            : Scram.IsPassword(mechanism, stored, "first") ? "first"
+            : "second";
+
+        static async Task LogInAsync(KafkaClient client, string user, string how)
+        {
+            if (Scram.Find($"SCRAM-SHA-{how}") is not ScramMechanism.Unknown and var scram)
+            {
+                Assert.Null(await client.LogInAsync(new ScramClient(scram, user, "first"), Scram.NameOf(scram)));
+                return;
+            }
+
+            await client.CallAsync(new SaslHandshakeRequest { Mechanism = how }, 1);
+            SaslAuthenticateRequest plain = new() { AuthBytes = Encoding.UTF8.GetBytes($"\0{user}\0first") };
+            Assert.Equal(KafkaError.None, (KafkaError)(await client.CallAsync(plain, 2)).ErrorCode);
+        }
+
+        static AlterUserScramCredentialsRequest.ScramCredentialUpsertion Second(sbyte mechanism) => new()
+        {
+            Name = "admin",
+            Mechanism = mechanism,
+            Iterations = ScramCredential.MinIterations,
+            Salt = new byte[16],
+            SaltedPassword = new byte[mechanism == (sbyte)ScramMechanism.Sha256 ? 32 : 64],
+        };
     }
 
     [Fact]

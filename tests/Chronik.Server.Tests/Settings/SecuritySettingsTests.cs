@@ -50,8 +50,45 @@ public sealed class SecuritySettingsTests(SettingsFolder folder) : IClassFixture
 
             ChronikOptions options = ChronikOptions.Load(values);
             int named = options.Warnings.Count(line => line.Contains(key, StringComparison.Ordinal));
-            Assert.Equal((protocol, key, holds(options.Kafka[0]) ? 0 : 1), (protocol, key, named));
+            bool hasCapitals = scope.Any(char.IsUpper);
+            Assert.Equal((protocol, key, holds(options.Kafka[0]) && !hasCapitals ? 0 : 1), (protocol, key, named));
+            bool saysSo = options.Warnings.Any(line => line.StartsWith($"{key} takes effect", StringComparison.Ordinal));
+            Assert.Equal((protocol, key, holds(options.Kafka[0]) && hasCapitals), (protocol, key, saysSo));
         }
+    }
+
+    [Theory]
+    [InlineData("required", "SSL.ssl.client.auth", "none", ClientCertificates.Required, "cannot lower")]
+    [InlineData("required", "Ssl.ssl.client.auth", "requested", ClientCertificates.Required, "cannot lower")]
+    [InlineData("requested", "SSL.ssl.client.auth", "none", ClientCertificates.Requested, "cannot lower")]
+    [InlineData("none", "SSL.ssl.client.auth", "required", ClientCertificates.Required, "takes effect")]
+    [InlineData("required", "SSL.ssl.keystore.location", "no-such.pem", ClientCertificates.Required, "no-such.pem cannot be read")]
+    [InlineData("required", "SSL.ssl.principal.mapping.rules", "RULES", ClientCertificates.Required, "the start would fail")]
+    public void A_key_with_capitals_is_named_and_neither_opens_a_port_nor_ends_the_start(
+        string general, string name, string value, ClientCertificates expected, string warning)
+    {
+        string key = $"{Broker}listener.name.{name}";
+        ChronikOptions options =
+            ChronikOptions.Load([(Listeners, "SSL://127.0.0.1:0"), .. Stores(), ($"{Broker}ssl.client.auth", general), (key, value)]);
+        Assert.Equal(expected, options.Kafka[0].Tls!.Clients);
+        string line = Assert.Single(options.Warnings, one => one.StartsWith(key, StringComparison.Ordinal));
+        Assert.Contains(warning, line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_demand_for_certificates_that_cannot_be_met_ends_the_start_also_with_capitals() => Assert.Contains(
+        "no-such.pem",
+        Refusal(
+            (Listeners, "SSL://127.0.0.1:0"), Stores()[0], ($"{Broker}listener.name.SSL.ssl.client.auth", "required"),
+            ($"{Broker}listener.name.SSL.ssl.truststore.location", "no-such.pem")),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void A_listener_named_HTTP_does_not_lose_its_protocol()
+    {
+        (string, string) listener = (Listeners, "HTTP://127.0.0.1:0");
+        Assert.Contains("another name", Refusal([listener, (Map, "HTTP:SASL_SSL"), .. Stores()]), StringComparison.Ordinal);
+        Assert.Equal("PLAINTEXT", ChronikOptions.Load(listener, (Map, "HTTP:PLAINTEXT")).Kafka[0].Info.Name);
     }
 
     [Fact]

@@ -92,6 +92,8 @@ public sealed class ServerPropertiesTests(SettingsFolder folder) : IClassFixture
     [InlineData("chronik.broker.node.id: chronik.node-id = one: must be a whole number", "node.id=one")]
     [InlineData("must be one of", "authorizer.class.name=com.example.Mine")]
     [InlineData("config.providers are not supported", "config.providers=file\ndelegation.token.secret.key=${file:/run/secret:key}")]
+    [InlineData("does not replace", "chronik.broker.delegation.token.secret.key = ${CHRONIK_TEST_UNSET}")]
+    [InlineData("does not replace", "num.partitions=2\nakka.loglevel=${CHRONIK_TEST_UNSET}")]
     [InlineData("cannot be followed", "listener.name.plaintext.plain.sasl.server.callback.handler.class=com.example.Ldap")]
     public void What_cannot_be_followed_ends_the_start(string refusal, string text) =>
         Assert.Contains(refusal, Refusal(text), StringComparison.Ordinal);

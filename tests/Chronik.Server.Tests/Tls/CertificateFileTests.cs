@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Chronik.Cli;
 
 namespace Chronik.Server.Tests.Tls;
 
@@ -57,10 +58,11 @@ public sealed class CertificateFileTests : IDisposable
     [InlineData("-----BEGIN", "#-----BEGIN", "is incomplete")]
     [InlineData("-----\nMI", "-----\n!I", "is damaged")]
     [InlineData("-----\nMI", "-----\nAA", "is not a valid certificate")]
-    [InlineData(" CERTIFICATE", " TRUSTED CERTIFICATE", "openssl x509")]
-    [InlineData(" CERTIFICATE", " PKCS7", "openssl pkcs7")]
-    [InlineData(" CERTIFICATE", " X509 CRL", "revocation is not checked")]
-    public async Task A_block_that_cannot_be_used_is_named_at_the_start_and_stops_a_renewal(string part, string damaged, string reason)
+    [InlineData(" CERTIFICATE", " TRUSTED CERTIFICATE", "openssl x509", true)]
+    [InlineData(" CERTIFICATE", " PKCS7", "openssl pkcs7", true)]
+    [InlineData(" CERTIFICATE", " X509 CRL", "revocation is not checked", true)]
+    public async Task A_block_that_cannot_be_used_is_named_and_only_a_damaged_one_stops_a_renewal_or_a_command(
+        string part, string damaged, string reason, bool isIntact = false)
     {
         string trustStore = Other.Pem.Replace(part, damaged, StringComparison.Ordinal) + Root.Pem;
         _port.Open(KeyStore, trustStore);
@@ -69,8 +71,17 @@ public sealed class CertificateFileTests : IDisposable
         Assert.False(await _port.AdmitsAsync(Other.Sign("b").With()));
 
         _port.Open(KeyStore, Other.Pem);
+        _port.Log.Clear();
         _port.Renew("trusted.pem", trustStore);
-        Assert.Matches($"is not used: .*{reason}", _port.Log[^1]);
+        Assert.Matches(isIntact ? $"{reason}.*the rest of the file is used" : $"is not used: .*{reason}", _port.Log[0]);
+        Assert.Equal(isIntact, await _port.AdmitsAsync(Root.Sign("a").With()));
+
+        string file = _port.Write("command.pem", trustStore).Replace('\\', '/');
+        string config = _port.Write("client", $"security.protocol=SSL\nssl.truststore.location={file}");
+        await using StringWriter warnings = new();
+        Exception? refusal = Record.Exception(() => ClientSecurity.Read(config, warnings).Dispose());
+        Assert.Equal(isIntact, refusal is null);
+        Assert.Contains(reason, refusal?.Message ?? warnings.ToString(), StringComparison.Ordinal);
     }
 
     [Theory]

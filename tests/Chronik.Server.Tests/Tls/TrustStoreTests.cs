@@ -55,6 +55,29 @@ public sealed class TrustStoreTests : IDisposable
         Assert.Equal(isTrusted, (await TlsFolder.ShakeHandsAsync(server, command.TlsFor("localhost"))).Client is null);
     }
 
+    [Theory]
+    [InlineData("localhost", true)]
+    [InlineData("elsewhere", false)]
+    [InlineData("no name", false)]
+    public void The_host_is_checked_although_an_error_of_the_chain_hides_it_as_on_Windows(string host, bool isRight)
+    {
+        _port.Open(Broker.KeyPem + Broker.Pem, Issuing.Pem);
+        string file = _port.Write("command.pem", Issuing.Pem).Replace('\\', '/');
+        using ClientSecurity command = ClientSecurity.Read(_port.Write("client", $"security.protocol=SSL\nssl.truststore.location={file}"));
+        Assert.Equal(isRight, Accepts(_port.AsClient(host)));
+        if (isRight) Assert.True(Accepts(command.TlsFor(host)));
+        else Assert.Throws<RefusedCertificateException>(() => Accepts(command.TlsFor(host)));
+
+        static bool Accepts(SslClientAuthenticationOptions client)
+        {
+            using X509Chain chain = new() { ChainPolicy = client.CertificateChainPolicy! };
+            chain.ChainPolicy.ExtraStore.Add(Issuing.Certificate);
+            chain.Build(Broker.Certificate);
+            const SslPolicyErrors Errors = SslPolicyErrors.RemoteCertificateChainErrors;
+            return client.RemoteCertificateValidationCallback!(client, Broker.Certificate, chain, Errors);
+        }
+    }
+
     [Fact]
     public async Task A_handshake_names_the_trusted_authorities_also_after_a_renewal()
     {
