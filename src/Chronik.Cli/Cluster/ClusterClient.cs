@@ -63,7 +63,8 @@ internal sealed class ClusterClient : IDisposable
     {
         if (cause is RefusedCertificateException) return cause.Message;
         string reason = cause.Message.ReplaceLineEndings(" ").TrimEnd('.');
-        return $"{reason}. If chronik.http of the node lacks https://, use --http http://{_http.BaseAddress!.Authority}";
+        return $"{reason}. If the node's certificate is unknown, name its authority in the file of --command-config. "
+            + $"If its chronik.http lacks https://, use --http http://{_http.BaseAddress!.Authority}";
     }
 
     private async Task<T> SendAsync<T>(
@@ -92,7 +93,10 @@ internal sealed class ClusterClient : IDisposable
             string reason = e is HttpRequestException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
                 : limit.IsCancellationRequested ? $"no answer within {most.TotalSeconds:0} s"
                 : $"no connection within {ConnectPatience.TotalSeconds} s";
-            throw new NodeSilentException($"{_address} does not answer: {reason}");
+            Uri node = _http.BaseAddress!;
+            bool isClosed = e is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
+            string advice = isClosed && node.Scheme == Uri.UriSchemeHttp ? $"; if it has TLS, use --http https://{node.Authority}" : "";
+            throw new NodeSilentException($"{_address} does not answer: {reason}{advice}");
         }
 
         try

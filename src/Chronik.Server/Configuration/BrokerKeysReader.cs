@@ -46,7 +46,7 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
             }
             catch (ArgumentException e)
             {
-                throw layers.Wrong(key.Full, e.Message.ReplaceLineEndings(" "));
+                throw layers.Wrong(key.Full, e.Message.Split(" (Parameter '")[0].ReplaceLineEndings(" "));
             }
 
             bool isPassword = BrokerConfigs.Find(key.Name)!.Type == ConfigType.Password;

@@ -161,7 +161,7 @@ internal sealed partial class FilterParser
         if (text is "" or "&&" or "||") return "the text to compare with is missing";
         if (text[0] is '"' or '\'') return $"this {text[0]} is not closed";
         bool continuesOperator = sign.Index + sign.Length == start && (text[0] is '=' or '~' || IsArrow(sign.Value, text));
-        if (continuesOperator) return $"there is no operator {sign.Value}{text[0]}, only =, !=, ~, <, <=, > and >=";
+        if (continuesOperator) return $"there is no operator {sign.Value}{text[0]}, only =, !=, ~, !~, <, <=, > and >=";
         if (char.IsLetterOrDigit(text[0]) && text.Count(')') > text.Count('(')) return $"a ) has no (. {QuoteIt}";
         bool isList = text[^1] is ',' or ';' && Comparison.IsMatch(_filter, _filter.Length - Rest.TrimStart().Length);
         return isList ? $"join comparisons with and, not with {text[^1]}. {QuoteIt}" : null;
