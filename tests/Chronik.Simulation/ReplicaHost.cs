@@ -52,7 +52,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         };
         _replica = new Replica(ReplicaSettings.Of(sim, node, group, recovering), node.Context!, this);
         _check.Restarted(node.Id, _observer.Applied, AppliedNext);
-        if (!_check.IsDamaged(node.Id)) _check.Elections.Remembers(node.Id, Core.HardState);
+        if (!recovering && !_check.IsDamaged(node.Id)) _check.Elections.Remembers(node.Id, Core.HardState);
         node.Writes.Stores(group, found?.Entries is { Count: > 0 } entries ? entries[^1].NextOffset : Log.NextOffset);
         try
         {
