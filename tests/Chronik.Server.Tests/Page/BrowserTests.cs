@@ -125,9 +125,9 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await tab.PressAsync("/", "n", "<", "2", "Enter");
         await tab.ShowsAsync("2 records found. Searched all 60");
         await tab.PressAsync("Tab", "j", "Enter");
-        await tab.ShowsAsync("Partition 0, offset 1", "key = k1");
+        await tab.ShowsAsync("Partition 0, offset 1", "key = \"k1\"");
         await tab.PressAsync("j");
-        await tab.ShowsAsync("key = k0");
+        await tab.ShowsAsync("key = \"k0\"");
         await tab.Page.ReloadAsync();
         await tab.ShowsAsync("Partition 0, offset 0", "2 records found.");
         await tab.PressAsync("Escape");
