@@ -11,6 +11,7 @@ internal sealed class ReplicaObserver
     private readonly Dictionary<LogIndex, (LogEntry Entry, byte[]? Payload)> _entries = []; // Entries that are not known to be applied.
     private Checkpoint? _checkpoint;
     private LogIndex _applied;
+    private LogIndex _commit;
     private RaftRole _role;
     private Term _term;
     private bool _isRecovering;
@@ -47,6 +48,7 @@ internal sealed class ReplicaObserver
             _host.Check.Recovered(_host.Node.Id, _host.Core.LastIndex);
         }
 
+        RequireOwnTerm(_host.Core);
         if (_role != _host.Core.Role || _term != _host.Core.Term)
         {
             (_role, _term) = (_host.Core.Role, _host.Core.Term);
@@ -82,6 +84,16 @@ internal sealed class ReplicaObserver
                 _host.Sim.Faults.Voted(_host.Node);
                 break;
         }
+    }
+
+    /// <summary>An entry of an older term may still be replaced, even on a majority (Raft paper, figure 8).</summary>
+    private void RequireOwnTerm(RaftCore core)
+    {
+        bool commits = _role == RaftRole.Leader && _term == core.Term && core.CommitIndex > _commit && core.CommitIndex >= core.FirstIndex;
+        _commit = core.CommitIndex;
+        if (!commits || core.TermAt(_commit) == _term) return;
+        throw new SimulationFailure(
+            $"group {_host.Check.Name}: node {_host.Node.Id} commits up to entry {_commit} of term {core.TermAt(_commit)} in term {_term}");
     }
 
     private void ObserveInstalled(LogIndex index)

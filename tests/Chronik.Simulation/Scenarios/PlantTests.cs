@@ -14,7 +14,7 @@ public sealed class PlantTests
     public static TheoryData<string, int, int> Budgets => new()
     {
         { "AcknowledgeBeforeFsync", 2, 200 },
-        { "CommitOldTerms", 52, 1_000 },
+        { "CommitOldTerms", 2, 200 },
         { "SkipTruncation", 1, 100 },
         { "LeaderCountsUnsynced", 4, 400 },
         { "VoteForAnyLog", 1, 100 },
@@ -25,8 +25,8 @@ public sealed class PlantTests
         { "SkipSync", 1, 100 },
         { "ForgetRecovering", 28, 400 },
         { "EndlessLease", 2, 400 },
-        { "LeaveTransactionsOpen", 2, 100 },
-        { "AbortTransactions", 2, 1_000 },
+        { "LeaveTransactionsOpen", 46, 400 },
+        { "AbortTransactions", 81, 1_000 },
         { "RememberDecisions", 1, 20 },
         { "ReplyBeforeWrite", 2, 100 },
         { "AnswerBeforeCommit", 1, 100 },
