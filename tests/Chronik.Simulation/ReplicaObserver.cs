@@ -64,8 +64,7 @@ internal sealed class ReplicaObserver
         LogIndex covered = _host.Core.FirstIndex.Previous;
         if (covered > _applied) ObserveInstalled(covered);
         while (_applied < _host.Core.AppliedIndex) ObserveApplied(_applied.Next);
-        if (_applied < _host.Core.CommitIndex && _entries.TryGetValue(_host.Core.CommitIndex, out (LogEntry Entry, byte[]? Payload) last))
-            _host.Check.AwaitsSpace(last.Entry);
+        if (_applied < _host.Core.CommitIndex) ObserveUnapplied();
     }
 
     /// <summary>Records what a message reveals about its sender.</summary>
@@ -119,6 +118,16 @@ internal sealed class ReplicaObserver
         if (_host.Metadata is null) return;
         _host.Metadata.Apply(payload);
         _host.Node.Metadata.Changed();
+    }
+
+    /// <summary>Without space, a replica still applies the batches that fit, and all deletions.</summary>
+    private void ObserveUnapplied()
+    {
+        for (LogIndex index = new(_host.Check.CommittedIndex + 1); index <= _host.Core.CommitIndex; index = index.Next)
+        {
+            if (!_entries.TryGetValue(index, out (LogEntry Entry, byte[]? Payload) known)) return; // Not written yet.
+            _host.Check.KnowsCommitted(_host.Node.Id, _host.Core.Term, known.Entry, known.Payload ?? ReadBack(index));
+        }
     }
 
     private byte[] ReadBack(LogIndex index)

@@ -9,15 +9,13 @@ namespace Chronik.Simulation.Checks;
 /// </summary>
 internal sealed class GroupCheck
 {
-    private readonly List<long> _committedIn = []; // For each entry, the term of the node that applied it first.
-    private readonly List<Committed> _committed = []; // From index 1: every entry that a node has applied.
+    private readonly List<long> _committedIn = []; // For each entry, the term of the first node that knew of its commit.
+    private readonly List<Committed> _committed = []; // From index 1: every entry that a node knows as committed.
     private readonly long[] _applied;
     private readonly long[] _watermark;
     private readonly long[] _damagedAt;
     private long _acknowledgedEnd;
     private long _deletedEnd;
-    private long _unappliedEnd;
-    private long _unappliedIndex;
     private long _readEnd;
 
     /// <param name="name">The group's name.</param>
@@ -43,13 +41,13 @@ internal sealed class GroupCheck
     /// <summary>The offset of each record.</summary>
     public RecordBooks Records { get; }
 
-    /// <summary>Called with each entry when the first node applies it.</summary>
+    /// <summary>Called once with each entry, when the first node knows that it is committed.</summary>
     public EntryReader? Commits { get; set; }
 
-    /// <summary>The highest applied index.</summary>
+    /// <summary>The highest committed index.</summary>
     public long CommittedIndex => _committed.Count;
 
-    /// <summary>The offset after the last applied record.</summary>
+    /// <summary>The offset after the last committed record.</summary>
     public long CommittedEnd => _committed.Count == 0 ? 0 : _committed[^1].NextOffset;
 
     public long Acknowledged { get; private set; }
@@ -58,17 +56,13 @@ internal sealed class GroupCheck
 
     public ElectionBooks Elections { get; }
 
-    /// <summary>The members after the last applied membership entry; null before the first.</summary>
+    /// <summary>The members after the last committed membership entry; null before the first.</summary>
     public Membership? Members { get; private set; }
-
-    /// <summary>False while no node has had space to apply all committed entries: they may change the members.</summary>
-    public bool KnowsMembers => CommittedIndex >= _unappliedIndex;
 
     /// <summary>Records that a replica is deleted. It no longer counts towards a majority.</summary>
     public void Deletes(int node)
     {
-        if (KnowsMembers && Members?.IsVoter(new NodeId(node)) == true)
-            throw Wrong($"node {node} deletes what it has, and the members are {Members}");
+        if (Members?.IsVoter(new NodeId(node)) == true) throw Wrong($"node {node} deletes what it has, and the members are {Members}");
     }
 
     public bool IsDamaged(int node) => _damagedAt[node] >= 0;
@@ -131,6 +125,12 @@ internal sealed class GroupCheck
         if (entry.Index.Value != _applied[node] + 1)
             throw Wrong($"node {node} applies entry {entry.Index} after entry {_applied[node]}");
         _applied[node]++;
+        KnowsCommitted(node, term, entry, payload);
+    }
+
+    /// <summary>Checks an entry that a node knows as committed, even if it has no space to apply it.</summary>
+    public void KnowsCommitted(int node, Term term, in LogEntry entry, ReadOnlySpan<byte> payload)
+    {
         Committed seen = new(entry.Term.Value, entry.Kind, entry.NextOffset.Value, Batches.Hash(payload));
         if (entry.Index.Value <= _committed.Count)
         {
@@ -148,21 +148,13 @@ internal sealed class GroupCheck
         Commits?.Invoke(entry, payload);
     }
 
-    /// <summary>Records a committed entry that a node cannot apply yet, for lack of space. It may show some entries before it.</summary>
-    public void AwaitsSpace(in LogEntry entry)
-    {
-        _unappliedEnd = Math.Max(_unappliedEnd, entry.NextOffset.Value);
-        _unappliedIndex = Math.Max(_unappliedIndex, entry.Index.Value);
-    }
-
     /// <summary>Checks the high watermark that a node shows. It must not sink while the process runs.</summary>
     public void Shows(int node, KafkaOffset watermark)
     {
         if (watermark.Value < _watermark[node])
             throw Wrong($"node {node} shows high watermark {watermark} after {_watermark[node]}");
         _watermark[node] = watermark.Value;
-        if (watermark.Value > Math.Max(CommittedEnd, _unappliedEnd))
-            throw Wrong($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
+        if (watermark.Value > CommittedEnd) throw Wrong($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
     }
 
     /// <summary>Records the offset in an answer to a producer.</summary>

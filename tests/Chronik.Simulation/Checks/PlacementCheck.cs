@@ -25,7 +25,6 @@ internal sealed class PlacementCheck(Simulation sim)
     {
         if (!sim.Parameters.IsPlaced || !sim.TryIndexOf(id, out int index) || _said.Find(id) is not { } said) return;
         Group group = sim.Groups[index];
-        if (!group.Check.KnowsMembers) return;
         Membership members = group.Check.Members ?? group.First;
         NodeId[] voting = [.. members.Voters.Union(members.Outgoing)];
         if (voting.All(said.Replicas.Contains) && (said.IsMoving || voting.Length == said.Replicas.Length)) return;

@@ -63,7 +63,8 @@ internal sealed class ShareBooks(string name)
     /// <summary>Checks the start that a leader shows.</summary>
     public void Look(ReplicaHost leader)
     {
-        if (!leader.IsLeading || !leader.Replica.Lease.IsValid || leader.View.Shares.Find(ShareClient.GroupId) is not { } state) return;
+        if (!leader.IsLeading || !leader.Replica.Lease.IsValid || leader.Sim.Leases.IsVoid(leader.Node)) return;
+        if (leader.View.Shares.Find(ShareClient.GroupId) is not { } state) return;
         if (state.Start < _start) throw Wrong($"node {leader.Node.Id} starts at {state.Start}, another one at {_start} before");
         for (; _start < state.Start; _start += 1)
             if (_start >= leader.View.LogStartOffset && !_mayBeFinished.Contains(_start.Value)) throw Wrong($"the start passes {_start}");
