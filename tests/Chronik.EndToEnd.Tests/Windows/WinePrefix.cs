@@ -9,6 +9,7 @@ public sealed class WinePrefix : IAsyncLifetime
     public const string Share = @"\\localhost\share";
 
     private const string BuildVariable = "CHRONIK_WINDOWS_BUILD";
+    private const string FixedAddresses = "--addr-no-randomize";
 
     private static readonly string? Build = Environment.GetEnvironmentVariable(BuildVariable);
 
@@ -19,6 +20,7 @@ public sealed class WinePrefix : IAsyncLifetime
         ? $"{BuildVariable} is not set"
         : Installed.Missing("wine", "wine", "--version")
             ?? Installed.Missing("script", "script", "--version")
+            ?? Installed.Missing($"a working setarch {FixedAddresses}", "setarch", FixedAddresses, "true")
             ?? Installed.WhyNot(Client.Kcat);
 
     public static string Chronik => Path.GetFullPath(Path.Combine(Build!, "chronik", "chronik.exe"));
@@ -68,9 +70,10 @@ public sealed class WinePrefix : IAsyncLifetime
     /// <summary>Starts a Linux program with the variables that select this prefix.</summary>
     internal WineProcess StartOnHost(string program, string[] arguments, params (string Name, string Value)[] variables)
     {
-        ProcessStartInfo start = new(program, arguments) { WorkingDirectory = Folder };
+        // With random addresses, the heap of Wine 8 sometimes covers a page that Wine needs. Wine then ends with the exit code 1.
+        ProcessStartInfo start = new("setarch", [FixedAddresses, program, .. arguments]) { WorkingDirectory = Folder };
         start.Environment["WINEPREFIX"] = Path.Combine(Folder, "prefix");
-        start.Environment["WINEDEBUG"] = "-all";
+        start.Environment["WINEDEBUG"] = "-all,err+all"; // A failed test shows Wine's own errors.
         start.Environment["WINEDLLOVERRIDES"] = "winedbg.exe="; // With its debugger, Wine ends a crashed program with the exit code 0.
         start.Environment["LC_ALL"] = "C.UTF-8"; // Wine decodes arguments and file names with it.
         start.Environment["DOTNET_EnableWriteXorExecute"] = "0"; // With it, .NET sometimes crashes under Wine 8.
