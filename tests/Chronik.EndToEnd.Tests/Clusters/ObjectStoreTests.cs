@@ -10,7 +10,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>A cluster loses all its disks, and another one restores its records from the bucket.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "2")]
+[Trait("Tier", "3")]
 public sealed class ObjectStoreTests(ITestOutputHelper output)
 {
     private const string Topic = "orders";

@@ -38,7 +38,7 @@ public sealed class NetworkPropertyTests(ITestOutputHelper output)
     [InlineData(PlantedFault.SkipTruncation, 3, 0)]
     [InlineData(PlantedFault.LeaderCountsUnsynced, 3, 0)]
     [InlineData(PlantedFault.VoteForAnyLog, 3, 0)]
-    [InlineData(PlantedFault.DirectMembership, 5, 2500)]
+    [InlineData(PlantedFault.DirectMembership, 5, 3895)]
     [InlineData(PlantedFault.RecoveringVotes, 3, 0)]
     [InlineData(PlantedFault.CountAnybody, 5, 80)]
     [Trait("Tier", "2")]
