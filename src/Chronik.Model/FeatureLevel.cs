@@ -36,6 +36,14 @@ public static class FeatureLevel
 
     public const int Newest = Secured;
 
+    /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
+    public static int Of(EntryKind kind) => kind switch
+    {
+        EntryKind.Share => Secured,
+        EntryKind.Remote => Compacting,
+        _ => Oldest,
+    };
+
     /// <summary>The end of an error text that begins with "… needs". It tells how to raise the cluster's level.</summary>
     public static string HowToReach(int level, int current) =>
         $"{Name} {level}, this cluster is at {current}. Once every broker is of a version that speaks it, raise it: "

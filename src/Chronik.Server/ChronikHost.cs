@@ -64,7 +64,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private volatile NodeMetrics? _metrics;
     private volatile ClusterPage? _page;
     private ConsoleApi? _api;
-    private readonly CancellationTokenSource _discovering = new();
+    private readonly CancellationTokenSource _backgroundWork = new();
     private Samples? _samples;
     private NodeStorage? _storage;
     private IObjectStore? _objectStore;
@@ -144,7 +144,7 @@ public sealed class ChronikHost : IAsyncDisposable
         ChronikHost host = new(fitting, progress, parts, files, options.Gateway.Limits.MaxRequestBytes + (1 << 20));
         if (lowered is not null) host._log.Say(LogLevel.Warning, lowered);
         foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);
-        foreach (BearerKeys keys in options.BearerKeys) _ = keys.RefreshAsync(host._log, host._discovering.Token);
+        foreach (BearerKeys keys in options.BearerKeys) _ = keys.RefreshAsync(host._log, host._backgroundWork.Token);
         try
         {
             await host._ports.BindAsync().ConfigureAwait(false);
@@ -369,7 +369,7 @@ public sealed class ChronikHost : IAsyncDisposable
         {
             NodeDiscovery nodes = new(
                 discovery, _options.Cluster.Seeds.Count > 0, new SrvLookup(discovery).AskAsync, _node.Meet, _log, TimeProvider.System);
-            _ = nodes.RunAsync(_discovering.Token);
+            _ = nodes.RunAsync(_backgroundWork.Token);
         }
 
         _samples = new Samples(() => Reading.Of(_node, _gatewayMetrics, _storage!), TimeProvider.System);
@@ -438,7 +438,7 @@ public sealed class ChronikHost : IAsyncDisposable
 
     private async Task StopOnceAsync()
     {
-        await _discovering.CancelAsync().ConfigureAwait(false);
+        await _backgroundWork.CancelAsync().ConfigureAwait(false);
         // Without a cluster, no other node can take over.
         if (_node is { Refused.IsCompleted: false } node && _options.Cluster is not null)
             await _stop.AttemptAsync(() => _stop.TransferLeadershipsAsync(node)).ConfigureAwait(false);

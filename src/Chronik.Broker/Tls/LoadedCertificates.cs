@@ -81,7 +81,7 @@ internal sealed class LoadedCertificates : IDisposable
     }
 
     /// <summary>
-    /// Counts the authority of an accepted certificate for <see cref="FirstExpiry"/>. A truststore may have many that nobody uses.
+    /// Counts the authority of an accepted certificate for <see cref="FirstExpiry"/>. Unused authorities do not count.
     /// </summary>
     public void NoteAccepted(X509Chain chain)
     {

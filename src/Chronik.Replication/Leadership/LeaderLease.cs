@@ -29,7 +29,7 @@ internal sealed class LeaderLease(INodes nodes, long length)
     private long _ticks;
     private long _until;
     private Sleepers? _sleepers;
-    private bool _mayBeWoken; // True from the start of a sleep until somebody is told to end it.
+    private bool _mayBeWoken; // True from the start of a sleep until TakeWakeUp has returned true.
 
     public ReplicaFault PlantedFault { get; init; }
 

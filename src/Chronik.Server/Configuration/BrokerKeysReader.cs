@@ -29,7 +29,7 @@ internal sealed class BrokerKeysReader(ConfigurationLayers layers)
         return keys;
     }
 
-    /// <summary>The values for DescribeConfigs. Those of single listeners are not Kafka's to describe, and passwords nobody's.</summary>
+    /// <summary>The values for DescribeConfigs. It omits passwords, and the keys of single listeners.</summary>
     /// <param name="keys">The result of <see cref="Read"/>.</param>
     /// <param name="ports">The names of the node's listeners.</param>
     /// <exception cref="ChronikStartException">A key names no listener, or its value is wrong.</exception>

@@ -1,7 +1,7 @@
-using System.Text.RegularExpressions;
 using Chronik.Broker.Tls;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
+using Chronik.Protocol.Clients;
 using Chronik.Security;
 using Chronik.Server.Bearer;
 using Chronik.Server.Hosting;
@@ -13,8 +13,8 @@ namespace Chronik.Server.Configuration;
 /// reader has used it, so a new key cannot be ignored by oversight.
 /// </summary>
 /// <param name="layers">Receives the warnings.</param>
-/// <param name="options">What was made of the keys.</param>
-internal sealed partial class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions options)
+/// <param name="options">The node's options, as the readers have made them from the keys.</param>
+internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions options)
 {
     private const string AkkaTlsSection = "akka.remote.dot-netty.tcp.ssl";
     private const string TokenBeginning = "delegation.token.";
@@ -43,13 +43,11 @@ internal sealed partial class IneffectiveKeys(ConfigurationLayers layers, Chroni
         NameOthers();
     }
 
-    private static bool ListsUsers(BrokerKey key) => key.Name == LoginReader.JaasName && UserOption().IsMatch(key.Text);
+    private static bool ListsUsers(BrokerKey key) => key.Name == LoginReader.JaasName
+        && JaasConfig.OptionsOf(key.Text).Keys.Any(option => option.StartsWith("user_", StringComparison.Ordinal));
 
     private static bool IsForSecurity(BrokerKey key) =>
         key.Listener is not null || (key.Text.Length > 0 && Beginnings.Any(part => key.Name.StartsWith(part, StringComparison.Ordinal)));
-
-    [GeneratedRegex(@"(?:^|\s)user_[^\s=]+\s*=")]
-    private static partial Regex UserOption();
 
     private static bool HasMechanism(Listener port, string mechanism) => port.Info.Login?.Mechanisms.Contains(mechanism) == true;
 

@@ -95,7 +95,7 @@ internal sealed class ListenersReader(ConfigurationLayers layers, AddressReader 
             listeners[at] = nodes with { Tls = settings with { Clients = ClientCertificates.Required } };
     }
 
-    /// <summary>HTTP:// counts as no name, so the listener would open as PLAINTEXT, whatever the map says.</summary>
+    /// <summary>Refuses a Kafka listener named HTTP that asks for TLS or SASL: the name is reserved, so it would be PLAINTEXT.</summary>
     private void RefuseProtectedHttp(string listener, Dictionary<string, ListenerProtocol> protocols)
     {
         if (!listener.StartsWith($"{TlsReader.HttpName}://", StringComparison.OrdinalIgnoreCase)) return;

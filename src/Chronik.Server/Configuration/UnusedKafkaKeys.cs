@@ -81,7 +81,7 @@ internal static class UnusedKafkaKeys
         quota.consumer.default quota.producer.default replica.lag.max.messages reserved.broker.max.id
         """;
 
-    /// <summary>How the keys of ZooKeeper, of plugins and of vendors begin. Nobody has a list of them.</summary>
+    /// <summary>Prefixes of the keys of ZooKeeper, plugins and vendors, for which there is no complete list.</summary>
     private static readonly string[] Beginnings = ["zookeeper.", "config.providers.", "rsm.config.", "rlmm.config.", "confluent."];
 
     public static IReadOnlySet<string> Names { get; } = $"{OfKafka4} {OfEarlierVersions}"

@@ -6,7 +6,7 @@ namespace Chronik.Server.Entrances;
 /// <summary>A port of a node, and whom it admits.</summary>
 /// <param name="Name">The name of a Kafka listener, HTTP, or nodes.</param>
 /// <param name="Port">Its address and its settings.</param>
-/// <param name="Proof">The callers that it admits, in words; null if nobody has to prove who they are.</param>
+/// <param name="Proof">The callers that the entrance admits, in words; null if it admits anonymous callers.</param>
 /// <param name="IsEncrypted">True if it takes no connection without TLS.</param>
 internal sealed record Entrance(string Name, Listener Port, string? Proof, bool IsEncrypted)
 {

@@ -331,10 +331,9 @@ public sealed class PartitionLog
 
     private void ContinueIn(Segment unlisted)
     {
-        Segment? last = _segments is [.., var one] ? one : null;
-        if (last is { Dirty: true }) last.Index.Flush(last.IndexFile);
+        FlushLastIndex();
         unlisted.CreateIndexFile(); // After this, nothing can fail for lack of space.
-        if (last is { IsSealed: false, HasBytesBehindEnd: true }) _removed.Seal(last);
+        if (_segments is [.., { IsSealed: false, HasBytesBehindEnd: true } last]) _removed.Seal(last);
         _removed.TakeBack(unlisted);
         _segments = [.. _segments, unlisted];
         _namesChanged = true;
@@ -348,10 +347,15 @@ public sealed class PartitionLog
             Segment last = segments[^1];
             bool fits = last.Bytes == 0 || SegmentRolling.Fits(last, last.Bytes, last.FirstTimestamp, batch, _options, _appendedMs);
             if (fits && !last.IsSealed) return last;
-            if (last.Dirty) last.Index.Flush(last.IndexFile);
         }
 
+        FlushLastIndex();
         return AddSegment();
+    }
+
+    private void FlushLastIndex()
+    {
+        if (_segments is [.., { Dirty: true } last]) last.Index.Flush(last.IndexFile);
     }
 
     private Segment AddSegment()

@@ -180,7 +180,7 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         return IsInOrder(term, order);
     }
 
-    /// <param name="order">Below 0 if what was found is less than the term's text.</param>
+    /// <param name="order">Below 0 if the record's value is less than the term's text.</param>
     private static bool IsInOrder(FilterTerm term, int order) => term.Operator switch
     {
         "<" => order < 0,
