@@ -25,6 +25,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Repeat(p.WipeEvery, Wipe);
         Repeat(p.CrashAllEvery, CrashAll);
         Repeat(p.FullDiskEvery, FillDisk);
+        Repeat(p.SlowDiskEvery, SlowDiskDown);
         Repeat(p.PartitionEvery, _network.Cut);
         Repeat(p.DisconnectEvery, _network.Disconnect);
         Repeat(p.BrokenLinkEvery, _network.BreakLink);
@@ -160,6 +161,13 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         space.Fill(refusesCheckpoints: random.Chance(0.5), isKnown: random.Chance(0.3));
         if (!sim.Parameters.HasCoordinator && random.Chance(0.7)) sim.After(random.Between(0, micros), sim.Clients.DeleteAll);
         sim.After(micros, space.Free);
+    }
+
+    private void SlowDiskDown()
+    {
+        SlowDisk disk = random.Pick(sim.Nodes).SlowDisk;
+        disk.DelayMicros = random.Logarithmic(100_000, 3_000_000);
+        sim.After(random.Between(1_000_000, 8_000_000), () => disk.DelayMicros = 0);
     }
 
     private void ChangeMembers()

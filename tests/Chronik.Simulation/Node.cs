@@ -40,6 +40,7 @@ internal sealed class Node
         Id = id;
         if (sim.Parameters.Speed is { } speed) Processors = shared ?? new Processors(sim, speed);
         Disk = new NodeDisk(sim, this, random);
+        SlowDisk = new SlowDisk(sim, this);
         _slowness = 1 + ((random.Unit() - 0.5) * 2 * sim.Parameters.Skew);
         _tickMicros = (long)(sim.Parameters.TickMicros * _slowness);
         Replicas = new ReplicaHost?[sim.Groups.Count];
@@ -56,6 +57,8 @@ internal sealed class Node
     public NodeId Self => new(Id);
 
     public NodeDisk Disk { get; }
+
+    public SlowDisk SlowDisk { get; }
 
     /// <summary>Writes on their way to the disk.</summary>
     public NodeWrites Writes { get; }
@@ -100,6 +103,7 @@ internal sealed class Node
         if (IsUp || (_sim.Standby is { IsAlone: true } standby && standby.Node != this)) return;
         Incarnation++;
         Disk.Start();
+        SlowDisk.Start();
         try
         {
             Storage = Open();

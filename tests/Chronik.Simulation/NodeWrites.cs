@@ -31,7 +31,8 @@ internal sealed class NodeWrites(Simulation sim, Node node, SimRandom random)
     {
         if (_isPlanned) return;
         _isPlanned = true;
-        long delay = random.Between(sim.Parameters.DiskMin, sim.Parameters.DiskMax);
+        node.SlowDisk.WriteBegins();
+        long delay = random.Between(sim.Parameters.DiskMin, sim.Parameters.DiskMax) + node.SlowDisk.DelayMicros;
         sim.Queue.Plan(sim.Now + delay, new Event(EventKind.Disk, node.Id, node.Incarnation, null));
     }
 
@@ -43,6 +44,7 @@ internal sealed class NodeWrites(Simulation sim, Node node, SimRandom random)
     public void Run()
     {
         _isPlanned = false;
+        node.SlowDisk.WriteEnds();
         node.Disk.RunStorage();
         if (node.IsPaused) return; // The kernel still writes; the process learns of it later.
         // On a power failure in between, the node may or may not have acted on its durable writes.

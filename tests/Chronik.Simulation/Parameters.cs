@@ -221,6 +221,9 @@ internal sealed record Parameters
     /// <summary>Mean time between replicas that take no message and no tick for a while, although their node pings.</summary>
     public long HangEvery { get; init; }
 
+    /// <summary>Mean time between disks that become slow for a while. With 0, the nodes do not measure their disks.</summary>
+    public long SlowDiskEvery { get; init; }
+
     /// <summary>Mean time between connections that are closed and refused while the process runs on, as when a proxy ends.</summary>
     public long FalseEndEvery { get; init; }
 

@@ -91,7 +91,8 @@ internal static class RandomRun
         };
         if (random.Chance(0.25)) drawn = drawn.WithTransactions();
         if (random.Chance(0.5)) drawn = drawn.WithDirectWrites();
-        return random.Chance(0.15) ? drawn.WithIdleGroups() : drawn;
+        if (random.Chance(0.15)) drawn = drawn.WithIdleGroups();
+        return drawn with { SlowDiskEvery = Maybe(0.2, 3_000_000, 15_000_000) };
 
         long Maybe(double chance, long low, long high) => random.Chance(chance) ? random.Logarithmic(low, high) : 0;
     }

@@ -74,12 +74,13 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
     }
 
     /// <summary>Transfers the leadership, unless a transfer has just started.</summary>
-    public void Transfer()
+    /// <param name="avoided">Nodes that should not get the leadership.</param>
+    public void Transfer(params ImmutableArray<NodeId> avoided)
     {
         if (host.Sim.Now < _transfersUntil) return;
         KafkaError error = KafkaError.None;
         NodeId successor = NodeId.None;
-        host.Input(() => error = host.Replica.TransferLeadership(NodeId.None, [], out successor));
+        host.Input(() => error = host.Replica.TransferLeadership(NodeId.None, avoided, out successor));
         if (error != KafkaError.None) return;
         _transfersUntil = host.Sim.Now + PatienceMicros;
         if (host.Sim.Trace.IsOn) host.Line($"transfers the leadership to {successor}");

@@ -276,6 +276,7 @@ internal sealed class Simulation
             node.Do(() => Array.ForEach(node.Replicas, replica => replica?.Resume()));
             node.Metadata.Lag(0);
             node.Disk.Spare();
+            node.SlowDisk.DelayMicros = 0;
             node.Disk.Space.Free();
             if (node.IsUp && node.Disk.IsSuspect) node.Crash(CrashKind.Kill); // A restart checks its files again.
             node.Start();

@@ -76,11 +76,10 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
     /// True when this node leads the partition, and a majority of its replicas are in sync on other disks that are well. Otherwise a new
     /// leader would wait for this disk, too, and so would its election.
     /// </summary>
-    private bool WorksWithoutThisDisk(Partition partition)
-    {
-        PartitionView view = partition.Published;
-        return view is { IsLeader: true, Failure: null } && view.Isr.Count(IsWell) > view.Replicas.Count / 2;
-    }
+    public static bool WorksWithoutThisDisk(PartitionView view, Func<NodeId, bool> isWell) =>
+        view is { IsLeader: true, Failure: null } && view.Isr.Count(isWell) > view.Replicas.Count / 2;
+
+    private bool WorksWithoutThisDisk(Partition partition) => WorksWithoutThisDisk(partition.Published, IsWell);
 
     private bool IsWell(NodeId node) => _peers.IsAlive(node) && !_peers.IsStopping(node) && !setup.Node.Disks.IsSlow(node);
 }
