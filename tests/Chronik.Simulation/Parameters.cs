@@ -286,6 +286,7 @@ internal sealed record Parameters
     {
         RetentionEvery = RetentionEvery > 0 ? RetentionEvery : 1_000_000,
         Store = StoreParameters.Draw(Seed),
+        ProgressWithin = 5 * ProgressWithin, // A slow store needs minutes to copy or restore hundreds of small ranges.
     };
 
     /// <summary>Makes sure that logs are compacted.</summary>
