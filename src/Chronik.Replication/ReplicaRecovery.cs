@@ -45,7 +45,7 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
             SnapshotIndex = checkpoint?.Index ?? LogIndex.Zero,
             SnapshotTerm = checkpoint?.Term ?? Term.Zero,
             SnapshotNextOffset = checkpoint?.NextOffset ?? KafkaOffset.Zero,
-            Membership = _members ?? new Membership(options.Voters),
+            Membership = _members is { Voters.IsEmpty: false } ? _members : new Membership(options.Voters),
             Entries = entries,
             IsRecovering = options.RecoveringLife.HasValue,
             Life = options.RecoveringLife ?? 0,

@@ -110,6 +110,17 @@ public sealed class MembersTests
     }
 
     [Fact]
+    public async Task A_founder_that_lost_its_disk_knows_that_it_votes_on_the_metadata()
+    {
+        await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
+        await cluster.KillAsync(3);
+        await cluster.JoinAsync(3, isWiped: true);
+        Partition metadata = cluster[3].Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
+        await Eventually.TrueAsync(() => !metadata.View.IsRecovering);
+        Assert.Equal([1, 2, 3], metadata.View.Replicas.Select(node => node.Value).Order());
+    }
+
+    [Fact]
     public async Task A_cluster_of_one_node_can_grow_and_lose_its_first_node()
     {
         await using NodeCluster cluster = await NodeCluster.FoundAsync(1);

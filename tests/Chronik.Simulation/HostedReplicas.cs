@@ -77,13 +77,10 @@ internal sealed class HostedReplicas(Simulation sim, Node node)
         if (!_dropping[group]) Drop(group);
     }
 
-    /// <summary>
-    /// Drops a damaged or useless replica, and restores it from the other nodes. Only the leader knows the members of the metadata's group.
-    /// </summary>
+    /// <summary>Drops a damaged or useless replica, and restores it from the other nodes.</summary>
     public void Refill(int group, string why)
     {
         _recovering[group] = true;
-        if (sim.Groups[group].IsMetadata) _first[group] = Membership.Empty;
         sim.Groups[group].Check.Damaged(node.Id);
         if (sim.Trace.IsOn) node.Log($"drops its replica of {sim.Groups[group].Check.Name}, to be filled again: {why}");
         node.Replicas[group]?.End();

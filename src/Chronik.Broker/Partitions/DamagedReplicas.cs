@@ -56,7 +56,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
         }
 
         logger.Warning("{0} is damaged ({1}): it is dropped, and filled again from its other replicas", assigned.Name, damaged.Reason);
-        // No list names the members of the metadata group; its leader will tell this replica.
+        // The metadata do not list the members of their own group.
         ReplicaAssigned lost = damaged.Group == PartitionId.Metadata
             ? ReplicaAssigned.Newcomer(assigned.Group, assigned.Name)
             : assigned.LostBy(node.Self);

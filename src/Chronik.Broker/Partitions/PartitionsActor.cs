@@ -234,7 +234,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
             return;
         }
 
-        ReplicaSpec spec = new(assigned.Name, assigned.Group, assigned.Voters, ConfigOf(assigned), _partitions.Add)
+        IReadOnlyList<NodeId> voters = assigned.FirstVoters(_node.Storage.Identity);
+        ReplicaSpec spec = new(assigned.Name, assigned.Group, voters, ConfigOf(assigned), _partitions.Add)
         {
             IsRecovering = isLost,
         };

@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Storage;
 
 namespace Chronik.Broker.Partitions;
 
@@ -20,6 +21,17 @@ internal sealed record ReplicaAssigned(PartitionId Group, TopicPartition Name, I
     /// has no vote until the leader has seen that it has all records.
     /// </summary>
     public static ReplicaAssigned Newcomer(PartitionId group, TopicPartition name) => new(group, name, []) { Directories = [Lost] };
+
+    /// <summary>
+    /// The voters before the log's first entry. No entry names the founders of the metadata's group, so a founder that is filled again
+    /// takes them from its identity. Any other node has joined by an entry, as have the companions of a single founder.
+    /// </summary>
+    public IReadOnlyList<NodeId> FirstVoters(NodeIdentity identity)
+    {
+        if (Group != PartitionId.Metadata || Voters.Count > 0) return Voters;
+        NodeId[] founders = [.. identity.MetadataVoters.Select(voter => voter.Id)];
+        return founders.Length > 1 && founders.Contains(identity.NodeId) ? founders : [];
+    }
 
     /// <summary>Returns whether the node, with its present directory, has lost data or votes of this replica.</summary>
     public bool IsLostBy(NodeId node, Guid directory)
