@@ -26,6 +26,16 @@ public sealed class EpochHistory
     public EpochHistory With(LeaderEpoch epoch, KafkaOffset start) =>
         _starts.Length > 0 && _starts[^1].Epoch.Value >= epoch.Value ? this : new EpochHistory(_starts.Add(new EpochStart(epoch, start)));
 
+    /// <summary>Adds a batch that may lie before those that the history knows.</summary>
+    internal EpochHistory WithEarlier(LeaderEpoch epoch, KafkaOffset start)
+    {
+        int at = 0;
+        while (at < _starts.Length && _starts[at].Epoch.Value < epoch.Value) at++;
+        EpochStart added = new(epoch, start);
+        if (at == _starts.Length || _starts[at].Epoch != epoch) return new EpochHistory(_starts.Insert(at, added));
+        return _starts[at].Start <= start ? this : new EpochHistory(_starts.SetItem(at, added));
+    }
+
     /// <summary>Drops the epochs that end at or before <paramref name="logStart"/>.</summary>
     public EpochHistory From(KafkaOffset logStart)
     {

@@ -54,6 +54,8 @@ internal sealed class ProducerState
     /// <summary>The last decision whose marker this leader appended, or -1. Not stored: its number is meant for this leader.</summary>
     public long Decision { get; set; } = -1;
 
+    public bool HasAppliedUpTo(KafkaOffset offset) => HasApplied && _batches[_applied - 1].NextOffset >= offset;
+
     public void Append(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
     {
         // A marker has no sequence. Later records continue the sequence before the marker, or start at 0 in a new epoch.

@@ -128,6 +128,16 @@ internal sealed class ProducerStates(int maxProducers)
             : Transactions.Begin(batch.ProducerId, batch.Epoch, baseOffset);
     }
 
+    /// <summary>Applies a batch before the log's start, unless this or a later batch of its producer is applied already.</summary>
+    public void ApplyDeleted(in ProducerBatch batch, KafkaOffset baseOffset, KafkaOffset nextOffset)
+    {
+        if (_producers.TryGetValue(batch.ProducerId, out ProducerState? known) && known.HasAppliedUpTo(nextOffset)) return;
+        Of(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
+        // An aborted transaction has no records left for readers to skip.
+        if (batch.IsMarker) Transactions = Transactions.End(batch.ProducerId, baseOffset, isCommit: true);
+        if (batch.Kind == ProducerBatchKind.Transactional) Transactions = Transactions.Begin(batch.ProducerId, batch.Epoch, baseOffset);
+    }
+
     public void ForgetAborted(KafkaOffset before) => Transactions = Transactions.From(before);
 
     /// <summary>Adds the aborted transactions that another state of the same log knows.</summary>

@@ -20,7 +20,7 @@ public sealed record RemoteLogChange
 
     /// <summary>
     /// Replicas delete their own copies of stored records before this offset; unknown: they delete nothing. All replicas delete the same
-    /// records, so the next leader has what this one has.
+    /// records, so the next leader has what this one has. With the first range, this is where the partition begins.
     /// </summary>
     public KafkaOffset LocalStart { get; init; } = KafkaOffset.Unknown;
 

@@ -12,6 +12,8 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
 {
     private bool Restores => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.IsShort;
 
+    private bool IsDeletionUnderWay => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == EntryKind.LogStart);
+
     /// <summary>Gives all later elections terms above those of the cluster that a restored topic comes from.</summary>
     public void AdoptTerm()
     {
@@ -24,6 +26,12 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     {
         bool mayChange = change.CompletesRestore ? Restores : group.Core.HasCommittedInTerm;
         if (!mayChange || group.Node.Level() < FeatureLevel.Compacting) return false;
+        if (machine.Remote.IsEmpty && change is { CompletesRestore: false, Added.Count: > 0 })
+        {
+            if (IsDeletionUnderWay) return false; // The partition's start is not known yet.
+            change = change with { LocalStart = machine.LogStartOffset };
+        }
+
         List<ProposedEntry> entries = [];
         if (change.LogStart > KafkaOffset.Zero) Add(EntryKind.LogStart, LogStartEntry.ToBytes(change.LogStart));
         Add(EntryKind.Remote, change.ToBytes());

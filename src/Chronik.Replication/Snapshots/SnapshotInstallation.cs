@@ -183,8 +183,6 @@ internal sealed class SnapshotInstallation(
         int level = ReplicaState.LevelOfParts(end.State);
         if (level > group.Node.Level()) return $"its state needs feature level {level}, of which this node has not heard yet";
         PartitionLog log = machine.Log;
-        if (log.LogStartOffset > point.LogEnd)
-            return $"it ends at offset {point.LogEnd}, and an earlier leader has deleted the records up to {log.LogStartOffset} here";
         bool isAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
         if (isAhead && group.Node.Level() < FeatureLevel.Operable)
             return $"it ends at offset {point.NextOffset} and this replica's log at {log.NextOffset}, which needs feature level 2";
@@ -195,13 +193,14 @@ internal sealed class SnapshotInstallation(
         }
 
         // Under an earlier leader, this log came further than the snapshot. Those batches are committed, so their producers are added to
-        // the state.
+        // the state. If that leader has deleted some of them, their entries follow, and add the producers then.
         byte[] state = end.State;
         if (log.NextOffset > point.LogEnd)
         {
             try
             {
-                machine.ObserveFrom(point.LogEnd, producers, ref epochs);
+                KafkaOffset from = log.LogStartOffset > point.LogEnd ? log.LogStartOffset : point.LogEnd;
+                machine.ObserveFrom(from, producers, ref epochs);
             }
             catch (StorageException failure) when (failure.IsDamage)
             {

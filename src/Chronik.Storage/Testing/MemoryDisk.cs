@@ -38,6 +38,9 @@ public sealed class MemoryDisk : IDisk
     /// </summary>
     public Func<long, DiskOperation, string, Exception?>? Fault { get; set; }
 
+    /// <summary>While true, no file can be opened.</summary>
+    internal bool LacksFileHandles { get; set; }
+
     public TimeSpan SyncTime { get; set; }
 
     public long Free { get; set; } = 1L << 40;
@@ -131,6 +134,7 @@ public sealed class MemoryDisk : IDisk
 
     public IDiskFile Open(string path, DiskOpen mode)
     {
+        if (LacksFileHandles) throw new StorageException($"{path}: too many open files") { IsShortage = true };
         lock (_lock)
         {
             MemoryDirectory directory = DirectoryOf(path);
