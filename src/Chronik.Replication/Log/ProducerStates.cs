@@ -133,9 +133,8 @@ internal sealed class ProducerStates(int maxProducers)
     {
         if (_producers.TryGetValue(batch.ProducerId, out ProducerState? known) && known.HasAppliedUpTo(nextOffset)) return;
         Of(batch.ProducerId).Apply(batch, baseOffset, nextOffset);
-        // An aborted transaction has no records left for readers to skip.
+        // No records are left for readers to wait for or to skip, so no transaction begins, and none counts as aborted.
         if (batch.IsMarker) Transactions = Transactions.End(batch.ProducerId, baseOffset, isCommit: true);
-        if (batch.Kind == ProducerBatchKind.Transactional) Transactions = Transactions.Begin(batch.ProducerId, batch.Epoch, baseOffset);
     }
 
     public void ForgetAborted(KafkaOffset before) => Transactions = Transactions.From(before);

@@ -20,7 +20,7 @@ public sealed record RemoteLogChange
 
     /// <summary>
     /// Replicas delete their own copies of stored records before this offset; unknown: they delete nothing. All replicas delete the same
-    /// records, so the next leader has what this one has. With the first range, this is where the partition begins.
+    /// records, so the next leader has what this one has. In the first change, this is where the partition begins.
     /// </summary>
     public KafkaOffset LocalStart { get; init; } = KafkaOffset.Unknown;
 
@@ -28,6 +28,13 @@ public sealed record RemoteLogChange
     public KafkaOffset LogStart { get; init; } = KafkaOffset.Zero;
 
     public IReadOnlyList<RemoteRange> Added { get; init; } = [];
+
+    /// <summary>True if the change fills an empty <see cref="RemoteLog"/>.</summary>
+    internal bool MayBeFirst => Added.Count > 0 || CompletesRestore;
+
+    /// <summary>Where a log begins that consists of the added ranges.</summary>
+    internal KafkaOffset AddedStart =>
+        Added.Count == 0 ? KafkaOffset.Zero : new KafkaOffset(Math.Max(Added[0].First.Value, Added[^1].LogStart.Value));
 
     internal byte[] ToBytes()
     {

@@ -26,10 +26,10 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     {
         bool mayChange = change.CompletesRestore ? Restores : group.Core.HasCommittedInTerm;
         if (!mayChange || group.Node.Level() < FeatureLevel.Compacting) return false;
-        if (machine.Remote.IsEmpty && change is { CompletesRestore: false, Added.Count: > 0 })
+        if (machine.Remote.IsEmpty && change.MayBeFirst)
         {
             if (IsDeletionUnderWay) return false; // The partition's start is not known yet.
-            change = change with { LocalStart = machine.LogStartOffset };
+            change = change with { LocalStart = StartAfter(change) };
         }
 
         List<ProposedEntry> entries = [];
@@ -60,5 +60,12 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
 
         if (walk.Damage is not null) return null;
         return entries.Count == 0 || raft.Step(RaftInput.Propose(entries)) ? group.Core.NextOffset : null;
+    }
+
+    /// <summary>Where the partition begins once a change is applied.</summary>
+    private KafkaOffset StartAfter(RemoteLogChange change)
+    {
+        long restored = change.CompletesRestore ? Math.Max(change.LogStart.Value, change.AddedStart.Value) : 0;
+        return new KafkaOffset(Math.Max(machine.LogStartOffset.Value, Math.Min(restored, group.Core.NextOffset.Value)));
     }
 }

@@ -61,11 +61,14 @@ public sealed class InterruptedSnapshotTests : ReplicaRig
         Assert.Equal(new KafkaOffset(3), _replica.View.LastStableOffset);
     }
 
-    [Fact]
-    public void Records_that_only_the_object_store_has_stay_in_the_partition()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Records_that_only_the_object_store_has_stay_in_the_partition(bool isRestored)
     {
         using Uploader leader = new();
-        byte[] upload = leader.Upload(new RemoteRange(KafkaOffset.Zero, new KafkaOffset(2), First.ToLeaderEpoch(), KafkaOffset.Zero));
+        RemoteRange range = new(KafkaOffset.Zero, new KafkaOffset(2), First.ToLeaderEpoch(), KafkaOffset.Zero);
+        byte[] upload = leader.Upload(range, isRestored);
         Start(Self, Other, Third);
         BeginSnapshot(logStart: 2);
         Commit(Entry(1, next: 1, Batch(0)), Entry(2, next: 2, Batch(1)), Entry(3, next: 2, upload, EntryKind.Remote));
@@ -115,10 +118,14 @@ public sealed class InterruptedSnapshotTests : ReplicaRig
     private sealed class Uploader : ReplicaRig
     {
         /// <summary>Returns the payload of the entry that a leader writes for its first range.</summary>
-        public byte[] Upload(RemoteRange range)
+        public byte[] Upload(RemoteRange range, bool isRestored)
         {
-            LeadAlone();
-            Assert.True(_replica.ChangeRemoteLog(new RemoteLogChange { ExpectedEnd = range.First, End = range.Next, Added = [range] }));
+            Config = Config with { RestoredPartitions = isRestored ? 1 : 0 };
+            Start(Self);
+            _replica.Tick();
+            CompleteWrites();
+            RemoteLogChange change = new() { ExpectedEnd = range.First, End = range.Next, Added = [range], CompletesRestore = isRestored };
+            Assert.True(_replica.ChangeRemoteLog(change));
             byte[] entry = _outside.Writes[0].Entries[0].Payload.Span.ToArray();
             CompleteWrites();
             return entry;
