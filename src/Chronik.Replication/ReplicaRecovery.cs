@@ -45,6 +45,7 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
             SnapshotIndex = checkpoint?.Index ?? LogIndex.Zero,
             SnapshotTerm = checkpoint?.Term ?? Term.Zero,
             SnapshotNextOffset = checkpoint?.NextOffset ?? KafkaOffset.Zero,
+            // A checkpoint has no voters if the replica knew none, and no entry has named any.
             Membership = _members is { Voters.IsEmpty: false } ? _members : new Membership(options.Voters),
             Entries = entries,
             IsRecovering = options.RecoveringLife.HasValue,
