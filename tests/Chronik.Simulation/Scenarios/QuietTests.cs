@@ -7,6 +7,22 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class QuietTests
 {
     [Fact]
+    public void A_follower_that_returns_with_everything_is_in_sync_although_the_leader_sleeps_on() => Scenario.Each(3, seed =>
+    {
+        using Scenario scenario = new(seed);
+        ReplicaHost leader = scenario.AwaitLeader();
+        scenario.Produce(1);
+        scenario.Until(() => scenario.Nodes.All(node => scenario.Replica(node.Id).Core.IsAsleep), "sleep");
+        int away = scenario.Other(leader.Node.Id);
+        scenario.Replica(away).Hang(); // So it does not wake the leader.
+        scenario.Isolate(away);
+        scenario.Until(() => leader.Leadership.InSync.Length == 2, "loss of an in-sync replica");
+        scenario.Sim.Network.RestoreAll();
+        scenario.Until(() => leader.Leadership.InSync.Length == 3, "return to the in-sync replicas");
+        scenario.Finish();
+    });
+
+    [Fact]
     public void A_sleeping_group_soon_replaces_a_lost_leader() => Scenario.Each(10, seed =>
     {
         using Scenario scenario = new(seed);
