@@ -1,11 +1,16 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using Aspire.Hosting;
+using Chronik.Server;
 using Chronik.Testing;
 using Chronik.Testing.Xunit;
 using PublicApiGenerator;
 
 namespace Chronik.Hosting.Tests;
 
+/// <summary>
+/// Users of the packages compile against these APIs. CHRONIK_UPDATE_DOCS=1 rewrites the files: do that only for compatible changes.
+/// </summary>
 public sealed class PublicApiTests
 {
     [Theory]
@@ -13,16 +18,34 @@ public sealed class PublicApiTests
     [InlineData(typeof(ChronikBroker))]
     [InlineData(typeof(ChronikFixture))]
     [InlineData(typeof(ChronikBuilderExtensions))]
-    public void The_public_api_is_the_one_that_was_agreed_on(Type one)
+    public void The_public_api_is_the_one_that_was_agreed_on(Type one) => AssertAgreed(one.Assembly, Folder());
+
+    [Fact]
+    public void The_public_api_of_the_library_is_the_one_that_was_agreed_on()
+    {
+        string folder = Path.Combine(Folder(), "Chronik.Akka");
+        Assembly[] assemblies = [.. PackedWith(typeof(ChronikHost).Assembly).Distinct().Where(a => a.ExportedTypes.Any())];
+        foreach (Assembly assembly in assemblies) AssertAgreed(assembly, folder);
+
+        // An assembly that leaves the package takes its types along.
+        Assert.Equal(Directory.GetFiles(folder).Order(), assemblies.Select(assembly => FileOf(assembly, folder)).Order());
+    }
+
+    private static IEnumerable<Assembly> PackedWith(Assembly assembly) => assembly.GetReferencedAssemblies()
+        .Where(name => name.Name!.StartsWith("Chronik.", StringComparison.Ordinal) && name.Name != "Chronik.Cli")
+        .SelectMany(name => PackedWith(Assembly.Load(name)))
+        .Append(assembly);
+
+    private static void AssertAgreed(Assembly assembly, string folder)
     {
         ApiGeneratorOptions options = new() { IncludeAssemblyAttributes = false };
-        string api = one.Assembly.GeneratePublicApi(options).ReplaceLineEndings("\n") + "\n";
-        string agreed = Path.Combine(Folder(), "PublicApi", $"{one.Assembly.GetName().Name}.txt");
+        string api = assembly.GeneratePublicApi(options).ReplaceLineEndings("\n") + "\n";
+        string agreed = FileOf(assembly, folder);
         if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1") File.WriteAllText(agreed, api);
-
-        // Users of the package compile against this API. CHRONIK_UPDATE_DOCS=1 rewrites the file, for compatible changes.
         Assert.Equal(File.ReadAllText(agreed), api);
     }
 
-    private static string Folder([CallerFilePath] string here = "") => Path.GetDirectoryName(here)!;
+    private static string FileOf(Assembly assembly, string folder) => Path.Combine(folder, $"{assembly.GetName().Name}.txt");
+
+    private static string Folder([CallerFilePath] string here = "") => Path.Combine(Path.GetDirectoryName(here)!, "PublicApi");
 }
