@@ -43,7 +43,7 @@ def measure_together(options, clusters, table):
     time.sleep(options.large_pause)
     nodes = [node for cluster in clusters for node in cluster.nodes]
     for _ in range(options.rounds):
-        used = dict(zip(nodes, busy(nodes, 2 * len(clusters[0].nodes))))  # Each node is the relay of pings twice.
+        used = dict(zip(nodes, busy(nodes, 2 * len(clusters[0].nodes))))
         for cluster in reversed(clusters):
             label, own = f"{len(cluster.nodes)} idle nodes with {PARTITIONS} partitions", [used[node] for node in cluster.nodes]
             print(f"[{time.strftime('%H:%M:%S')}] {cluster.name}: {label}: {statistics.mean(own):.2f} % of a core each", file=sys.stderr)

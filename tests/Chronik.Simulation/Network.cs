@@ -25,9 +25,6 @@ internal sealed class Envelope
 
     public Ping? Ping { get; init; }
 
-    /// <summary>A ping on its way to a relay, or from there.</summary>
-    public Envelope? Relayed { get; init; }
-
     /// <summary>The end of a connection, because the sender's process has ended.</summary>
     public bool IsEnd { get; init; }
 }

@@ -73,9 +73,6 @@ internal sealed record Parameters
     /// <summary>How far a peer's pauses may raise the limit for its silence; 1 for a fixed limit.</summary>
     public int SilenceTimes { get; init; } = SilenceLimit.Times;
 
-    /// <summary>False if idle nodes ping each other directly, like those of older releases.</summary>
-    public bool RelaysPings { get; init; } = true;
-
     /// <summary>The time for work on a node; null when only disks and the network take time.</summary>
     public Speed? Speed { get; init; }
 

@@ -81,7 +81,6 @@ internal static class RandomRun
             Keys = (int)random.Logarithmic(4, 100),
             SilenceTimes = random.Chance(0.7) ? SilenceLimit.Times : 1,
             IsCrowded = random.Chance(0.4),
-            RelaysPings = random.Chance(0.8),
             WorkDuringSyncs = random.Chance(0.5) ? random.Unit() * 0.3 : 0,
             HangEvery = Maybe(0.3, 3_000_000, 20_000_000),
             BrokenLinkEvery = Maybe(0.2, 2_000_000, 15_000_000),

@@ -20,7 +20,7 @@ internal enum FrameRecord : byte
     /// <summary>A step of a snapshot transfer, in the format of level 2.</summary>
     SnapshotStep = 7,
 
-    /// <summary>Sent only to nodes whose pings name their neighbours.</summary>
+    /// <summary>Reserved. Older releases send it to each other, but not to a node whose pings do not ask for it.</summary>
     RelayedPings = 8,
 }
 
@@ -141,6 +141,12 @@ internal ref struct FrameWriter(Span<byte> destination)
     {
         bytes.CopyTo(_left);
         _left = _left[bytes.Length..];
+    }
+
+    public void Zeros(int count)
+    {
+        _left[..count].Clear();
+        _left = _left[count..];
     }
 
     public void Record(FrameRecord kind, int length)

@@ -60,17 +60,6 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
                 if (Ping.Read(ref record) is not { } ping) return false;
                 link.Pinged(ping);
                 return true;
-            case FrameRecord.RelayedPings:
-                while (record.Left > 0)
-                {
-                    NodeId receiver = new(record.Int());
-                    ReadOnlySpan<byte> relayed = record.Take(record.Int());
-                    if (record.Failed) return false;
-                    if (receiver == hub.Self) TakeRelayed(relayed);
-                    else hub.Relay.PassOn(receiver, relayed);
-                }
-
-                return true;
             case FrameRecord.Leaders:
                 if (LeaderChanges.Read(ref record, link.Node) is not { } changes) return false;
                 Apply(changes, link);
@@ -78,16 +67,6 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
             default:
                 return false;
         }
-    }
-
-    /// <summary>A refused ping does not affect the pings of other nodes that came with it.</summary>
-    private void TakeRelayed(ReadOnlySpan<byte> frame)
-    {
-        if (Open(frame) is not { } link) return;
-        FrameReader reader = new(frame[FrameFormat.HeaderBytes..]);
-        FrameReader record = reader.Record(out FrameRecord kind);
-        if (kind == FrameRecord.Ping && Ping.Read(ref record) is { } ping) link.Pinged(ping);
-        else hub.Meters.Refused();
     }
 
     private void Apply(LeaderChanges changes, PeerLink link)

@@ -45,8 +45,6 @@ internal sealed class PeerHub : INodes, IDisposable
         Options = options;
         _time = time;
         _receiver = new FrameReceiver(this, _hosted, buffers);
-        Router = new PingRouter(self, options.PingInterval, time.TimestampFrequency);
-        Relay = new PingRelay(this);
         Meters = new PeerMeters(options.Meters, () => _links.Values.Count(link => link.IsAlive));
         _timer = options.HasPingThread
             ? new PingTimer(OnTimer)
@@ -77,10 +75,6 @@ internal sealed class PeerHub : INodes, IDisposable
     public PeerOptions Options { get; }
 
     public PeerMeters Meters { get; }
-
-    public PingRouter Router { get; }
-
-    public PingRelay Relay { get; }
 
     /// <summary>A timestamp of this node's clock; it means nothing to other nodes.</summary>
     public long Now => _time.GetTimestamp();
@@ -125,7 +119,6 @@ internal sealed class PeerHub : INodes, IDisposable
     public void Disconnect(NodeId node)
     {
         if (!_links.TryRemove(node, out PeerLink? link)) return;
-        Router.Remove(link.Route);
         RunTimer();
         Notice(link, link.Contact.End());
     }
@@ -201,7 +194,6 @@ internal sealed class PeerHub : INodes, IDisposable
     {
         Invariant.Require(message.LoadCount == 0);
         if (!_links.TryGetValue(to, out PeerLink? link)) return false;
-        Router.NoteWork();
         bool isBulk = message.Entries is { Count: > 0 };
         Urgency urgency = UrgencyOf(message, Options.IsCrowded() && group != PartitionId.Metadata);
         return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), urgency);
@@ -238,13 +230,6 @@ internal sealed class PeerHub : INodes, IDisposable
     public void Receive(PeerFrame frame) => _receiver.Receive(frame);
 
     public PeerLink? LinkTo(NodeId node) => _links.GetValueOrDefault(node);
-
-    /// <summary>Runs a step later, on the thread of the pings if there is one. Only one step may wait at a time.</summary>
-    public void RunAfter(TimeSpan delay, Action step)
-    {
-        if (_timer is PingTimer own) own.RunAfter(delay, () => SameThreadExecutor.Run(step, static due => due()));
-        else _ = Task.Delay(delay, _time).ContinueWith(_ => step(), TaskContinuationOptions.ExecuteSynchronously);
-    }
 
     public void Dispose()
     {
@@ -283,19 +268,15 @@ internal sealed class PeerHub : INodes, IDisposable
         // After a suspension of this process, messages of the peers may still wait in mailboxes. So do not count the silence.
         long now = Now;
         bool stoodStill = _time.GetElapsedTime(Interlocked.Exchange(ref _timerRanAt, now), now) > Options.Silence / 2;
-        NodeId relay = Router.Plan(now, _time.GetUtcNow());
         long heardByAll = long.MaxValue;
         foreach (PeerLink link in _links.Values)
         {
             if (stoodStill) link.Contact.Excuse(Now);
             else Notice(link, link.Contact.EndIfSilent(now));
-            if (!link.Route.IsRelayed) link.Ping();
-            else if (relay == Self) Relay.PassOn(link.Node, link.PingForRelay());
-            else Relay.Add(relay, link.Node, link.PingForRelay());
+            link.Ping();
             heardByAll = Math.Min(heardByAll, link.HeardByPeer);
         }
 
-        if (relay.IsSome && relay != Self) Relay.Send();
         Announcements.Heard(heardByAll);
     }
 

@@ -33,7 +33,6 @@ internal sealed class PeerLink
         Directory = directory;
         SilenceLimit limit = new((long)(hub.Options.Silence.TotalSeconds * hub.TimestampsPerSecond));
         Contact = new PeerContact(Random.Shared.NextInt64(1, long.MaxValue / 2), limit);
-        Route = hub.Router.Add(node);
         _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes, hub.Time) { Peer = control };
         _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes, hub.Time) { Peer = bulk };
     }
@@ -54,8 +53,6 @@ internal sealed class PeerLink
     public PeerMeters Meters => _hub.Meters;
 
     public PeerContact Contact { get; }
-
-    public PingRoute Route { get; }
 
     public bool IsAlive => Contact.IsAlive;
 
@@ -113,17 +110,14 @@ internal sealed class PeerLink
         Announce();
     }
 
-    public void Ping() => SendPings(NextPing());
-
-    public byte[] PingForRelay() => _control.FrameOf(new Outgoing(default, default, NextPing()));
-
     /// <summary>
     /// The pings that make the contact go through Akka.Remote, and so show that Raft messages can arrive. Later ones are bare.
     /// </summary>
-    public void SendPings(IPeerRecord pings)
+    public void Ping()
     {
-        Outgoing message = new(default, default, pings);
-        if (!IsAlive || SendBare is not { } sendBare || !_control.TrySendBeside(message, sendBare)) _control.Add(message, Urgency.Now);
+        Outgoing message = new(default, default, NextPing());
+        if (IsAlive && SendBare is { } sendBare && _control.TrySendBeside(message, sendBare)) return;
+        _control.Add(message, Urgency.Now);
     }
 
     public FrameHeader Header(PeerLane lane, long sentBefore) => new()
@@ -154,9 +148,7 @@ internal sealed class PeerLink
 
     public void Pinged(Ping ping)
     {
-        long now = _hub.Now;
-        _hub.Notice(this, Contact.Take(ping.SentAt, ping.Echo, ping.Contact, now));
-        if (Route.Take(ping, now)) Ping();
+        _hub.Notice(this, Contact.Take(ping.SentAt, ping.Echo, ping.Contact, _hub.Now));
         Volatile.Write(ref _followed, ping.Followed.Value);
         _hub.Options.Disks[Node] = ping.Disk;
         lock (_announcing)
@@ -184,14 +176,8 @@ internal sealed class PeerLink
 
     private Ping NextPing()
     {
-        (long echo, long arrivedAt, long number) = Contact.Say();
-        long now = _hub.Now;
-        return new Ping(now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number)
-        {
-            Held = _hub.Time.GetElapsedTime(arrivedAt, now),
-            Neighbours = _hub.Router.Neighbours,
-            Disk = _hub.Options.Disks[_hub.Self],
-        };
+        (long echo, long number) = Contact.Say();
+        return new Ping(_hub.Now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number) { Disk = _hub.Options.Disks[_hub.Self] };
     }
 
     /// <summary>

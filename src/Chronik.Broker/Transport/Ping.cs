@@ -34,20 +34,15 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
     /// <see cref="Contact"/> of old nodes, whose pings do not say it.
     private const long Unnumbered = -1;
 
-    /// <summary>
-    /// How long the echoed ping has waited at the sender. The rest of its age is the round trip. Null from old nodes, which cannot relay.
-    /// </summary>
-    public TimeSpan? Held { get; init; }
-
-    /// <summary>The sender's <see cref="PingRouter.Neighbours"/>.</summary>
-    public long Neighbours { get; init; }
+    /// Bytes that are always 0. By them, nodes of level 4 know that the sender takes no <see cref="FrameRecord.RelayedPings"/>.
+    private const int ReservedBytes = 2 * sizeof(long);
 
     /// <summary>The sender's disk. Null from old nodes, which do not measure it.</summary>
     public DiskReport? Disk { get; init; }
 
     public FrameRecord Kind => FrameRecord.Ping;
 
-    public int Bytes => (7 * sizeof(long)) + DiskReport.Bytes;
+    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes;
 
     public void Write(ref FrameWriter writer)
     {
@@ -56,21 +51,19 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
         writer.Long(Heard);
         writer.Long(Followed.Value);
         writer.Long(Contact);
-        writer.Long(Held.GetValueOrDefault().Ticks);
-        writer.Long(Neighbours);
+        writer.Zeros(ReservedBytes);
         Disk.GetValueOrDefault().Write(ref writer);
     }
 
     public static Ping? Read(ref FrameReader reader)
     {
-        Ping ping = new(
-            reader.Long(), reader.Long(), reader.Long(), reader.Left > 0 ? new KafkaOffset(reader.Long()) : Unsaid,
-            reader.Left > 0 ? reader.Long() : Unnumbered)
-        {
-            Held = reader.Left > 0 ? new TimeSpan(reader.Long()) : null,
-            Neighbours = reader.Left > 0 ? reader.Long() : 0,
-            Disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null,
-        };
-        return reader.Failed ? null : ping;
+        long sentAt = reader.Long();
+        long echo = reader.Long();
+        long heard = reader.Long();
+        KafkaOffset followed = reader.Left > 0 ? new KafkaOffset(reader.Long()) : Unsaid;
+        long contact = reader.Left > 0 ? reader.Long() : Unnumbered;
+        if (reader.Left > 0) reader.Take(ReservedBytes);
+        DiskReport? disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null;
+        return reader.Failed ? null : new Ping(sentAt, echo, heard, followed, contact) { Disk = disk };
     }
 }

@@ -18,8 +18,6 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
     private readonly object _gate = new();
     private TimeSpan _period = Timeout.InfiniteTimeSpan;
     private TimeSpan _roundAt = TimeSpan.MaxValue;
-    private TimeSpan _stepAt = TimeSpan.MaxValue;
-    private Action? _step;
     private Thread? _thread;
     private bool _isDisposed;
 
@@ -40,16 +38,6 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
             Monitor.Pulse(_gate);
             if (_thread is null && !_isDisposed) (_thread = new Thread(Run) { Name = "chronik-pings", IsBackground = true }).Start();
             return !_isDisposed;
-        }
-    }
-
-    /// <summary>Runs a step between two rounds, on the timer's thread. Replaces a step that still waits.</summary>
-    public void RunAfter(TimeSpan delay, Action step)
-    {
-        lock (_gate)
-        {
-            (_stepAt, _step) = (Now + delay, step);
-            Monitor.Pulse(_gate);
         }
     }
 
@@ -83,31 +71,35 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
 
     private void Run()
     {
-        for ((long doneBefore, int stuck) = (-1, 0); Wait(out Action? step);)
+        long doneBefore = -1;
+        int stuck = 0;
+        while (AwaitRound())
         {
-            if (step is not null)
-            {
-                step();
-                continue;
-            }
-
             (long waiting, long done) = pool();
-            (doneBefore, stuck) = (done, waiting > 0 && done == doneBefore ? stuck + 1 : 0);
+            stuck = waiting > 0 && done == doneBefore ? stuck + 1 : 0;
+            doneBefore = done;
             if (stuck < RoundsUntilStuck) round();
         }
     }
 
-    /// <summary>Waits for a step, or else for the next round. False when the timer is disposed.</summary>
-    private bool Wait(out Action? step)
+    /// <summary>False when the timer is disposed.</summary>
+    private bool AwaitRound()
     {
-        step = null;
         lock (_gate)
         {
-            while (!_isDisposed && Math.Min(_stepAt.Ticks, _roundAt.Ticks) - Now.Ticks is > 0 and long ticks)
-                Monitor.Wait(_gate, (int)Math.Min(int.MaxValue, (ticks / TimeSpan.TicksPerMillisecond) + 1));
-            if (_stepAt < _roundAt) (step, _stepAt) = (_step, TimeSpan.MaxValue);
-            else PlanRound();
-            return !_isDisposed;
+            while (!_isDisposed)
+            {
+                double waitMs = (_roundAt - Now).TotalMilliseconds;
+                if (waitMs <= 0)
+                {
+                    PlanRound();
+                    return true;
+                }
+
+                Monitor.Wait(_gate, (int)Math.Min(int.MaxValue, waitMs + 1));
+            }
+
+            return false;
         }
     }
 }

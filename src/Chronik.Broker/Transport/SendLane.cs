@@ -109,13 +109,11 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
     /// <summary>Sends one message in a frame of its own, another way. It may overtake the lane's messages.</summary>
     public bool TrySendBeside(in Outgoing message, Func<byte[], bool> send)
     {
-        byte[] frame = FrameOf(message);
+        byte[] frame = FrameOf([message], FrameFormat.HeaderBytes + message.Bytes);
         if (!send(frame)) return false;
         link.Meters.Sent(lane, frame.Length);
         return true;
     }
-
-    public byte[] FrameOf(in Outgoing message) => FrameOf([message], FrameFormat.HeaderBytes + message.Bytes);
 
     /// <summary>Runs on the thread pool.</summary>
     void IThreadPoolWorkItem.Execute()

@@ -83,13 +83,6 @@ internal sealed class HubCluster : IDisposable
         return [.. Sent.Select(frames => frames / (seconds * 10.0))];
     }
 
-    /// <summary>Runs until the pings of the next round have left, and returns their relay.</summary>
-    public int RunToRelay()
-    {
-        Run(100 - (int)(_nowMs % 100));
-        return _underWay.UnorderedItems.CountBy(item => item.Element.To).MaxBy(count => count.Value).Key;
-    }
-
     public void Run(int ms)
     {
         for (int i = 0; i < ms; i++)

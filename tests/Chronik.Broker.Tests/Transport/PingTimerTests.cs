@@ -18,22 +18,6 @@ public sealed class PingTimerTests
     }
 
     [Fact]
-    public async Task A_step_runs_once_and_does_not_wait_for_a_round()
-    {
-        int rounds = 0;
-        int steps = 0;
-        using PingTimer timer = new(() => Interlocked.Increment(ref rounds), () => (0, 0));
-        timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
-        timer.RunAfter(TimeSpan.FromMilliseconds(1), () => Interlocked.Increment(ref steps));
-        await Eventually.TrueAsync(() => Volatile.Read(ref steps) > 0);
-        Assert.Equal(0, Volatile.Read(ref rounds));
-
-        timer.Change(TimeSpan.Zero, TimeSpan.FromMilliseconds(1));
-        await Eventually.TrueAsync(() => Volatile.Read(ref rounds) > 5);
-        Assert.Equal(1, Volatile.Read(ref steps));
-    }
-
-    [Fact]
     public async Task Rounds_are_left_out_while_the_thread_pool_is_stuck()
     {
         // Waiting and completed work items before each round: idle, busy, stuck, and busy again.

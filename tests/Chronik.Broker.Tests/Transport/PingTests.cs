@@ -1,0 +1,103 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Chronik.Broker.Transport;
+using Xunit;
+
+namespace Chronik.Broker.Tests.Transport;
+
+/// <summary>The pings between the hubs of idle nodes: they give leases, and show which nodes are lost.</summary>
+public sealed class PingTests
+{
+    private const int ReservedAt = 5 * sizeof(long);
+    private const int ReservedBytes = 2 * sizeof(long);
+
+    private static readonly int FirstRecord = FrameFormat.HeaderBytes;
+    private static readonly int Content = FirstRecord + FrameFormat.RecordHeaderBytes;
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(12)]
+    public void An_idle_node_sends_each_peer_one_frame_per_round(int nodes)
+    {
+        using HubCluster cluster = new(nodes);
+        Assert.All(cluster.FramesPerRound(seconds: 2), frames => Assert.Equal(nodes - 1, frames));
+        cluster.RunWithLeases(1_000);
+        Assert.Empty(cluster.Losses);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(50)]
+    public void A_node_that_is_cut_off_is_lost_after_a_second_and_the_others_keep_their_leases(int afterMs)
+    {
+        const int Victim = 3;
+        using HubCluster cluster = new(7);
+        cluster.Run(afterMs);
+        cluster.IsCut = (from, to) => from == Victim || to == Victim;
+        cluster.RunWithLeases(1_101, (from, to) => !cluster.IsCut(from, to));
+        Assert.Equal(cluster.Pairs.Where(pair => cluster.IsCut(pair.From, pair.To)), cluster.Losses.Order());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_broken_link_between_idle_nodes_is_noticed_on_both_sides_after_a_second(bool isOneWay)
+    {
+        using HubCluster cluster = new(7);
+        cluster.IsCut = (from, to) => (from == 1 && to == 2) || (!isOneWay && from == 2 && to == 1);
+        cluster.RunWithLeases(1_202, (from, to) => (from, to) is not ((1, 2) or (2, 1)));
+        Assert.Equal([(1, 2), (2, 1)], cluster.Losses.Order());
+    }
+
+    [Fact]
+    public void Leases_last_between_data_centres()
+    {
+        using HubCluster cluster = new(6, delayMs: (from, to) => from / 3 == to / 3 ? 1 : 70);
+        cluster.RunWithLeases(3_000);
+        Assert.Empty(cluster.Losses);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(37)]
+    [InlineData(1_437)]
+    public void Wall_clocks_that_differ_cost_no_lease(int stepMs)
+    {
+        using HubCluster cluster = new(8, skewMs: node => node * stepMs, delayMs: (_, _) => 8);
+        cluster.RunWithLeases(3_000);
+        Assert.Empty(cluster.Losses);
+    }
+
+    /// <summary>A node of level 4 relays its pings to peers that send its own hash in the reserved bytes, which is never 0.</summary>
+    [Fact]
+    public void A_ping_does_not_ask_older_releases_for_relayed_pings()
+    {
+        using HubCluster cluster = new(4);
+        List<byte> reserved = [];
+        cluster.OnTheWay = (_, _, frame) =>
+        {
+            reserved.AddRange(frame.AsSpan(Content + ReservedAt, ReservedBytes));
+            return frame;
+        };
+        cluster.Run(1_000);
+        Assert.Equal([0], reserved.Distinct());
+    }
+
+    [Theory]
+    [InlineData(ReservedAt)] // Level 3.
+    [InlineData(ReservedAt + ReservedBytes)] // Level 4.
+    public void Pings_of_older_releases_give_leases(int bytes)
+    {
+        using HubCluster cluster = new(3);
+        cluster.OnTheWay = (_, _, frame) =>
+        {
+            byte[] old = frame[..(Content + bytes)];
+            old.AsSpan(Content + ReservedAt).Fill(0x5A);
+            BinaryPrimitives.WriteInt32LittleEndian(old.AsSpan(FirstRecord + 1), bytes);
+            FrameFormat.Seal(old, MemoryMarshal.Read<FrameHeader>(old));
+            return old;
+        };
+        cluster.RunWithLeases(2_000);
+        Assert.All(cluster.Hubs, hub => Assert.Equal(0, hub.Meters.RefusedFrames));
+    }
+}
