@@ -4,13 +4,13 @@ using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Raft;
 using Chronik.Storage;
 using Chronik.Transactions;
 
@@ -38,12 +38,12 @@ internal sealed class NodeParts : IDisposable
         _dataDirectory = dataDirectory;
         Settings = options.Settings;
         NodeIdentity identity = storage.Identity;
-        Ticker ticker = new(time, options.ElectionTimeout / new RaftOptions { Self = NodeId.None }.ElectionTimeoutTicks);
+        LivenessOptions liveness = new(options.ElectionTimeout);
+        Ticker ticker = new(time, liveness);
         PeerHub peers = new(identity.NodeId, identity.DirectoryId, time, buffers, new PeerOptions
         {
-            PingInterval = options.ElectionTimeout / 5,
+            Liveness = liveness,
             HasPingThread = time == BootTime.Instance || time == TimeProvider.System,
-            Silence = options.ElectionTimeout * 2,
             IsCrowded = () => ticker.IsCrowded,
             NewestLevel = options.NewestLevel,
             Meters = storage.Meters,

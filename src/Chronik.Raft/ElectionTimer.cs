@@ -18,7 +18,7 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
     public bool IsOver => Waited >= _wait;
 
     /// <summary>True if even a busy leader has been silent for too long: an election would add to its node's work.</summary>
-    public bool IsExcuseOver => Waited >= RaftState.TimesExcused * _wait;
+    public bool IsOverForBusyLeader => Waited >= RaftOptions.BusyFactor * _wait;
 
     /// <summary>True if the leader is gone, and no other voter is preferred to this member.</summary>
     public bool IsFirstInTurn => _hurries && _failedRounds == 0 && Rank() == 0;
@@ -42,7 +42,7 @@ internal sealed class ElectionTimer(RaftState state, Members members, RandomNumb
     public void Restart()
     {
         // A follower hears from its leader all the time, at any distance. A candidate waits for answers, so the round trip counts.
-        int n = state.PatienceWith(state.Role == RaftRole.Follower ? 0 : members.RoundTrip);
+        int n = state.TimeoutWith(state.Role == RaftRole.Follower ? 0 : members.RoundTrip);
         _since = state.Now;
         if (_hurries)
         {

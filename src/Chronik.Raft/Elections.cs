@@ -36,7 +36,7 @@ internal sealed class Elections(
     {
         reads.Tick();
         if (IsOnlyVoter && CanStand && !MayBeLed) Campaign(isTransfer: false);
-        else if (!timer.IsOver || (leaderNodeAnswers && stickiness.MayBeBusy && !timer.IsExcuseOver))
+        else if (!timer.IsOver || (leaderNodeAnswers && stickiness.MayBeBusy && !timer.IsOverForBusyLeader))
         {
             bool asksAgain = timer.Waited % (2 * state.Options.HeartbeatTicks) == 0; // The last question may be lost.
             if (asksAgain) quiescence.WakeLeader();

@@ -44,7 +44,7 @@ internal sealed class LogReplication(RaftState state, Members members, Heartbeat
     {
         foreach (Progress peer in members.Peers)
         {
-            if (!peer.IsOverdue(state.PatienceWith(peer.RoundTrip), state.Options.InflightBytes, state.Now)) continue;
+            if (!peer.IsOverdue(state.TimeoutWith(peer.RoundTrip), state.Options.InflightBytes, state.Now)) continue;
             peer.Resend();
             Send(peer);
         }

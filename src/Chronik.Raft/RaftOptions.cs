@@ -5,6 +5,9 @@ namespace Chronik.Raft;
 /// <summary>The settings of one member of a group.</summary>
 public sealed record RaftOptions
 {
+    /// <summary>A member may be silent for this multiple of its timeout while its node is reachable: it may only be busy.</summary>
+    internal const int BusyFactor = 5;
+
     public required NodeId Self { get; init; }
 
     /// <summary>

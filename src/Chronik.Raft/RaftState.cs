@@ -5,9 +5,6 @@ namespace Chronik.Raft;
 /// <summary>The state that all rules of a member share (Raft paper, figure 2, "State").</summary>
 internal sealed class RaftState
 {
-    /// <summary>A member may be silent this many times longer while its node is reachable: it may only be busy.</summary>
-    public const int TimesExcused = 5;
-
     private HardState _hardStateBefore; // At the start of this step.
 
     public RaftState(RaftOptions options, RaftRestart restart)
@@ -97,7 +94,7 @@ internal sealed class RaftState
     /// Ticks to wait for an answer: an election timeout plus the round trip, but at most two election timeouts. Leases may not rely on
     /// this: a member is loyal to its leader for one election timeout, and no longer.
     /// </summary>
-    public int PatienceWith(int roundTrip) => Options.ElectionTimeoutTicks + Math.Min(roundTrip, Options.ElectionTimeoutTicks);
+    public int TimeoutWith(int roundTrip) => Options.ElectionTimeoutTicks + Math.Min(roundTrip, Options.ElectionTimeoutTicks);
 
     public void Commit(LogIndex through)
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Chronik.Broker.Bootstrap;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -115,7 +116,7 @@ internal sealed class BootstrapNode : IDisposable
         StorageOptions options = new() { DataDirectory = "/data", WalFileBytes = 1 << 20, AwaitsCluster = !alone };
         Storage = NodeStorage.Open(options, id, null, disk, new BufferPool(), TimeProvider.System);
         Hub = new PeerHub(id, Storage.Identity.DirectoryId, TimeProvider.System, new BufferPool(), new PeerOptions());
-        Ticker = new Ticker(TimeProvider.System, TimeSpan.FromSeconds(1));
+        Ticker = new Ticker(TimeProvider.System, new LivenessOptions(TimeSpan.FromSeconds(10)));
         Meters = new PartitionMeters(new NodeMeters(), NodeId.None, new LocalPartitions());
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Xunit;
 

@@ -1,6 +1,5 @@
-using Chronik.Broker.Transport;
+using Chronik.Broker.Liveness;
 using Chronik.Model;
-using Chronik.Replication;
 using Chronik.Simulation.Store;
 
 namespace Chronik.Simulation;
@@ -20,8 +19,8 @@ internal sealed record Parameters
     /// <summary>The first number of voters in each partition's group. The metadata group has all nodes.</summary>
     public int Replicas { get; init; } = 3;
 
-    /// <summary>True if all nodes behave as if hundreds of their groups were awake.</summary>
-    public bool IsCrowded { get; init; }
+    /// <summary>A node is crowded while more groups are awake. Runs with few groups lower this, so that their nodes cross it.</summary>
+    public int CrowdedGroups { get; init; } = LivenessOptions.Default.CrowdedGroups;
 
     public long TickMicros { get; init; } = 50_000;
 
@@ -42,7 +41,7 @@ internal sealed record Parameters
     /// leader between two ticks.
     /// </summary>
     public long LeaseMicros =>
-        (long)(TickMicros * Math.Min(LeaderLease.Caution * ElectionTicks, (ElectionTicks - 1) * (1 - Skew) / (1 + Skew)));
+        (long)(TickMicros * Math.Min(LivenessOptions.LeaseFraction * ElectionTicks, (ElectionTicks - 1) * (1 - Skew) / (1 + Skew)));
 
     /// <summary>False if a lease may end before the answer that gives it has arrived. A leader then seldom has one.</summary>
     public bool HasLeases => LeaseMicros > 3 * (TickMicros + DelayMax);
@@ -70,8 +69,8 @@ internal sealed record Parameters
     /// <summary>True when the peers of an ended process learn of it at once, because its connections are closed.</summary>
     public bool NoticesDeath { get; init; }
 
-    /// <summary>How far a peer's pauses may raise the limit for its silence; 1 for a fixed limit.</summary>
-    public int SilenceTimes { get; init; } = SilenceLimit.Times;
+    /// <summary>True if a peer's pauses do not raise the limit for its silence. Then nodes are lost more often.</summary>
+    public bool HasFixedSilence { get; init; }
 
     /// <summary>The time for work on a node; null when only disks and the network take time.</summary>
     public Speed? Speed { get; init; }
@@ -266,6 +265,24 @@ internal sealed record Parameters
         CommandEvery = 0,
     };
 
+    /// <summary>The times of production for this run's ticks, but with a round of pings at each tick.</summary>
+    public LivenessOptions Liveness()
+    {
+        LivenessOptions usual = new(TimeSpan.FromMicroseconds(ElectionTicks * TickMicros));
+        return usual with
+        {
+            Raft = usual.Raft with
+            {
+                ElectionTimeoutTicks = ElectionTicks,
+                HeartbeatTicks = HeartbeatTicks,
+                QuiesceTicks = 2 * ElectionTicks,
+            },
+            PingInterval = TimeSpan.FromMicroseconds(TickMicros),
+            MaxSilenceTimeout = HasFixedSilence ? usual.SilenceTimeout : usual.MaxSilenceTimeout,
+            CrowdedGroups = CrowdedGroups,
+        };
+    }
+
     /// <summary>Adds a transactional producer, with at least two partitions for it. Its coordinator's log is never deleted.</summary>
     public Parameters WithTransactions() =>
         this with { HasTransactions = true, Partitions = Math.Max(3, Partitions), DeleteEvery = 0, RetentionEvery = 0 };
@@ -307,7 +324,7 @@ internal sealed record Parameters
         Parameters idle = this with
         {
             Duration = 2 * Duration,
-            IsCrowded = random.Chance(0.6),
+            CrowdedGroups = random.Chance(0.6) ? random.Next(Partitions + 1) : CrowdedGroups,
             ProduceEvery = random.Logarithmic(2_000_000, 20_000_000),
             ReadEvery = random.Logarithmic(500_000, 5_000_000),
             CommandEvery = 10_000_000,

@@ -48,7 +48,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         _tick = () =>
         {
             _hasTick = false;
-            if (_needsTicks) Input(() => _replica!.Tick(Sim.Parameters.IsCrowded));
+            if (_needsTicks) Input(() => _replica!.Tick(_node.IsCrowded));
         };
         _replica = new Replica(ReplicaSettings.Of(sim, node, group, recovering), node.Context!, this);
         _check.Restarted(node.Id, _observer.Applied, AppliedNext);
@@ -152,7 +152,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     public void Tick()
     {
         if (!_needsTicks || _hasTick) return;
-        if (Sim.Parameters.IsCrowded && Replica.SkipsCalm(++_ticks) && _replica is { Core.IsCalm: true }) return;
+        if (_node.IsCrowded && Replica.SkipsCalm(++_ticks) && _replica is { Core.IsCalm: true }) return;
         _hasTick = true;
         Take(_tick);
     }
@@ -205,6 +205,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         Snapshots.End();
         Reads.End();
         _replica.End(KafkaError.NotLeaderOrFollower, failure: null);
+        NeedTicks(false);
     }
 
     public void Line(string what) => _sim.Trace.Line(
@@ -349,7 +350,11 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         });
     }
 
-    void IReplicaEffects.NeedTicks(bool areNeeded) => _needsTicks = areNeeded;
+    public void NeedTicks(bool areNeeded)
+    {
+        if (areNeeded != _needsTicks) _node.AwakeGroups += areNeeded ? 1 : -1;
+        _needsTicks = areNeeded;
+    }
 
     void IReplicaEffects.Register(ImmutableArray<NodeId> others) => _others = others;
 

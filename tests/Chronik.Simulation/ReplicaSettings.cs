@@ -12,12 +12,9 @@ internal static class ReplicaSettings
     {
         Parameters parameters = sim.Parameters;
         Group group = sim.Groups[index];
-        RaftOptions raft = new()
+        RaftOptions raft = sim.Liveness.Raft with
         {
             Self = node.Self,
-            ElectionTimeoutTicks = parameters.ElectionTicks,
-            HeartbeatTicks = parameters.HeartbeatTicks,
-            QuiesceTicks = 2 * parameters.ElectionTicks,
             MessageBytes = parameters.MessageBytes,
             InflightMessages = parameters.InflightMessages,
             Seed = parameters.Seed + ((ulong)index << 32) + (ulong)node.Incarnation,

@@ -1,3 +1,4 @@
+using Chronik.Broker.Liveness;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -170,7 +171,9 @@ internal sealed class Simulation
         : Config;
 
     /// <summary>After this silence, a peer counts as lost.</summary>
-    public long SilenceMicros => 2 * Parameters.ElectionTicks * Parameters.TickMicros;
+    public LivenessOptions Liveness => field ??= Parameters.Liveness();
+
+    public long SilenceMicros => (long)Liveness.SilenceTimeout.TotalMicroseconds;
 
     /// <summary>The interval at which leaders check the ISR.</summary>
     public long TicksPerLook =>

@@ -1,3 +1,4 @@
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;
@@ -39,8 +40,8 @@ internal sealed record NodeContext(
 
     public ReplicaServices Replicas => _replicas ??= new ReplicaServices(Storage, Buffers, Time, Peers, Meters, Limits)
     {
-        TickInterval = Ticker.Interval,
-        LeaseTimestamps = Ticker.LeaseTimestamps,
+        TickInterval = Ticker.Options.Tick,
+        LeaseTimestamps = (long)(Ticker.Options.Lease.TotalSeconds * Time.TimestampFrequency),
         Snapshots = Snapshots,
         Level = () => Level,
         Recorded = group => Metadata.Image.Find(group)?.ToRecorded(),

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Raft;
@@ -53,7 +54,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _node = node;
         _spec = spec;
         _self = Self;
-        RaftOptions raft = new() { Self = node.Self, Seed = (ulong)Random.Shared.NextInt64() };
+        RaftOptions raft = node.Ticker.Options.Raft with { Self = node.Self, Seed = (ulong)Random.Shared.NextInt64() };
         ReplicaOptions options = new(spec.Name, spec.Group, [.. spec.Voters], spec.Config, raft)
         {
             RecoveringLife = spec.IsRecovering ? Random.Shared.NextInt64() : null,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Raft;
@@ -86,7 +87,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Register(ImmutableArray<NodeId> others) => node.Peers.Register(spec.Group, _self, others);
 
-    void IReplicaEffects.BreakContact(NodeId leader) => node.Peers.BreakContact(leader);
+    void IReplicaEffects.BreakContact(NodeId leader) => node.Peers.Detector.BreakContact(leader);
 
     void IReplicaEffects.LeadershipBegan(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {

@@ -13,22 +13,6 @@ internal sealed record WriteEnded(Exception? Failure)
     public static readonly WriteEnded Well = new(Failure: null);
 }
 
-/// <summary>
-/// To a replica, from the ticker. Each replica has one instance, which is sent again only after the replica has taken it.
-/// </summary>
-internal sealed class Tick
-{
-    private int _isUnderWay;
-
-    /// <summary>The replica sets this after each message, and the ticker reads it: see <see cref="Raft.RaftCore.IsCalm"/>.</summary>
-    public bool IsCalm { get; set; }
-
-    /// <summary>Returns true when the replica has taken the last tick, and marks the next one as sent.</summary>
-    public bool TrySend() => Interlocked.Exchange(ref _isUnderWay, 1) == 0;
-
-    public void Taken() => Volatile.Write(ref _isUnderWay, 0);
-}
-
 /// <summary>To a replica, from storage or itself: write a checkpoint, so that the WAL can drop the entries below it.</summary>
 internal sealed class StartCheckpoint
 {

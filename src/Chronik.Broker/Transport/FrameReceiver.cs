@@ -45,7 +45,7 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
             case FrameRecord.Raft:
                 if (!RaftMessageCodec.TryRead(ref record, hub.Self, frame, position, out PartitionId group, out RaftMessage message))
                     return false;
-                hub.Notice(link, link.Contact.Use());
+                hub.Detector.Used(link.Contact, hub.Now);
                 PeerMessage received = new(message);
                 if (message.From == link.Node && hosted.Find(group) is { } member) member.Tell(received, ActorRefs.NoSender);
                 else received.Release();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
+using Chronik.Broker.Liveness;
 using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Replication;
@@ -21,18 +22,16 @@ namespace Chronik.Broker.Transport;
 /// </code>
 /// The hub keeps nothing on disk. Messages may be lost at any time. A peer that is not heard is sent only pings.
 /// </remarks>
-internal sealed class PeerHub : INodes, IDisposable
+internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 {
     private readonly ConcurrentDictionary<NodeId, PeerLink> _links = new();
     private readonly HostedGroups _hosted = new();
     private readonly FrameReceiver _receiver;
     private readonly ConcurrentDictionary<NodeId, bool> _stopping = new();
-    private readonly ConcurrentDictionary<NodeId, long> _lostAt = new();
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly Lock _timerLock = new();
     private bool _timerRuns; // Only while there are peers, so that a single node is not woken ten times a second.
-    private long _timerRanAt;
     private ulong _cluster;
     private long _followed = KafkaOffset.Unknown.Value;
 
@@ -45,6 +44,7 @@ internal sealed class PeerHub : INodes, IDisposable
         Options = options;
         _time = time;
         _receiver = new FrameReceiver(this, _hosted, buffers);
+        Detector = new FailureDetector(options.Liveness, time.TimestampFrequency, this);
         Meters = new PeerMeters(options.Meters, () => _links.Values.Count(link => link.IsAlive));
         _timer = options.HasPingThread
             ? new PingTimer(OnTimer)
@@ -76,6 +76,8 @@ internal sealed class PeerHub : INodes, IDisposable
 
     public PeerMeters Meters { get; }
 
+    public FailureDetector Detector { get; }
+
     /// <summary>A timestamp of this node's clock; it means nothing to other nodes.</summary>
     public long Now => _time.GetTimestamp();
 
@@ -102,14 +104,16 @@ internal sealed class PeerHub : INodes, IDisposable
         _stopping.TryRemove(node, out _); // This may be a new process; a process that stops says so again.
         if (_links.TryGetValue(node, out PeerLink? known) && known.Directory == directory)
         {
-            (known.NewestLevel, known.SendBare) = (newestLevel, sendBare);
+            known.NewestLevel = newestLevel;
+            known.SendBare = sendBare;
             known.Redirect(control, bulk);
             known.Ping();
             return;
         }
 
         Disconnect(node);
-        PeerLink link = new(this, node, directory, control, bulk) { NewestLevel = newestLevel, SendBare = sendBare };
+        PeerContact contact = Detector.Add(node, Random.Shared.NextInt64(1, long.MaxValue / 2), Now);
+        PeerLink link = new(this, contact, directory, control, bulk) { NewestLevel = newestLevel, SendBare = sendBare };
         _links[node] = link;
         RunTimer();
         link.Ping();
@@ -120,21 +124,13 @@ internal sealed class PeerHub : INodes, IDisposable
     {
         if (!_links.TryRemove(node, out PeerLink? link)) return;
         RunTimer();
-        Notice(link, link.Contact.End());
+        Detector.Remove(link.Contact, Now);
     }
 
     /// <summary>Call when the process of a lost node has certainly ended. The replicas that share groups with it are told.</summary>
     public void End(NodeId node)
     {
         if (!IsAlive(node)) _hosted.Tell(new PeerStatus(node, IsLost: true) { HasEnded = true });
-    }
-
-    /// <summary>
-    /// Makes the other node's lease invalid as far as it relies on pings of this node, although the nodes still hear each other.
-    /// </summary>
-    public void BreakContact(NodeId node)
-    {
-        if (_links.TryGetValue(node, out PeerLink? link)) link.Contact.Break();
     }
 
     /// <summary>
@@ -149,16 +145,15 @@ internal sealed class PeerHub : INodes, IDisposable
     }
 
     /// <summary>True when both nodes hear each other, and for this node itself.</summary>
-    public bool IsAlive(NodeId node) => node == Self || (_links.TryGetValue(node, out PeerLink? link) && link.IsAlive);
+    public bool IsAlive(NodeId node) => node == Self || Detector.IsAlive(node);
 
-    public bool Answers(NodeId node) => _links.TryGetValue(node, out PeerLink? link) && link.Contact.Answers(Now);
+    public bool Answers(NodeId node) => Detector.Answers(node, Now);
 
     /// <summary>When the contact with a node was lost, as a timestamp of <see cref="Now"/>; null while the nodes hear each other.</summary>
-    public long? LostSince(NodeId node) => IsAlive(node) ? null : _lostAt.TryGetValue(node, out long at) ? at : Now;
+    public long? LostSince(NodeId node) => node == Self ? null : Detector.LostSince(node, Now);
 
     /// <summary>How far a node has applied the metadata, by its latest ping.</summary>
-    public KafkaOffset FollowedBy(NodeId node) =>
-        node == Self ? Followed : _links.TryGetValue(node, out PeerLink? link) ? link.Followed : KafkaOffset.Unknown;
+    public KafkaOffset FollowedBy(NodeId node) => node == Self ? Followed : LinkTo(node)?.Followed ?? KafkaOffset.Unknown;
 
     /// <summary>True when a node has announced that it stops, and the contact was not lost since.</summary>
     public bool IsStopping(NodeId node) => _stopping.ContainsKey(node);
@@ -168,7 +163,7 @@ internal sealed class PeerHub : INodes, IDisposable
         if (IsAlive(node)) _stopping[node] = true;
     }
 
-    public long ConfirmedAt(NodeId node, long since) => _links.TryGetValue(node, out PeerLink? link) ? link.Contact.ConfirmedAt(since) : 0;
+    public long ConfirmedAt(NodeId node, long since) => Detector.ConfirmedAt(node, since);
 
     public long TimestampsPerSecond => _time.TimestampFrequency;
 
@@ -237,6 +232,19 @@ internal sealed class PeerHub : INodes, IDisposable
         Meters.Dispose();
     }
 
+    void IFailureDetectorEffects.Ping(NodeId peer) => LinkTo(peer)?.Ping();
+
+    void IFailureDetectorEffects.PeerBack(NodeId peer) => Tell(peer, isLost: false);
+
+    void IFailureDetectorEffects.PeerLost(NodeId peer)
+    {
+        Meters.Lost();
+        _stopping.TryRemove(peer, out _);
+        Leaders.RemoveAll(peer);
+        LinkTo(peer)?.ForgetLeaders(); // Last: announcements that arrive after this are valid.
+        Tell(peer, isLost: true);
+    }
+
     private static Urgency UrgencyOf(in RaftMessage message, bool isCrowded)
     {
         if (message.Entries is { Count: > 1 } or [{ Kind: not EntryKind.NoOp }]) return Urgency.Now;
@@ -252,8 +260,7 @@ internal sealed class PeerHub : INodes, IDisposable
             bool run = !_links.IsEmpty;
             if (run == _timerRuns) return;
             _timerRuns = run;
-            Volatile.Write(ref _timerRanAt, Now);
-            TimeSpan interval = run ? Options.PingInterval : Timeout.InfiniteTimeSpan;
+            TimeSpan interval = run ? Options.Liveness.PingInterval : Timeout.InfiniteTimeSpan;
             _timer.Change(interval, interval);
         }
 
@@ -261,46 +268,14 @@ internal sealed class PeerHub : INodes, IDisposable
     }
 
     /// <summary>Pings all peers on one thread; otherwise each ping would wake its own thread.</summary>
-    private void OnTimer() => SameThreadExecutor.Run(this, static hub => hub.LookAtPeers());
+    private void OnTimer() => SameThreadExecutor.Run(this, static hub => hub.Round());
 
-    private void LookAtPeers()
+    private void Round()
     {
-        // After a suspension of this process, messages of the peers may still wait in mailboxes. So do not count the silence.
-        long now = Now;
-        bool stoodStill = _time.GetElapsedTime(Interlocked.Exchange(ref _timerRanAt, now), now) > Options.Silence / 2;
+        Detector.Round(Now);
         long heardByAll = long.MaxValue;
-        foreach (PeerLink link in _links.Values)
-        {
-            if (stoodStill) link.Contact.Excuse(Now);
-            else Notice(link, link.Contact.EndIfSilent(now));
-            link.Ping();
-            heardByAll = Math.Min(heardByAll, link.HeardByPeer);
-        }
-
+        foreach ((_, PeerLink link) in _links) heardByAll = Math.Min(heardByAll, link.HeardByPeer);
         Announcements.Heard(heardByAll);
-    }
-
-    public void Notice(PeerLink link, ContactChange change)
-    {
-        switch (change)
-        {
-            case ContactChange.Found:
-                _lostAt.TryRemove(link.Node, out _);
-                link.Ping();
-                Tell(link.Node, isLost: false);
-                break;
-            case ContactChange.Renewed:
-                Tell(link.Node, isLost: false);
-                break;
-            case ContactChange.Lost:
-                _lostAt[link.Node] = Now;
-                Meters.Lost();
-                _stopping.TryRemove(link.Node, out _);
-                Leaders.RemoveAll(link.Node);
-                link.ForgetLeaders(); // Last: announcements that arrive after this are valid.
-                Tell(link.Node, isLost: true);
-                break;
-        }
     }
 
     private void Tell(NodeId node, bool isLost)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Chronik.Broker.Liveness;
 using Chronik.Model;
 
 namespace Chronik.Broker.Transport;
@@ -26,18 +27,16 @@ internal sealed class PeerLink
     private int _newestLevel;
     private bool _announcesLater;
 
-    public PeerLink(PeerHub hub, NodeId node, Guid directory, ICanTell control, ICanTell bulk)
+    public PeerLink(PeerHub hub, PeerContact contact, Guid directory, ICanTell control, ICanTell bulk)
     {
         _hub = hub;
-        Node = node;
+        Contact = contact;
         Directory = directory;
-        SilenceLimit limit = new((long)(hub.Options.Silence.TotalSeconds * hub.TimestampsPerSecond));
-        Contact = new PeerContact(Random.Shared.NextInt64(1, long.MaxValue / 2), limit);
         _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes, hub.Time) { Peer = control };
         _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes, hub.Time) { Peer = bulk };
     }
 
-    public NodeId Node { get; }
+    public NodeId Node => Contact.Peer;
 
     /// <summary>Frames from another data directory are not from this peer.</summary>
     public Guid Directory { get; }
@@ -115,7 +114,11 @@ internal sealed class PeerLink
     /// </summary>
     public void Ping()
     {
-        Outgoing message = new(default, default, NextPing());
+        Ping ping = new(Contact.NextPing(_hub.Now), Volatile.Read(ref _heardFromPeer), _hub.Followed)
+        {
+            Disk = _hub.Options.Disks[_hub.Self],
+        };
+        Outgoing message = new(default, default, ping);
         if (IsAlive && SendBare is { } sendBare && _control.TrySendBeside(message, sendBare)) return;
         _control.Add(message, Urgency.Now);
     }
@@ -140,7 +143,7 @@ internal sealed class PeerLink
             Volatile.Write(ref _creditedAt, _hub.Now);
         }
 
-        if (Contact.Hear(_hub.Now)) Ping(); // The peer waits to learn that this node hears it.
+        _hub.Detector.Heard(Contact, _hub.Now);
     }
 
     /// <summary>Makes the peer repeat which partitions it leads.</summary>
@@ -148,7 +151,7 @@ internal sealed class PeerLink
 
     public void Pinged(Ping ping)
     {
-        _hub.Notice(this, Contact.Take(ping.SentAt, ping.Echo, ping.Contact, _hub.Now));
+        _hub.Detector.Pinged(Contact, ping.Times, _hub.Now);
         Volatile.Write(ref _followed, ping.Followed.Value);
         _hub.Options.Disks[Node] = ping.Disk;
         lock (_announcing)
@@ -174,12 +177,6 @@ internal sealed class PeerLink
         if (change > Volatile.Read(ref _heardFromPeer)) Volatile.Write(ref _heardFromPeer, change);
     }
 
-    private Ping NextPing()
-    {
-        (long echo, long number) = Contact.Say();
-        return new Ping(_hub.Now, echo, Volatile.Read(ref _heardFromPeer), _hub.Followed, number) { Disk = _hub.Options.Disks[_hub.Self] };
-    }
-
     /// <summary>
     /// Checks the send window: bytes on their way are those sent and not yet confirmed. If no confirmation arrives for the peer's silence
     /// time, the bytes were lost with an association, and the window is opened again.
@@ -200,7 +197,7 @@ internal sealed class PeerLink
 
         long window = _hub.Options.WindowBytes;
         if (yields ? underWay + bytes <= window / PartForYielding : underWay < window) return true;
-        if (_hub.Since(Volatile.Read(ref _creditedAt)) <= _hub.Options.Silence) return false;
+        if (_hub.Since(Volatile.Read(ref _creditedAt)) <= _hub.Options.Liveness.SilenceTimeout) return false;
         Volatile.Write(ref _bulkCredited, sent);
         Volatile.Write(ref _creditedAt, _hub.Now);
         return true;

@@ -1,16 +1,14 @@
+using Chronik.Broker.Liveness;
 using Chronik.Model;
 
 namespace Chronik.Broker.Transport;
 
 internal sealed record PeerOptions
 {
-    public TimeSpan PingInterval { get; init; } = TimeSpan.FromMilliseconds(100);
+    public LivenessOptions Liveness { get; init; } = LivenessOptions.Default;
 
     /// <summary>True: a <see cref="PingTimer"/> sends the pings, in real time. False: a timer of the node's clock does.</summary>
     public bool HasPingThread { get; init; }
-
-    /// <summary>After this silence a peer counts as lost, unless it has paused lately. Twice chronik.raft.election-timeout.</summary>
-    public TimeSpan Silence { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Send window: bytes of entries and chunks that may be on their way to a peer, plus one message. Messages above it are dropped; Raft

@@ -1,3 +1,4 @@
+using Chronik.Broker.Liveness;
 using Chronik.Model;
 
 namespace Chronik.Broker.Transport;
@@ -21,17 +22,14 @@ internal interface IPeerRecord
 }
 
 /// <summary>Shows that the sender runs, and confirms pings and announcements of the receiver.</summary>
-/// <param name="SentAt">The time of sending by the sender's clock, which means nothing to other nodes.</param>
-/// <param name="Echo">The <paramref name="SentAt"/> of the receiver's latest ping; 0 if none has arrived.</param>
 /// <param name="Heard">The receiver's last leader announcement that the sender has heard.</param>
 /// <param name="Followed">The first metadata record that the sender has not applied (<see cref="PeerHub.Followed"/>).</param>
-/// <param name="Contact">The sender's contact number; 0 if it does not hear the receiver (<see cref="PeerContact"/>).</param>
-internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Followed, long Contact) : IPeerRecord
+internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) : IPeerRecord
 {
     /// <see cref="Followed"/> of old nodes, whose pings do not say it.
     private static readonly KafkaOffset Unsaid = new(long.MaxValue);
 
-    /// <see cref="Contact"/> of old nodes, whose pings do not say it.
+    /// <see cref="PingTimes.Number"/> of old nodes, whose pings do not say it.
     private const long Unnumbered = -1;
 
     /// Bytes that are always 0. By them, nodes of level 4 know that the sender takes no <see cref="FrameRecord.RelayedPings"/>.
@@ -46,11 +44,11 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
 
     public void Write(ref FrameWriter writer)
     {
-        writer.Long(SentAt);
-        writer.Long(Echo);
+        writer.Long(Times.SentAt);
+        writer.Long(Times.Echo);
         writer.Long(Heard);
         writer.Long(Followed.Value);
-        writer.Long(Contact);
+        writer.Long(Times.Number);
         writer.Zeros(ReservedBytes);
         Disk.GetValueOrDefault().Write(ref writer);
     }
@@ -61,9 +59,9 @@ internal sealed record Ping(long SentAt, long Echo, long Heard, KafkaOffset Foll
         long echo = reader.Long();
         long heard = reader.Long();
         KafkaOffset followed = reader.Left > 0 ? new KafkaOffset(reader.Long()) : Unsaid;
-        long contact = reader.Left > 0 ? reader.Long() : Unnumbered;
+        long number = reader.Left > 0 ? reader.Long() : Unnumbered;
         if (reader.Left > 0) reader.Take(ReservedBytes);
         DiskReport? disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null;
-        return reader.Failed ? null : new Ping(sentAt, echo, heard, followed, contact) { Disk = disk };
+        return reader.Failed ? null : new Ping(new PingTimes(sentAt, echo, number), heard, followed) { Disk = disk };
     }
 }

@@ -9,20 +9,13 @@ namespace Chronik.Replication;
 /// suspended never shows old data as current.
 /// </summary>
 /// <remarks>
-/// A follower that hears from its leader elects no other one for an election timeout. So the lease starts when the leader sends a message
-/// that a majority answers, and lasts for a part of that timeout. While the group is awake, this message is a heartbeat. While the group
-/// sleeps, it is a ping between the nodes: members that agreed to sleep stand by their leader as long as their nodes are in contact with
-/// the leader's. Only <see cref="IsValid"/> and <see cref="TakeWakeUp"/> are thread-safe; everything else belongs to the replica.
+/// The lease starts when the leader sends a message that a majority answers: a heartbeat while the group is awake, and a ping between the
+/// nodes while it sleeps. The broker's <c>LivenessOptions</c> says why that is safe. Only <see cref="IsValid"/> and
+/// <see cref="TakeWakeUp"/> are thread-safe; everything else belongs to the replica.
 /// </remarks>
 /// <param name="length">Length of the lease, as a difference of timestamps.</param>
 internal sealed class LeaderLease(INodes nodes, long length)
 {
-    /// <summary>
-    /// The part of an election timeout that a lease lasts. Production's ticker may deliver 10 ticks within 8.5 intervals, so clocks may
-    /// still differ by 10%.
-    /// </summary>
-    public const double Caution = 0.75;
-
     private const int TicksRemembered = 32;
 
     private readonly long[] _tickTimes = new long[TicksRemembered];

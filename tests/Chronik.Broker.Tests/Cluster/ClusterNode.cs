@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Broker.Transport;
@@ -39,7 +40,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         Storage = NodeStorage.Open(storage, id, ReplicaCluster.ClusterId, disk, Buffers, TimeProvider.System);
         Storage.Owner.Raise(options.Level);
         _system = ActorSystem.Create($"node-{id}", ConfigurationFactory.ParseString(Config).WithFallback(ChronikNode.DefaultConfig()));
-        _ticker = new Ticker(options.Time, options.TickInterval);
+        _ticker = new Ticker(options.Time, new LivenessOptions(10 * options.TickInterval));
         _meters = new PartitionMeters(Storage.Meters, id, _local);
         PeerOptions peers = new() { NewestLevel = options.Level, Meters = Storage.Meters, IsCrowded = () => _ticker.IsCrowded };
         Hub = new PeerHub(id, directory, options.Time, Buffers, peers);

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Akka.Actor;
 using Chronik.Broker.Controller;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -19,7 +20,8 @@ public sealed class PeerHubTests : ActorTest
     private static readonly PartitionId Group = new(new TopicId(Guid.NewGuid()), 3);
 
     // With this silence limit, a slow machine neither ends a contact nor opens a send window.
-    private static readonly PeerOptions Patient = new() { Silence = TimeSpan.FromHours(1) };
+    private static readonly PeerOptions Patient =
+        new() { Liveness = LivenessOptions.Default with { SilenceTimeout = TimeSpan.FromHours(1) } };
 
     private readonly BufferPool _buffers = new();
     private readonly PeerHub _one;
@@ -90,7 +92,7 @@ public sealed class PeerHubTests : ActorTest
         for (int round = 0; round < 2; round++)
         {
             hub.Connect(Two, _two.Directory, _toTwo, _toTwo);
-            Assert.Equal(hub.Options.PingInterval, time.Period);
+            Assert.Equal(hub.Options.Liveness.PingInterval, time.Period);
             hub.Disconnect(Two);
             Assert.Equal(Timeout.InfiniteTimeSpan, time.Period);
         }

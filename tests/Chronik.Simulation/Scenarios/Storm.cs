@@ -1,3 +1,4 @@
+using Chronik.Broker.Liveness;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -12,19 +13,21 @@ internal sealed class Storm : IDisposable
     private const int Slowness = 9;
     private const long Look = 50_000; // Checking every partition after each event would take most of the test's time.
 
-    private readonly Scenario _scenario = new(Parameters.Calm(1, partitions: Partitions) with
-    {
-        Speed = new Speed { IsShared = true },
-        NoticesDeath = true,
-        IsCrowded = true,
-        WalFileBytes = 8 << 20,
-        CheckpointBytes = 1 << 20,
-        DiskMin = 500,
-        DiskMax = 2_000,
-    });
+    private readonly Scenario _scenario;
 
-    public Storm()
+    /// <param name="isOneMachine">False: each node has two processors of its own.</param>
+    public Storm(bool isOneMachine = true)
     {
+        _scenario = new Scenario(Parameters.Calm(1, partitions: Partitions) with
+        {
+            Speed = new Speed { IsShared = isOneMachine },
+            NoticesDeath = true,
+            CrowdedGroups = LivenessOptions.Default.CrowdedGroups / Slowness,
+            WalFileBytes = 8 << 20,
+            CheckpointBytes = 1 << 20,
+            DiskMin = 500,
+            DiskMax = 2_000,
+        });
         Await(() => IsLed && IsAsleep, "leader of each partition, and sleep");
         foreach (Node node in Nodes) node.Processors!.Slowness = Slowness;
     }

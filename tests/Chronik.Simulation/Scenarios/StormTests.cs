@@ -36,6 +36,23 @@ public sealed class StormTests
         Assert.Equal(elections, storm.Elections);
     }
 
+    /// <summary>The fast nodes count ticks on time, while the replicas on the slow ones answer late.</summary>
+    [Theory]
+    [InlineData(1)] // Followers must not give up their leader.
+    [InlineData(2)] // Leaders must not give up their majority.
+    [Trait("Tier", "2")]
+    public void Writes_to_all_partitions_cause_no_elections_although_some_machines_are_slower(int slowNodes)
+    {
+        using Storm storm = new(isOneMachine: false);
+        foreach (Node node in storm.Nodes) node.Processors!.Slowness = node.Id < slowNodes ? int.Parse(Environment.GetEnvironmentVariable("SLOW")!) : 1;
+        long elections = storm.Elections;
+        long records = storm.Sim.Acknowledged + storm.Sim.Groups.Count - 1;
+        storm.WriteToAll();
+        storm.Await(() => storm.Sim.Acknowledged >= records, "acknowledgement of each record");
+        storm.Await(() => storm.IsAsleep, "sleep");
+        Assert.Equal(elections, storm.Elections);
+    }
+
     [Fact]
     public void When_a_node_returns_its_replicas_catch_up_without_an_election()
     {

@@ -1,20 +1,20 @@
 using Akka.Actor;
-using Chronik.Broker.Partitions;
+using Chronik.Broker.Liveness;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
-namespace Chronik.Broker.Tests;
+namespace Chronik.Broker.Tests.Liveness;
 
 /// <summary>The clock of a node's Raft groups.</summary>
 public sealed class TickerTests
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Interval = LivenessOptions.Default.Tick;
 
     [Fact]
     public void Ticks_do_not_pile_up_at_a_busy_replica()
     {
         FakeTimeProvider time = new();
-        using Ticker ticker = new(time, Interval);
+        using Ticker ticker = new(time, LivenessOptions.Default);
         Replica busy = new();
         Replica idle = new();
         ticker.Wake(busy, new Tick());
@@ -37,7 +37,7 @@ public sealed class TickerTests
     public void Only_a_crowded_node_gives_calm_followers_fewer_ticks(int awake, int ticksOfCalm)
     {
         FakeTimeProvider time = new();
-        using Ticker ticker = new(time, Interval);
+        using Ticker ticker = new(time, LivenessOptions.Default);
         Replica[] replicas = [.. Enumerable.Range(0, awake).Select(_ => new Replica())];
         foreach (Replica replica in replicas) ticker.Wake(replica, new Tick { IsCalm = replica == replicas[0] });
         for (int i = 0; i < 20; i++)

@@ -1,7 +1,7 @@
-using Chronik.Broker.Transport;
+using Chronik.Broker.Liveness;
 using Xunit;
 
-namespace Chronik.Broker.Tests.Transport;
+namespace Chronik.Broker.Tests.Liveness;
 
 public sealed class PingTimerTests
 {

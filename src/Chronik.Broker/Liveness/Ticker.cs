@@ -1,9 +1,7 @@
 using Akka.Actor;
-using Chronik.Model;
-using Chronik.Raft;
 using Chronik.Replication;
 
-namespace Chronik.Broker.Partitions;
+namespace Chronik.Broker.Liveness;
 
 /// <summary>
 /// The clock of a node's Raft groups: it sends a <see cref="Tick"/> to the groups that are awake, and stops while there are none.
@@ -16,8 +14,6 @@ namespace Chronik.Broker.Partitions;
 /// </remarks>
 internal sealed class Ticker : IDisposable
 {
-    private const int CrowdedGroups = 200;
-
     private readonly object _gate = new();
     private readonly Dictionary<IActorRef, Tick> _awake = [];
     private readonly ITimer _timer;
@@ -27,32 +23,27 @@ internal sealed class Ticker : IDisposable
     private long _rounds;
     private long _notBefore; // The earliest time of the next tick.
 
-    public Ticker(TimeProvider time, TimeSpan interval)
+    public Ticker(TimeProvider time, LivenessOptions options)
     {
         _time = time;
-        Interval = interval;
-        int ticks = new RaftOptions { Self = NodeId.None }.ElectionTimeoutTicks;
-        LeaseTimestamps = (long)(interval.TotalSeconds * ticks * LeaderLease.Caution * time.TimestampFrequency);
+        Options = options;
         _timer = time.CreateTimer(static state => ((Ticker)state!).TellTick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public TimeSpan Interval { get; }
-
-    /// <summary>The length of a leader's lease, in the clock's timestamps.</summary>
-    public long LeaseTimestamps { get; }
+    public LivenessOptions Options { get; }
 
     public int AwakeCount => _awakeCount;
 
-    /// <summary>True while so many groups are awake that their ticks, votes and heartbeats are a large part of the node's work.</summary>
-    public bool IsCrowded => _awakeCount > CrowdedGroups;
+    public bool IsCrowded => _awakeCount > Options.CrowdedGroups;
 
     public void Wake(IActorRef group, Tick tick)
     {
         lock (_gate)
         {
             if (!_awake.TryAdd(group, tick)) return;
-            (_told, _awakeCount) = (null, _awake.Count);
-            if (_awake.Count == 1) _timer.Change(Interval, Interval);
+            _told = null;
+            _awakeCount = _awake.Count;
+            if (_awake.Count == 1) _timer.Change(Options.Tick, Options.Tick);
         }
     }
 
@@ -61,7 +52,8 @@ internal sealed class Ticker : IDisposable
         lock (_gate)
         {
             if (!_awake.Remove(group)) return;
-            (_told, _awakeCount) = (null, _awake.Count);
+            _told = null;
+            _awakeCount = _awake.Count;
             if (_awake.Count == 0) _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
     }
@@ -72,7 +64,7 @@ internal sealed class Ticker : IDisposable
     {
         KeyValuePair<IActorRef, Tick>[] awake;
         bool skipsCalm;
-        long interval = (long)(Interval.TotalSeconds * _time.TimestampFrequency);
+        long interval = (long)(Options.Tick.TotalSeconds * _time.TimestampFrequency);
         lock (_gate)
         {
             long now = _time.GetTimestamp();

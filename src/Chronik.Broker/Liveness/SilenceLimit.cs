@@ -1,4 +1,4 @@
-namespace Chronik.Broker.Transport;
+namespace Chronik.Broker.Liveness;
 
 /// <summary>
 /// How long a peer may be silent before it counts as lost. A pause of the peer raises the limit for a while. Thread-safe. Times are
@@ -9,26 +9,18 @@ namespace Chronik.Broker.Transport;
 /// pause longer. With a fixed limit, such a cluster never settles.
 /// </remarks>
 /// <param name="least">The limit for a peer that has not paused lately.</param>
-/// <param name="times">The highest limit, as a multiple of <paramref name="least"/>.</param>
-internal sealed class SilenceLimit(long least, int times = SilenceLimit.Times)
+/// <param name="most">The highest limit.</param>
+internal sealed class SilenceLimit(long least, long most)
 {
-    public const int Times = 5;
-
-    /// <summary>The limit is this multiple of the longest recent pause.</summary>
-    public const int Margin = 4;
-
-    private const int Fading = 8; // A raised limit falls by one second in so many seconds.
-
     private long _raisedUntil;
 
-    public long At(long now) => least + Math.Max(0, (Volatile.Read(ref _raisedUntil) - now) / Fading);
+    public long At(long now) => least + Math.Max(0, (Volatile.Read(ref _raisedUntil) - now) / LivenessOptions.FadeFactor);
 
     /// <summary>Call when the peer is heard again. A silence above the highest limit was an outage, and says nothing about load.</summary>
     public void Paused(long pause, long now)
     {
-        long most = times * least;
         if (pause > most) return;
-        long limit = Math.Min(Margin * pause, most);
-        if (limit > At(now)) Volatile.Write(ref _raisedUntil, now + ((limit - least) * Fading));
+        long limit = Math.Min(LivenessOptions.PauseFactor * pause, most);
+        if (limit > At(now)) Volatile.Write(ref _raisedUntil, now + ((limit - least) * LivenessOptions.FadeFactor));
     }
 }

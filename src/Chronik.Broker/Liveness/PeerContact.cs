@@ -1,5 +1,6 @@
+using Chronik.Model;
 
-namespace Chronik.Broker.Transport;
+namespace Chronik.Broker.Liveness;
 
 internal enum ContactChange
 {
@@ -14,17 +15,22 @@ internal enum ContactChange
     Renewed,
 }
 
+/// <summary>What a ping says about the contact.</summary>
+/// <param name="SentAt">The time of sending by the sender's clock, which means nothing to other nodes.</param>
+/// <param name="Echo">The <paramref name="SentAt"/> of the receiver's latest ping; 0 if none has arrived.</param>
+/// <param name="Number">The sender's contact number; 0 if it does not hear the receiver.</param>
+internal readonly record struct PingTimes(long SentAt, long Echo, long Number);
+
 /// <summary>
-/// Tracks whether this node and a peer hear each other, and since when without a break. Thread-safe. Times are timestamps of this node's
-/// clock.
+/// The <see cref="FailureDetector"/>'s state of one peer: whether the nodes hear each other, and since when without a break. Thread-safe.
+/// Times are timestamps of this node's clock.
 /// </summary>
 /// <remarks>
 /// Each side gives the contact a number and sends it with its pings. The number changes whenever the side's groups were told that the other
 /// node is lost; it is 0 while the side hears nothing. Pings may be lost, late or duplicated. A confirmation of the peer counts only
 /// together with the number that came with it, and only if that number is older than the lease that relies on it.
 /// </remarks>
-/// <param name="number">The first contact number. Must differ from the numbers of earlier processes of this node.</param>
-internal sealed class PeerContact(long number, SilenceLimit limit)
+internal sealed class PeerContact(NodeId peer, long number, SilenceLimit limit)
 {
     private readonly Lock _lock = new();
     private long _heardAt; // 0: nothing has arrived on this connection.
@@ -38,24 +44,21 @@ internal sealed class PeerContact(long number, SilenceLimit limit)
     private long _latestPingAt; // When it arrived here.
     private long _confirmedAt; // When this node sent the latest ping that the peer confirmed.
 
+    public NodeId Peer => peer;
+
     public bool IsAlive => Volatile.Read(ref _isAlive);
 
-    /// <summary>
-    /// When this node sent the latest ping that the peer has confirmed. 0 if the peer is lost, or lost this node after
-    /// <paramref name="since"/>.
-    /// </summary>
     public long ConfirmedAt(long since)
     {
         lock (_lock) return _isAlive && _theirNumber != 0 && _theirNumberSince <= since ? _confirmedAt : 0;
     }
 
-    /// <summary>The content of the next ping: the peer's latest ping, and this side's contact number.</summary>
-    public (long Echo, long Number) Say()
+    public PingTimes NextPing(long now)
     {
-        lock (_lock) return (_latestPing, _hears ? _number : 0);
+        lock (_lock) return new PingTimes(now, _latestPing, _hears ? _number : 0);
     }
 
-    /// <summary>Call when anything arrives from the peer. True after a silence: then ping the peer at once.</summary>
+    /// <summary>True after a silence.</summary>
     public bool Hear(long now)
     {
         NoteSignOfLife(now);
@@ -68,28 +71,24 @@ internal sealed class PeerContact(long number, SilenceLimit limit)
         }
     }
 
-    /// <summary>Call when a Raft message arrives. A peer sends those only to nodes that it hears.</summary>
     public ContactChange Use()
     {
         if (IsAlive) return ContactChange.None;
         lock (_lock)
         {
             _isHeard = true;
-            return Look();
+            return UpdateIsAlive();
         }
     }
 
-    /// <summary>Call when a ping arrives.</summary>
-    /// <param name="sentAt">When the peer sent it, by the peer's clock.</param>
-    /// <param name="echo">When this node sent the latest ping that the peer has received.</param>
-    /// <param name="number">The peer's contact number.</param>
-    /// <param name="now">The current timestamp.</param>
-    public ContactChange Take(long sentAt, long echo, long number, long now)
+    public ContactChange Take(PingTimes ping, long now)
     {
+        (long sentAt, long echo, long number) = ping;
         lock (_lock)
         {
             if (sentAt < _latestPing) return ContactChange.None; // An older ping that was delayed.
-            (_latestPing, _latestPingAt) = (sentAt, now);
+            _latestPing = sentAt;
+            _latestPingAt = now;
             if (echo > _confirmedAt && echo <= now) _confirmedAt = echo;
 
             // The ping that ends the leases of sleeping leaders must also be the one that wakes them.
@@ -97,13 +96,12 @@ internal sealed class PeerContact(long number, SilenceLimit limit)
             if (number != _theirNumber) _theirNumberSince = now;
             _theirNumber = number;
             _isHeard = number != 0;
-            ContactChange change = Look();
+            ContactChange change = UpdateIsAlive();
             return change == ContactChange.None && isOther && _isAlive ? ContactChange.Renewed : change;
         }
     }
 
-    /// <summary>True unless the peer has been silent for longer than its recent pauses.</summary>
-    public bool Answers(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / SilenceLimit.Margin);
+    public bool Answers(long now) => IsAlive && Volatile.Read(ref _heardAt) >= now - (limit.At(now) / LivenessOptions.PauseFactor);
 
     /// <summary>Ends the contact if the peer has been silent for too long.</summary>
     public ContactChange EndIfSilent(long now)
@@ -137,16 +135,19 @@ internal sealed class PeerContact(long number, SilenceLimit limit)
 
     private void NoteSignOfLife(long now)
     {
-        if (Interlocked.Exchange(ref _heardAt, now) is not 0 and long before) limit.Paused(now - before, now);
+        long before = Interlocked.Exchange(ref _heardAt, now);
+        if (before != 0) limit.Paused(now - before, now);
     }
 
     private ContactChange Forget()
     {
-        (_hears, _isHeard, _latestPing) = (false, false, 0);
-        return Look();
+        _hears = false;
+        _isHeard = false;
+        _latestPing = 0;
+        return UpdateIsAlive();
     }
 
-    private ContactChange Look()
+    private ContactChange UpdateIsAlive()
     {
         bool isAlive = _hears && _isHeard;
         if (isAlive == _isAlive) return ContactChange.None;

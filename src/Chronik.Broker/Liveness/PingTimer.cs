@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Chronik.Broker.Transport;
+namespace Chronik.Broker.Liveness;
 
 /// <summary>
 /// A repeating timer on a thread of its own. .NET's timers wake three threads for each round, which was a third of an idle node's work.

@@ -1,0 +1,138 @@
+using System.Collections.Immutable;
+using Chronik.Model;
+
+namespace Chronik.Broker.Liveness;
+
+/// <summary>What a <see cref="FailureDetector"/> asks of its node. Called on the thread of the input, which they must not block.</summary>
+internal interface IFailureDetectorEffects
+{
+    /// <summary>Sends a ping with the <see cref="PeerContact.NextPing"/> of the peer's contact.</summary>
+    void Ping(NodeId peer);
+
+    /// <summary>The nodes no longer hear each other, in at least one direction.</summary>
+    void PeerLost(NodeId peer);
+
+    /// <summary>The nodes hear each other: for the first time, again, or after a break that only the peer noticed.</summary>
+    void PeerBack(NodeId peer);
+}
+
+/// <summary>
+/// Decides which peers of a node are alive, and which of its pings they have confirmed. <see cref="LivenessOptions"/> has the times, and
+/// says why leases may rest on these answers. Thread-safe.
+/// </summary>
+/// <remarks>
+/// <code>
+///   Round, every PingInterval ------------>|          |-- Ping ------------------> the peer
+///   Heard, Pinged, Used: from a peer ----->| detector |-- PeerLost, PeerBack ----> the replicas with a member there
+///   Add, Close, Remove: connections ------>|          |
+/// </code>
+/// It has no clock, timer or socket: each input brings the time, as a timestamp of the node's clock. The hub and the simulator step it.
+/// </remarks>
+internal sealed class FailureDetector(LivenessOptions options, long timestampsPerSecond, IFailureDetectorEffects effects)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, long> _lostAt = [];
+    private ImmutableArray<PeerContact> _contacts = [];
+    private long _roundAt;
+
+    /// <summary>Begins to watch a peer, which is not alive until the nodes hear each other.</summary>
+    /// <param name="number">The first contact number. Must differ from the numbers of earlier contacts and processes of this node.</param>
+    /// <returns>Names the peer in inputs. So a late input about a former node with this id does not count for the new one.</returns>
+    public PeerContact Add(NodeId peer, long number, long now)
+    {
+        Invariant.Require(Find(peer) is null);
+        if (_contacts.IsEmpty) Volatile.Write(ref _roundAt, now); // A node without peers has no rounds.
+        SilenceLimit limit = new(Timestamps(options.SilenceTimeout), Timestamps(options.MaxSilenceTimeout));
+        PeerContact contact = new(peer, number, limit);
+        ImmutableInterlocked.Update(ref _contacts, contacts => contacts.Add(contact));
+        return contact;
+    }
+
+    public void Remove(PeerContact contact, long now)
+    {
+        ImmutableInterlocked.Update(ref _contacts, contacts => contacts.Remove(contact));
+        Close(contact, now);
+    }
+
+    /// <summary>The connection to a peer has ended. The peer is lost at once.</summary>
+    public void Close(PeerContact contact, long now) => Report(contact, contact.End(), now);
+
+    /// <summary>Gives up the peers that have been silent for too long, and pings all.</summary>
+    public void Round(long now)
+    {
+        // After a pause of this process, the peers' messages may still wait to be read.
+        bool hasPaused = now - Interlocked.Exchange(ref _roundAt, now) > Timestamps(options.OwnPause);
+        foreach (PeerContact contact in _contacts)
+        {
+            if (hasPaused) contact.Excuse(now);
+            else Report(contact, contact.EndIfSilent(now), now);
+            effects.Ping(contact.Peer);
+        }
+    }
+
+    /// <summary>Anything has arrived from a peer. Comes before <see cref="Pinged"/> and <see cref="Used"/>.</summary>
+    public void Heard(PeerContact contact, long now)
+    {
+        bool wasSilent = contact.Hear(now);
+        if (wasSilent) effects.Ping(contact.Peer); // The peer waits to learn that this node hears it.
+    }
+
+    public void Pinged(PeerContact contact, PingTimes ping, long now) => Report(contact, contact.Take(ping, now), now);
+
+    /// <summary>A Raft message has arrived. A peer sends those only to nodes that it hears.</summary>
+    public void Used(PeerContact contact, long now) => Report(contact, contact.Use(), now);
+
+    /// <summary>Ends the peer's leases as far as they rest on this node's pings, although the nodes still hear each other.</summary>
+    public void BreakContact(NodeId peer) => Find(peer)?.Break();
+
+    /// <summary>True when both nodes hear each other.</summary>
+    public bool IsAlive(NodeId peer) => Find(peer) is { IsAlive: true };
+
+    /// <summary>True if the peer is alive, and has not been silent for longer than in its recent pauses.</summary>
+    public bool Answers(NodeId peer, long now) => Find(peer)?.Answers(now) ?? false;
+
+    /// <summary>When the peer was lost; <paramref name="now"/> if it was never alive, and null while it is.</summary>
+    public long? LostSince(NodeId peer, long now)
+    {
+        if (IsAlive(peer)) return null;
+        lock (_lock) return _lostAt.GetValueOrDefault(peer, now);
+    }
+
+    /// <summary>
+    /// When this node sent the latest ping that the peer has confirmed. 0 if the peer is lost, or if its contact number has changed after
+    /// <paramref name="since"/>.
+    /// </summary>
+    public long ConfirmedAt(NodeId peer, long since) => Find(peer)?.ConfirmedAt(since) ?? 0;
+
+    private PeerContact? Find(NodeId peer)
+    {
+        foreach (PeerContact contact in _contacts)
+        {
+            if (contact.Peer == peer) return contact;
+        }
+
+        return null;
+    }
+
+    private void Report(PeerContact contact, ContactChange change, long now)
+    {
+        switch (change)
+        {
+            case ContactChange.Found or ContactChange.Renewed when !_contacts.Contains(contact):
+                break; // A late input about a removed peer.
+            case ContactChange.Found:
+                effects.Ping(contact.Peer);
+                effects.PeerBack(contact.Peer);
+                break;
+            case ContactChange.Renewed:
+                effects.PeerBack(contact.Peer);
+                break;
+            case ContactChange.Lost:
+                lock (_lock) _lostAt[contact.Peer] = now;
+                effects.PeerLost(contact.Peer);
+                break;
+        }
+    }
+
+    private long Timestamps(TimeSpan time) => (long)Math.Round(time.TotalSeconds * timestampsPerSecond);
+}

@@ -1,0 +1,86 @@
+using Chronik.Model;
+using Chronik.Raft;
+
+namespace Chronik.Broker.Liveness;
+
+/// <summary>The times by which a node decides who is alive, and who leads. All follow from the election timeout.</summary>
+/// <remarks>
+/// <para>
+/// <b>Why two leaders never both serve reads.</b> A leader serves reads only while it has a lease (<c>LeaderLease</c>). The lease rests
+/// on a promise: a voter that hears from a leader elects no other for an election timeout, not even itself (<c>LeaderStickiness</c>).
+/// </para>
+/// <code>
+///   leader   sends a heartbeat |============ lease: 375 ms ============|
+///   voter                        hears it |=============== promise: 500 ms ===============| may vote
+/// </code>
+/// <para>
+/// The lease counts from the moment when the leader <i>sent</i> a heartbeat that a majority then answered. So it begins before each of
+/// their promises, and it is shorter. A new leader needs a majority too, and two majorities share a voter. So the old lease is over
+/// before anybody else is elected. Every read compares the lease with the clock, so a leader that was paused or cut off refuses to read
+/// although it still believes that it leads.
+/// </para>
+/// <list type="bullet">
+/// <item>
+/// <b>Clocks</b> need not agree on the time, only on its speed. Voters count ticks, and the <see cref="Ticker"/> never sends ten in less
+/// than 8.5 intervals. The lease lasts 7.5, which leaves 10 % for clocks that run at different speeds. A late tick only lengthens a
+/// promise.
+/// </item>
+/// <item>
+/// <b>A sleeping group</b> has no heartbeats. A voter that agrees to sleep promises for as long as its node keeps the contact with the
+/// leader's node, and for an election timeout after that. Pings then take the place of heartbeats. Each ping carries the number of the
+/// contact, which changes before any voter is released. The leader counts only voters that agreed, and only pings with the number from
+/// that time (<see cref="FailureDetector.ConfirmedAt"/>).
+/// </item>
+/// <item><b>A voter that restarts</b> has forgotten whom it heard, so it votes for nobody for an election timeout.</item>
+/// <item><b>A leader that transfers its leadership</b> releases the voters. It ends its lease before that message leaves.</item>
+/// <item>
+/// <b>A process that has ended</b> serves no reads, so voters do not wait for its lease. They conclude that when its connection was
+/// closed and its port refuses a new one. A proxy between the nodes can fake both; docs/guarantees.md names that limit.
+/// </item>
+/// <item><b>Followers</b> have no lease. They ask the leader, which first has a majority confirm that it leads (ReadIndex).</item>
+/// </list>
+/// <para>
+/// Only <see cref="Tick"/> and <see cref="Lease"/> matter for safety. The other values decide how soon a node is given up. A wrong guess
+/// there costs an election or a wait, never an old read. docs/decisions/liveness.md lists these rules.
+/// </para>
+/// </remarks>
+/// <param name="ElectionTimeout">chronik.raft.election-timeout. The comments name the times for its default of 500 ms.</param>
+internal sealed record LivenessOptions(TimeSpan ElectionTimeout)
+{
+    /// <summary>The part of an election timeout that a lease lasts.</summary>
+    public const double LeaseFraction = 0.75;
+
+    /// <summary>After a pause of a peer, its <see cref="SilenceLimit"/> is this multiple of the pause.</summary>
+    public const int PauseFactor = 4;
+
+    /// <summary>A raised <see cref="SilenceLimit"/> falls by one second in so many seconds.</summary>
+    public const int FadeFactor = 8;
+
+    public static readonly LivenessOptions Default = new(TimeSpan.FromMilliseconds(500));
+
+    /// <summary>The times that a Raft group counts in ticks: until a heartbeat, an election, and sleep.</summary>
+    public RaftOptions Raft { get; init; } = new() { Self = NodeId.None };
+
+    /// <summary>The time between two ticks of a group that is awake: 50 ms.</summary>
+    public TimeSpan Tick => ElectionTimeout / Raft.ElectionTimeoutTicks;
+
+    /// <summary>How long a leader serves reads after it sent a heartbeat or ping that a majority answered: 375 ms.</summary>
+    public TimeSpan Lease => ElectionTimeout * LeaseFraction;
+
+    /// <summary>The time between two pings to a peer: 100 ms. A ping is confirmed by the peer's next one, well within a lease.</summary>
+    public TimeSpan PingInterval { get; init; } = ElectionTimeout / 5;
+
+    /// <summary>A peer that is silent for so long is lost, unless it has paused lately: 1 s.</summary>
+    public TimeSpan SilenceTimeout { get; init; } = 2 * ElectionTimeout;
+
+    /// <summary>The longest silence that a peer's pauses can earn it: 5 s.</summary>
+    public TimeSpan MaxSilenceTimeout { get; init; } = 10 * ElectionTimeout;
+
+    /// <summary>If a round of pings is so long after the last, this node has paused, and blames no peer for the silence: 500 ms.</summary>
+    public TimeSpan OwnPause => SilenceTimeout / 2;
+
+    /// <summary>
+    /// A node is crowded while more groups are awake. Ticks, votes and heartbeats are then much of its work, so it saves some.
+    /// </summary>
+    public int CrowdedGroups { get; init; } = 200;
+}
