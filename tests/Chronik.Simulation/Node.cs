@@ -271,6 +271,7 @@ internal sealed class Node
         foreach (Event waiting in _deferred) _sim.Queue.Plan(_sim.Now, waiting);
         _deferred.Clear();
         Writes.Plan();
+        if (_random.Chance(0.5)) Do(Contacts.Tick); // Pings have a thread of their own, which may run before any message is read.
     }
 
     /// <summary>Reads every log to find damage.</summary>

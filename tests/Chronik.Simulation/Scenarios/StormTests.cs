@@ -9,6 +9,7 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class StormTests
 {
     private const int Victim = 1;
+    private const int Overloaded = 60; // As with 60,000 partitions on two processors.
     private const long Afterwards = 10_000_000;
 
     [Fact]
@@ -44,7 +45,7 @@ public sealed class StormTests
     public void Writes_to_all_partitions_cause_no_elections_although_some_machines_are_slower(int slowNodes)
     {
         using Storm storm = new(isOneMachine: false);
-        foreach (Node node in storm.Nodes) node.Processors!.Slowness = node.Id < slowNodes ? int.Parse(Environment.GetEnvironmentVariable("SLOW")!) : 1;
+        foreach (Node node in storm.Nodes) node.Processors!.Slowness = node.Id < slowNodes ? Overloaded : 1;
         long elections = storm.Elections;
         long records = storm.Sim.Acknowledged + storm.Sim.Groups.Count - 1;
         storm.WriteToAll();
@@ -85,24 +86,26 @@ public sealed class StormTests
     }
 
     [Fact]
-    public void Nodes_that_pause_again_and_again_cause_elections_only_at_first()
+    public void Nodes_that_pause_again_and_again_wake_their_groups_only_at_first()
     {
         using Storm storm = new();
-        PauseInTurns(rounds: 1);
+        foreach (Node node in storm.Nodes) Pause(node);
         storm.Await(() => storm.IsLed && storm.IsAsleep, "leader of each partition, and sleep");
         long elections = storm.Elections;
-        PauseInTurns(rounds: 3);
+        foreach (Node node in Enumerable.Repeat(storm.Nodes, 3).SelectMany(nodes => nodes))
+            Assert.True(Pause(node), $"a pause of node {node.Id} woke groups");
         Assert.Equal(elections, storm.Elections);
 
-        void PauseInTurns(int rounds)
+        // Returns true if all groups slept on.
+        bool Pause(Node node)
         {
-            foreach (Node node in Enumerable.Repeat(storm.Nodes, rounds).SelectMany(nodes => nodes))
-            {
-                node.Pause();
-                storm.Sim.RunFor(1_800_000);
-                node.Resume();
-                storm.Sim.RunFor(500_000);
-            }
+            node.Pause();
+            storm.Sim.RunFor(1_800_000);
+            node.Resume();
+            storm.Sim.RunFor(100_000);
+            bool isAsleep = storm.IsAsleep;
+            storm.Sim.RunFor(400_000);
+            return isAsleep;
         }
     }
 
