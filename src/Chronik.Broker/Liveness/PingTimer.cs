@@ -6,25 +6,14 @@ namespace Chronik.Broker.Liveness;
 /// A repeating timer on a thread of its own. .NET's timers wake three threads for each round, which was a third of an idle node's work.
 /// Thread-safe.
 /// </summary>
-/// <remarks>
-/// Rounds are left out while the thread pool is stuck. The node serves no client then, so its peers must count it as lost.
-/// </remarks>
 /// <param name="round">Runs on the timer's thread.</param>
-/// <param name="pool">The thread pool's waiting and completed work items.</param>
-internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> pool) : ITimer
+internal sealed class PingTimer(Action round) : ITimer
 {
-    private const int RoundsUntilStuck = 3;
-
     private readonly object _gate = new();
     private TimeSpan _period = Timeout.InfiniteTimeSpan;
     private TimeSpan _roundAt = TimeSpan.MaxValue;
     private Thread? _thread;
     private bool _isDisposed;
-
-    public PingTimer(Action round)
-        : this(round, () => (ThreadPool.PendingWorkItemCount, ThreadPool.CompletedWorkItemCount))
-    {
-    }
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
 
@@ -36,8 +25,11 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
             _period = period;
             PlanRound();
             Monitor.Pulse(_gate);
-            if (_thread is null && !_isDisposed) (_thread = new Thread(Run) { Name = "chronik-pings", IsBackground = true }).Start();
-            return !_isDisposed;
+            if (_isDisposed) return false;
+            if (_thread is not null) return true;
+            _thread = new Thread(Run) { Name = "chronik-pings", IsBackground = true };
+            _thread.Start();
+            return true;
         }
     }
 
@@ -71,15 +63,7 @@ internal sealed class PingTimer(Action round, Func<(long Waiting, long Done)> po
 
     private void Run()
     {
-        long doneBefore = -1;
-        int stuck = 0;
-        while (AwaitRound())
-        {
-            (long waiting, long done) = pool();
-            stuck = waiting > 0 && done == doneBefore ? stuck + 1 : 0;
-            doneBefore = done;
-            if (stuck < RoundsUntilStuck) round();
-        }
+        while (AwaitRound()) round();
     }
 
     /// <summary>False when the timer is disposed.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Chronik.Broker.Liveness;
 using Xunit;
 
@@ -18,22 +19,12 @@ public sealed class PingTimerTests
     }
 
     [Fact]
-    public async Task Rounds_are_left_out_while_the_thread_pool_is_stuck()
+    public async Task Rounds_repeat_on_the_timers_own_thread()
     {
-        // Waiting and completed work items before each round: idle, busy, stuck, and busy again.
-        (long, long)[] pool = [(0, 5), (0, 5), (0, 5), (0, 5), (9, 6), (9, 6), (9, 6), (9, 6), (9, 6), (9, 7)];
-        int looks = 0;
-        List<int> rounds = [];
-        TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        using PingTimer timer = new(Round, () => pool[Math.Min(looks++, pool.Length - 1)]);
+        ConcurrentQueue<string?> threads = new();
+        using PingTimer timer = new(() => threads.Enqueue(Thread.CurrentThread.Name));
         timer.Change(TimeSpan.Zero, TimeSpan.FromMilliseconds(1));
-        await ended.Task.WaitAsync(Eventually.Timeout);
-        Assert.Equal([1, 2, 3, 4, 5, 6, 7, 10], rounds);
-
-        void Round()
-        {
-            if (looks <= pool.Length) rounds.Add(looks);
-            if (looks >= pool.Length) ended.TrySetResult();
-        }
+        await Eventually.TrueAsync(() => threads.Count > 5);
+        Assert.Equal(["chronik-pings"], threads.Distinct());
     }
 }
