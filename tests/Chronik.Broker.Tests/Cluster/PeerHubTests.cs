@@ -179,7 +179,7 @@ public sealed class PeerHubTests : ActorTest
     {
         byte[] bytes = new byte[3 * sizeof(long)];
         FrameReader reader = new(bytes);
-        Assert.Equal(new Ping(0, 0, 0, new KafkaOffset(long.MaxValue), -1), Ping.Read(ref reader));
+        Assert.Equal(new Ping(new PingTimes(0, 0, Number: -1), Heard: 0, new KafkaOffset(long.MaxValue)), Ping.Read(ref reader));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker.Leadership;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -58,7 +59,7 @@ public sealed class SlowDiskTransferTests
     public void A_ping_carries_the_report_behind_the_fields_that_older_versions_read()
     {
         const int OldBytes = 7 * sizeof(long);
-        Ping ping = new(1, 2, 3, new KafkaOffset(4), 5) { Held = TimeSpan.Zero, Disk = new DiskReport(SyncTime, TimeSpan.Zero) };
+        Ping ping = new(new PingTimes(1, 2, 5), Heard: 3, new KafkaOffset(4)) { Disk = new DiskReport(SyncTime, TimeSpan.Zero) };
         byte[] bytes = new byte[ping.Bytes];
         FrameWriter writer = new(bytes);
         ping.Write(ref writer);
