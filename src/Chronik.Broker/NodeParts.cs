@@ -5,6 +5,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Liveness;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;

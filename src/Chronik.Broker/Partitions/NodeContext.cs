@@ -1,4 +1,5 @@
 using Chronik.Broker.Liveness;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 using Chronik.Replication;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 
 namespace Chronik.Broker.Remote;

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Chronik.Broker.Liveness;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Broker.Transport;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Chronik.Broker.Partitions;
+namespace Chronik.Broker.ObjectStore;
 
 /// <summary>Threads for requests to the object store, so that no other thread waits for it. They start with the first request.</summary>
 internal sealed class StoreThreads(string name, int count) : IDisposable

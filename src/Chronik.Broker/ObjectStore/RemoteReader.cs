@@ -1,4 +1,5 @@
 using Akka.Event;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Chronik.Model;
 
-namespace Chronik.Broker.Partitions;
+namespace Chronik.Broker.ObjectStore;
 
 /// <summary>The metrics of a node's object store, under the meter "Chronik.ObjectStore". Thread-safe.</summary>
 internal sealed class ObjectStoreStatus : IDisposable

@@ -1,6 +1,6 @@
 using Chronik.ObjectStore;
 
-namespace Chronik.Broker.Partitions;
+namespace Chronik.Broker.ObjectStore;
 
 internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status) : IObjectStore
 {

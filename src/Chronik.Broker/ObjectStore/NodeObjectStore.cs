@@ -1,10 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Model;
 using Chronik.ObjectStore;
 
-namespace Chronik.Broker.Partitions;
+namespace Chronik.Broker.ObjectStore;
 
 /// <summary>The object store of a running node, with the reader and the metrics that all its users share.</summary>
 internal sealed class NodeObjectStore : IDisposable
