@@ -85,6 +85,20 @@ public sealed class StormTests
         Assert.InRange(storm.Elections - elections, led, 2 * led);
     }
 
+    /// <summary>As when a virtual machine is moved, or a laptop with a local cluster is closed.</summary>
+    [Fact]
+    [Trait("Tier", "2")]
+    public void When_all_nodes_are_suspended_together_no_partition_has_an_election()
+    {
+        using Storm storm = new();
+        long elections = storm.Elections;
+        foreach (Node node in storm.Nodes) node.Pause();
+        storm.Sim.RunFor(3_000_000);
+        foreach (Node node in storm.Nodes) node.Resume();
+        storm.Sim.RunFor(Afterwards);
+        Assert.Equal(elections, storm.Elections);
+    }
+
     [Fact]
     public void Nodes_that_pause_again_and_again_wake_their_groups_only_at_first()
     {
