@@ -28,15 +28,33 @@ public static class CertificateFile
         return (own, [.. all.Where(one => one.Thumbprint != own.Thumbprint)]);
     }
 
+    /// <summary>Reads a certificate with its private key and its issuers, and refuses a PEM file that has a damaged block.</summary>
+    /// <exception cref="CryptographicException">The file is damaged or incomplete, or the password is wrong.</exception>
+    public static (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn(byte[] content, string? password, string? keyPassword) =>
+        ReadOwn(content, password, keyPassword, ThrowIfDamaged);
+
     /// <summary>Reads the certificates of trusted authorities. The file may also be a single certificate in DER.</summary>
     /// <param name="content">The file.</param>
     /// <param name="password">That of a PKCS#12 file.</param>
     /// <param name="skipped">Told of each block of a PEM file that cannot be used.</param>
     /// <exception cref="CryptographicException">The file is damaged or empty, or the password is wrong.</exception>
-    public static TrustStore ReadTrusted(byte[] content, string? password, Action<SkippedBlock> skipped)
+    public static TrustStore ReadTrusted(byte[] content, string? password, Action<SkippedBlock> skipped) =>
+        new(ReadCertificates(content, password, skipped));
+
+    /// <summary>Reads the certificates of trusted authorities, and refuses a PEM file that has a damaged block.</summary>
+    /// <exception cref="CryptographicException">The file is damaged or empty, or the password is wrong.</exception>
+    public static X509Certificate2Collection ReadTrusted(byte[] content, string? password) =>
+        ReadCertificates(content, password, ThrowIfDamaged);
+
+    private static X509Certificate2Collection ReadCertificates(byte[] content, string? password, Action<SkippedBlock> skipped)
     {
         X509Certificate2Collection trusted = PemFile.Read(content, skipped)?.Certificates ?? ReadBinary(content, password);
-        return trusted.Count > 0 ? new TrustStore(trusted) : throw new CryptographicException("it has no certificate");
+        return trusted.Count > 0 ? trusted : throw new CryptographicException("it has no certificate");
+    }
+
+    private static void ThrowIfDamaged(SkippedBlock block)
+    {
+        if (block.IsDamaged) throw new CryptographicException(block.Problem);
     }
 
     private static X509Certificate2 ForTls(X509Certificate2 own)

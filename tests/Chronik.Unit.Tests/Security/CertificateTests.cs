@@ -1,8 +1,10 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace Chronik.Security.Tests;
 
-/// <summary>The files hold the answers of Java 17 and Kafka 4.3.1.</summary>
+/// <summary>The golden files hold the answers of Java 17 and Kafka 4.3.1.</summary>
 public sealed class CertificateTests
 {
     [Fact]
@@ -42,5 +44,42 @@ public sealed class CertificateTests
 
             Assert.True(parts[2] == result, $"{parts[0]} for {parts[1]}: expected {parts[2]}, got {result}");
         }
+    }
+
+    [Fact]
+    public void Without_a_callback_an_intact_block_of_another_type_is_ignored()
+    {
+        byte[] file = KeyStoreWith("-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----");
+
+        (X509Certificate2 own, X509Certificate2Collection chain) = CertificateFile.ReadOwn(file, password: null, keyPassword: null);
+        using (own)
+        {
+            Assert.True(own.HasPrivateKey);
+            Assert.Empty(chain);
+            Assert.Equal(own.Thumbprint, Assert.Single(CertificateFile.ReadTrusted(file, password: null)).Thumbprint);
+        }
+    }
+
+    [Theory]
+    [InlineData("AAAA\n-----END CERTIFICATE-----", "is not a valid certificate")]
+    [InlineData("A!AA\n-----END CERTIFICATE-----", "is damaged")]
+    [InlineData("AAAA", "is incomplete")]
+    public void Without_a_callback_a_damaged_block_is_refused(string rest, string problem)
+    {
+        byte[] file = KeyStoreWith("-----BEGIN CERTIFICATE-----\n" + rest);
+
+        Exception own = Assert.Throws<CryptographicException>(() => CertificateFile.ReadOwn(file, password: null, keyPassword: null));
+        Exception trusted = Assert.Throws<CryptographicException>(() => CertificateFile.ReadTrusted(file, password: null));
+
+        Assert.EndsWith(problem, own.Message, StringComparison.Ordinal);
+        Assert.EndsWith(problem, trusted.Message, StringComparison.Ordinal);
+    }
+
+    private static byte[] KeyStoreWith(string lastBlock)
+    {
+        using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        CertificateRequest request = new("CN=broker", key, HashAlgorithmName.SHA256);
+        using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
+        return Encoding.ASCII.GetBytes($"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n{lastBlock}\n");
     }
 }
