@@ -36,12 +36,12 @@ internal sealed class Group
     public T Become<T>(T next)
         where T : Membership
     {
-        next.Outdated = Membership.IsVestigial ? [] : [.. Membership.Tombstones()];
+        next.Outdated = Membership.IsUnused ? [] : [.. Membership.Tombstones()];
         Membership.Unload();
         Membership = next;
         return next;
     }
 
     /// <summary>True when the group can be dropped: nothing is in the log, on its way there, or waiting.</summary>
-    public bool IsVestigial => !IsDead && WritesInFlight == 0 && Offsets.Count == 0 && Pending.Count == 0 && Membership.IsVestigial;
+    public bool IsUnused => !IsDead && WritesInFlight == 0 && Offsets.Count == 0 && Pending.Count == 0 && Membership.IsUnused;
 }

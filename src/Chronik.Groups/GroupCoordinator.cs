@@ -213,7 +213,7 @@ public sealed class GroupCoordinator : Coordinator
             if (!_table.Groups.TryGetValue(key.GroupId, out Group? group) || group.IsDead) continue;
             if (group.Membership is ClassicMembership classic) _rebalances.Expire(classic, key);
             else ((IImageMembership)group.Membership).Take(new GroupInput(key));
-            _table.DropIfVestigial(group);
+            _table.DropIfUnused(group);
         }
     }
 }

@@ -59,9 +59,9 @@ internal sealed class GroupOffsets
 
     public bool IsInFlight(TopicPartition partition) => _inFlight.ContainsKey(partition);
 
-    public void BeginFlight(TopicPartition partition) => _inFlight[partition] = _inFlight.GetValueOrDefault(partition) + 1;
+    public void AddInFlight(TopicPartition partition) => _inFlight[partition] = _inFlight.GetValueOrDefault(partition) + 1;
 
-    public void EndFlight(TopicPartition partition)
+    public void RemoveInFlight(TopicPartition partition)
     {
         int left = _inFlight[partition] - 1;
         if (left == 0) _inFlight.Remove(partition);

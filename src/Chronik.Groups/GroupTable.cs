@@ -12,7 +12,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     public const string TopicsAreUnknown = "The coordinator does not know the topics yet.";
 
-    private ShareOrders? _shares;
+    private ShareLeaderRequests? _shares;
 
     public override GroupEffects Effects { get; } = new();
 
@@ -37,7 +37,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     public TimerQueue<GroupTimerKey> Timers { get; } = new();
 
     /// <summary>Orders to the leaders of partitions that share groups read.</summary>
-    public ShareOrders Shares => _shares ??= new ShareOrders(this);
+    public ShareLeaderRequests Shares => _shares ??= new ShareLeaderRequests(this);
 
     /// <summary>When the log had been read. Older commits may come from an earlier coordinator.</summary>
     public long LoadedAt { get; set; }
@@ -82,9 +82,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         return group;
     }
 
-    public void DropIfVestigial(Group group)
+    public void DropIfUnused(Group group)
     {
-        if (group.IsVestigial && Groups.TryGetValue(group.Id, out Group? current) && current == group) Groups.Remove(group.Id);
+        if (group.IsUnused && Groups.TryGetValue(group.Id, out Group? current) && current == group) Groups.Remove(group.Id);
     }
 
     /// <summary>Appends records about one group. <paramref name="settled"/> gets the error that a client is to see.</summary>
@@ -96,7 +96,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         {
             group.WritesInFlight--;
             settled(error);
-            DropIfVestigial(group);
+            DropIfUnused(group);
         }, transaction);
         group.LastWrite = LastWrite;
     }

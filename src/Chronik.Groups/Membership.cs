@@ -35,7 +35,7 @@ internal abstract class Membership(Group group, GroupTable table)
     public abstract bool IsEmpty { get; }
 
     /// <summary>True when neither the log nor a client knows of this membership.</summary>
-    public abstract bool IsVestigial { get; }
+    public abstract bool IsUnused { get; }
 
     /// <summary>Deletes the records of the membership before this one, whose type was another. Belongs into the next write.</summary>
     public IReadOnlyList<CoordinatorRecord> Outdated { get; set; } = [];

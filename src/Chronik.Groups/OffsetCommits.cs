@@ -40,7 +40,7 @@ internal sealed class OffsetCommits(GroupTable table)
         KafkaError error = group.IsDead ? KafkaError.CoordinatorNotAvailable : group.Membership.AdmitCommit(request, call.Version);
         if (error != KafkaError.None) table.Reply(token, GroupResponses.CommitError(request, error));
         else CommitOffsets(token, group, request);
-        table.DropIfVestigial(group);
+        table.DropIfUnused(group);
     }
 
     private void CommitOffsets(object token, Group group, OffsetCommitRequest request)
@@ -76,12 +76,12 @@ internal sealed class OffsetCommits(GroupTable table)
             return;
         }
 
-        foreach ((TopicPartition partition, _) in commits) group.Offsets.BeginFlight(partition);
+        foreach ((TopicPartition partition, _) in commits) group.Offsets.AddInFlight(partition);
         table.Append(group, records, error =>
         {
             foreach ((TopicPartition partition, CommittedOffset offset) in commits)
             {
-                group.Offsets.EndFlight(partition);
+                group.Offsets.RemoveInFlight(partition);
                 if (error != KafkaError.None) continue;
                 group.Pending.Remove(partition); // This offset is later in the log, so it wins even if the transaction commits later.
                 if (group.Offsets.Put(partition, offset)) table.OffsetCount++;

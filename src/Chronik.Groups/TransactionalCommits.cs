@@ -27,7 +27,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
 
         if (error != KafkaError.None) table.Reply(token, GroupResponses.CommitError(request, error), refusal);
         else CommitOffsets(token, group!, request, call.ConfirmedAt);
-        if (group is not null) table.DropIfVestigial(group);
+        if (group is not null) table.DropIfUnused(group);
     }
 
     private void CommitOffsets(object token, Group group, TxnOffsetCommitRequest request, KafkaOffset? confirmedAt)
@@ -66,13 +66,14 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
         table.Append(group, records, error =>
         {
             if (error == KafkaError.None)
-                foreach ((TopicPartition partition, CommittedOffset offset) in commits) Pend(group, transaction, partition, offset);
+                foreach ((TopicPartition partition, CommittedOffset offset) in commits)
+                    AddPendingOffset(group, transaction, partition, offset);
             else response = GroupResponses.CommitError(request, error);
             table.Reply(token, response, refusal);
         }, transaction);
     }
 
-    private void Pend(Group group, CoordinatorTransaction transaction, TopicPartition partition, CommittedOffset offset)
+    private void AddPendingOffset(Group group, CoordinatorTransaction transaction, TopicPartition partition, CommittedOffset offset)
     {
         group.Pending.Put(transaction.ProducerId, transaction.ProducerEpoch, partition, offset);
         if (!_open.TryGetValue(transaction.ProducerId, out HashSet<string>? groups)) _open.Add(transaction.ProducerId, groups = []);
@@ -84,7 +85,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
         if (value is not { } bytes) return;
         if (!table.Groups.TryGetValue(groupId, out Group? group))
             table.Groups.Add(groupId, group = new Group(groupId, table));
-        Pend(group, transaction, partition, GroupRecords.ReadOffset(bytes));
+        AddPendingOffset(group, transaction, partition, GroupRecords.ReadOffset(bytes));
     }
 
     /// <summary>Call when a marker is committed: the producer's offsets take effect, or are dropped.</summary>
@@ -101,7 +102,7 @@ internal sealed class TransactionalCommits(GroupTable table, OffsetCommits offse
                         table.OffsetCount++;
             }
 
-            table.DropIfVestigial(group);
+            table.DropIfUnused(group);
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class Transaction(string id)
     public long Decision { get; set; } = -1;
 
     /// <summary>The partitions that have not confirmed their markers.</summary>
-    public SortedSet<TopicPartition> Unmarked { get; } = new(TransactionImage.Order);
+    public SortedSet<TopicPartition> PendingMarkers { get; } = new(TransactionImage.Order);
 
     /// <summary>Markers and failed writes are not repeated before this time.</summary>
     public long RetryAtMs { get; set; }

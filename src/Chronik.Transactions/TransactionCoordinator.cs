@@ -30,7 +30,7 @@ public sealed class TransactionCoordinator : Coordinator
     private readonly ProducerIds _producerIds;
     private readonly TransactionPartitions _partitions;
     private readonly TransactionEnds _ends;
-    private readonly ProducerTakeovers _takeovers;
+    private readonly ProducerInitialization _initialization;
     private readonly TransactionDescriptions _descriptions;
     private readonly TransactionLog _log;
 
@@ -41,7 +41,7 @@ public sealed class TransactionCoordinator : Coordinator
         _producerIds = new ProducerIds(_table);
         _partitions = new TransactionPartitions(_table);
         _ends = new TransactionEnds(_table, _producerIds);
-        _takeovers = new ProducerTakeovers(_table, _producerIds, _ends);
+        _initialization = new ProducerInitialization(_table, _producerIds, _ends);
         _descriptions = new TransactionDescriptions(_table);
         _log = new TransactionLog(_table, _ends);
     }
@@ -67,8 +67,8 @@ public sealed class TransactionCoordinator : Coordinator
     /// <param name="withdrawn">Once cancelled, a request that still waits has no effect.</param>
     public void Ask(object token, IRequestMessage message, short version, CancellationToken withdrawn = default) => Step(() =>
     {
-        int patienceMs = message is EndTxnRequest ? _table.Limits.EndPatienceMs : _table.Limits.PatienceMs;
-        Serve(new TransactionCall(token, message, version, _table.Now + patienceMs, withdrawn));
+        int timeoutMs = message is EndTxnRequest ? _table.Limits.EndPatienceMs : _table.Limits.PatienceMs;
+        Serve(new TransactionCall(token, message, version, _table.Now + timeoutMs, withdrawn));
     });
 
     /// <summary>These producer ids are the coordinator's.</summary>
@@ -142,7 +142,7 @@ public sealed class TransactionCoordinator : Coordinator
 
         switch (call.Message)
         {
-            case InitProducerIdRequest init: _takeovers.Initialize(transaction, call, init); break;
+            case InitProducerIdRequest init: _initialization.Initialize(transaction, call, init); break;
             case AddPartitionsToTxnRequest add: _partitions.Add(transaction, call, add); break;
             case EndTxnRequest end: _ends.End(transaction, call, end); break;
         }
@@ -164,16 +164,16 @@ public sealed class TransactionCoordinator : Coordinator
                 _table.ServeWaiting(transaction);
             }
 
-            if (!transaction.IsWriting && transaction.DueMs(_table.Limits) <= _table.Now) DoWhatIsDue(transaction);
+            if (!transaction.IsWriting && transaction.DueMs(_table.Limits) <= _table.Now) HandleTimer(transaction);
             _table.Look(transaction);
         }
     }
 
-    private void DoWhatIsDue(Transaction transaction)
+    private void HandleTimer(Transaction transaction)
     {
         TransactionImage image = transaction.Image!;
-        if (image.IsEnding) _ends.GoOnEnding(transaction);
-        else if (image.Status == TransactionStatus.Ongoing) _takeovers.Fence(transaction, TransactionImage.NoEpoch);
+        if (image.IsEnding) _ends.ContinueEnding(transaction);
+        else if (image.Status == TransactionStatus.Ongoing) _initialization.Fence(transaction, TransactionImage.NoEpoch);
         else _table.Write(transaction, null, (_, _) => { });
     }
 }

@@ -18,7 +18,8 @@ internal static class SimpleAssignor
         List<PartitionId>[] assigned = [.. members.Select(_ => new List<PartitionId>())];
         if (members.All(member => member.Topics == members[0].Topics || member.Topics.SequenceEqual(members[0].Topics)))
         {
-            if (members.Count > 0) Share(members[0].Topics, [.. members.Select((member, i) => new Sharer(member.Target, assigned[i]))]);
+            if (members.Count > 0)
+                Share(members[0].Topics, [.. members.Select((member, i) => new ShareSubscriber(member.Target, assigned[i]))]);
         }
         else
         {
@@ -26,12 +27,12 @@ internal static class SimpleAssignor
             ILookup<CataloguedTopic, int> subscribers =
                 members.SelectMany((member, i) => member.Topics.Select(topic => (topic, i))).ToLookup(one => one.topic, one => one.i);
             foreach (IGrouping<CataloguedTopic, int> topic in subscribers)
-                Share([topic.Key], [.. topic.Select(i => new Sharer(had[i][topic.Key.Id], assigned[i]))]);
+                Share([topic.Key], [.. topic.Select(i => new ShareSubscriber(had[i][topic.Key.Id], assigned[i]))]);
         }
 
         return [.. assigned.Select(partitions => PartitionSet.From(partitions))];
 
-        void Share(IReadOnlyList<CataloguedTopic> topics, Sharer[] subscribers)
+        void Share(IReadOnlyList<CataloguedTopic> topics, ShareSubscriber[] subscribers)
         {
             PartitionId[] partitions = [.. topics.SelectMany(topic =>
                 Enumerable.Range(0, topic.PartitionCount).Select(i => new PartitionId(topic.Id, i)).Where(mayAssign))];
@@ -39,7 +40,7 @@ internal static class SimpleAssignor
         }
     }
 
-    private static void Share(PartitionId[] partitions, Sharer[] subscribers)
+    private static void Share(PartitionId[] partitions, ShareSubscriber[] subscribers)
     {
         int each = (subscribers.Length + partitions.Length - 1) / partitions.Length; // Members of a partition.
         Dictionary<PartitionId, int> places = partitions.ToDictionary(partition => partition, _ => each);
@@ -49,7 +50,7 @@ internal static class SimpleAssignor
         {
             missing[i] = Portion(i + 1) - Portion(i);
             kept[i] = [];
-            foreach (GrantedPartition had in subscribers[i].Had)
+            foreach (GrantedPartition had in subscribers[i].PreviousTarget)
             {
                 if (missing[i] == 0) break;
                 if (!places.TryGetValue(had.Id, out int free) || free == 0) continue;
@@ -81,7 +82,7 @@ internal static class SimpleAssignor
     }
 
     /// <summary>A member that gets a part of some topics.</summary>
-    /// <param name="Had">Its last target in these topics.</param>
+    /// <param name="PreviousTarget">Its last target in these topics.</param>
     /// <param name="Assigned">Receives its partitions.</param>
-    private readonly record struct Sharer(IEnumerable<GrantedPartition> Had, List<PartitionId> Assigned);
+    private readonly record struct ShareSubscriber(IEnumerable<GrantedPartition> PreviousTarget, List<PartitionId> Assigned);
 }

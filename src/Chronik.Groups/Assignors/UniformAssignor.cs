@@ -56,20 +56,20 @@ internal static class UniformAssignor
     private static PartitionSet[] AssignDifferent(IReadOnlyList<Subscriber> members)
     {
         int[] load = new int[members.Count];
-        List<SharedTopic> topics = SharedTopic.Of(members, load);
+        List<TopicOwnership> topics = TopicOwnership.Of(members, load);
 
         // Topics that leave the least choice come first.
         topics.Sort((one, other) => one.CompareTo(other));
-        foreach (SharedTopic topic in topics) topic.AssignFree(load);
+        foreach (TopicOwnership topic in topics) topic.AssignFree(load);
         for (int round = 0; round < BalancingRounds; round++)
         {
             bool hasMoved = false;
-            foreach (SharedTopic topic in topics) hasMoved |= topic.Balance(load);
+            foreach (TopicOwnership topic in topics) hasMoved |= topic.Balance(load);
             if (!hasMoved) break;
         }
 
         List<PartitionId>[] assigned = [.. load.Select(count => new List<PartitionId>(count))];
-        foreach (SharedTopic topic in topics) topic.AddTo(assigned);
+        foreach (TopicOwnership topic in topics) topic.AddTo(assigned);
         return [.. assigned.Select(partitions => PartitionSet.From(partitions))];
     }
 }

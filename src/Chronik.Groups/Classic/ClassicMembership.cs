@@ -67,7 +67,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
 
     public override bool IsEmpty => _state == GroupState.Empty;
 
-    public override bool IsVestigial =>
+    public override bool IsUnused =>
         IsEmpty && _members.Count == 0 && PendingMembers.Count == 0 && Persisted is null && Outdated.Count == 0;
 
     public bool IsConsumerGroup => ProtocolType == ConsumerSubscription.ProtocolType;
@@ -199,7 +199,7 @@ internal sealed class ClassicMembership(Group group, GroupTable table) : Members
     }
 
     /// <summary>Sets or clears a member's waiting join, and returns the previous one.</summary>
-    public GroupCall? Park(GroupMember member, GroupCall? join)
+    public GroupCall? SetWaitingJoin(GroupMember member, GroupCall? join)
     {
         GroupCall? before = member.Join;
         WaitingJoins += (join is null ? 0 : 1) - (before is null ? 0 : 1);

@@ -49,7 +49,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         else if (changesType) Refuse(join, request.MemberId, KafkaError.UnknownMemberId);
         else if (found is { IsDead: false, Membership: ConsumerMembership consumers }) mixed.Join(consumers, join);
         else Refuse(join, request.MemberId, KafkaError.InconsistentGroupProtocol);
-        table.DropIfVestigial(found);
+        table.DropIfUnused(found);
     }
 
     private void Join(ClassicMembership group, JoinAttempt join)
@@ -190,7 +190,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         group.Update(member, join.Protocols, join.Request.SessionTimeoutMs, join.RebalanceTimeoutMs);
 
         // The client has given up on an older join of this member, but its connection still waits for the answer.
-        if (group.Park(member, join.Call) is { } displaced)
+        if (group.SetWaitingJoin(member, join.Call) is { } displaced)
             table.Reply(displaced.Token, GroupResponses.JoinError(member.Id, displaced.Version, KafkaError.RebalanceInProgress));
     }
 
@@ -199,7 +199,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
     {
         GroupMember old = group.Members[oldId];
         string? leaderBefore = group.LeaderId;
-        rebalances.Dismiss(group, old, KafkaError.FencedInstanceId);
+        rebalances.FailWaitingRequests(group, old, KafkaError.FencedInstanceId);
         table.Timers.Cancel(GroupTimerKey.SessionOf(group, oldId));
         GroupMember member = group.ReplaceStatic(instanceId, oldId, newId, join.Call.Origin.ClientId, join.Call.Origin.ClientHost);
         UpdateMember(group, member, join);
@@ -229,7 +229,7 @@ internal sealed class GroupJoins(GroupTable table, Rebalances rebalances, MixedG
         bool isCurrent = group.State == GroupState.Stable && group.Generation == generation
             && group.TryGetMember(member.Id, out GroupMember? now) && now == member;
         if (!isCurrent || member.Join is not { } join) return;
-        group.Park(member, null);
+        group.SetWaitingJoin(member, null);
         if (error == KafkaError.None)
         {
             bool isLeader = group.IsLeader(member.Id);

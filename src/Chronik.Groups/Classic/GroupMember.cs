@@ -52,7 +52,7 @@ internal sealed class GroupMember
     /// <summary>True until the first join has finished. The member cannot send heartbeats before, and its join may time out.</summary>
     public bool IsNew { get; set; }
 
-    /// <summary>The JoinGroup that waits for other members. Set it with <see cref="ClassicMembership.Park"/>, which counts it.</summary>
+    /// <summary>The JoinGroup that waits for other members. Set it with <see cref="ClassicMembership.SetWaitingJoin"/>.</summary>
     public GroupCall? Join { get; set; }
 
     /// <summary>The SyncGroup that waits for the assignment.</summary>

@@ -151,11 +151,11 @@ internal sealed class GroupSessions(GroupTable table, Rebalances rebalances)
         }
 
         long before = table.LastWrite;
-        if (group is not null && anyoneLeft) rebalances.AfterDeparture(group);
+        if (group is not null && anyoneLeft) rebalances.OnMemberLeft(group);
         if (table.LastWrite == before)
         {
             table.Reply(token, response);
-            if (group is not null) table.DropIfVestigial(group.Group);
+            if (group is not null) table.DropIfUnused(group.Group);
             return;
         }
 

@@ -123,7 +123,7 @@ internal sealed class Rebalances(GroupTable table)
         group.PendingSync.Clear();
         foreach (GroupMember member in group.Members.Values)
         {
-            if (group.Park(member, null) is { } join)
+            if (group.SetWaitingJoin(member, null) is { } join)
                 table.Reply(join.Token, JoinResponse(group, member, join.Version, withMembers: group.IsLeader(member.Id)));
             member.IsNew = false;
             group.PendingSync.Add(member.Id);
@@ -150,7 +150,7 @@ internal sealed class Rebalances(GroupTable table)
         if (group.State is not (GroupState.CompletingRebalance or GroupState.Stable) || group.PendingSync.Count == 0) return;
         foreach (string memberId in group.PendingSync.ToList())
         {
-            if (group.TryGetMember(memberId, out GroupMember? member)) Dismiss(group, member, KafkaError.UnknownMemberId);
+            if (group.TryGetMember(memberId, out GroupMember? member)) FailWaitingRequests(group, member, KafkaError.UnknownMemberId);
             table.Timers.Cancel(GroupTimerKey.SessionOf(group, memberId));
             group.Remove(memberId);
         }
@@ -168,28 +168,28 @@ internal sealed class Rebalances(GroupTable table)
         else if (group.TryGetMember(memberId, out GroupMember? member) && !member.IsExcusedFromHeartbeat)
         {
             RemoveMember(group, member);
-            AfterDeparture(group);
+            OnMemberLeft(group);
         }
     }
 
     /// <summary>Removes a member. Its waiting requests get UNKNOWN_MEMBER_ID, so that the client starts over.</summary>
     public void RemoveMember(ClassicMembership group, GroupMember member)
     {
-        Dismiss(group, member, KafkaError.UnknownMemberId);
+        FailWaitingRequests(group, member, KafkaError.UnknownMemberId);
         table.Timers.Cancel(GroupTimerKey.SessionOf(group, member.Id));
         group.Remove(member.Id);
     }
 
-    public void AfterDeparture(ClassicMembership group)
+    public void OnMemberLeft(ClassicMembership group)
     {
         if (group.State is GroupState.Stable or GroupState.CompletingRebalance) PrepareRebalance(group);
         else MaybeCompleteJoin(group);
     }
 
     /// <summary>Answers the member's waiting requests with an error.</summary>
-    public void Dismiss(ClassicMembership group, GroupMember member, KafkaError error)
+    public void FailWaitingRequests(ClassicMembership group, GroupMember member, KafkaError error)
     {
-        if (group.Park(member, null) is { } join)
+        if (group.SetWaitingJoin(member, null) is { } join)
         {
             string memberId = error == KafkaError.UnknownMemberId ? "" : member.Id;
             table.Reply(join.Token, GroupResponses.JoinError(memberId, join.Version, error));

@@ -11,8 +11,8 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
 
     /// <summary>The topics that match the members' expressions. An expression that is missing has not been searched for.</summary>
-    public ImmutableSortedDictionary<string, FoundTopics> Expressions { get; init; } =
-        ImmutableSortedDictionary.Create<string, FoundTopics>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, ResolvedTopics> Expressions { get; init; } =
+        ImmutableSortedDictionary.Create<string, ResolvedTopics>(StringComparer.Ordinal);
 
     /// <summary>The assignor that most members ask for.</summary>
     public string AssignorName => Members.Values
@@ -24,7 +24,7 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
 
     /// <summary>The topics that a member reads, by name or by expression.</summary>
     public NameList TopicsOf(ConsumerMember member) =>
-        member.Expression is { } expression && Expressions.TryGetValue(expression, out FoundTopics? found) && found.Topics.Count > 0
+        member.Expression is { } expression && Expressions.TryGetValue(expression, out ResolvedTopics? found) && found.Topics.Count > 0
             ? NameList.From(member.Topics.Concat(found.Topics))
             : member.Topics;
 
@@ -58,13 +58,13 @@ internal sealed record ConsumerGroup : GroupImage<ConsumerGroup, ConsumerMember>
 }
 
 /// <summary>The topics that an expression matched.</summary>
-internal sealed record FoundTopics(NameList Topics, long AtMs);
+internal sealed record ResolvedTopics(NameList Topics, long AtMs);
 
 /// <summary>A member of a <see cref="ConsumerGroup"/>.</summary>
 internal sealed record ConsumerMember : ImageMember
 {
     /// <summary>The epoch of a static member that has left for a while, and keeps its partitions.</summary>
-    public const int AwayEpoch = -2;
+    public const int StaticLeaveEpoch = -2;
 
     private const int Overhead = 768;
 
@@ -95,7 +95,7 @@ internal sealed record ConsumerMember : ImageMember
     /// <summary>What the member is to have in the end.</summary>
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
-    public bool IsAway => Epoch == AwayEpoch;
+    public bool IsAway => Epoch == StaticLeaveEpoch;
 
     public override object? Revocation => Revoked.Count > 0 ? Revoked : null;
 

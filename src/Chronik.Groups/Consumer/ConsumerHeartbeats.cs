@@ -18,7 +18,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     public void Heartbeat(GroupCall call, ConsumerGroupHeartbeatRequest request)
     {
         if (call.Version < OwnIdSince && request is { MemberEpoch: 0, MemberId: "" }) request.MemberId = newId().ToString("D");
-        if ((FindBlank(request.GroupId, request.MemberId, request.RackId) ?? WhatIsWrong(request)) is { } problem)
+        if ((ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request)) is { } problem)
             Refuse(call, request, KafkaError.InvalidRequest, problem);
         else if (request.ServerAssignor is { } assignor and not UniformAssignor.Name and not RangeAssignor.Name)
         {
@@ -26,7 +26,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
                 $"There is no assignor {assignor}, only {UniformAssignor.Name} and {RangeAssignor.Name}.");
         }
         else if (MustWait(request)) AwaitCheck(call, request);
-        else if (WhatIsWrongWithExpression(request) is { } wrong) Refuse(call, request, KafkaError.InvalidRegularExpression, wrong);
+        else if (ValidateExpression(request) is { } wrong) Refuse(call, request, KafkaError.InvalidRegularExpression, wrong);
         else if (!Table.TryFind(request.GroupId, out ClassicMembership? classic) || classic.Group.IsDead)
             Take(call, request, request.GroupId, request.MemberEpoch);
         else if (request.MemberEpoch != 0)
@@ -44,11 +44,12 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         foreach ((GroupCall call, ConsumerGroupHeartbeatRequest request) in waiting) Heartbeat(call, request);
     }
 
-    private static string? WhatIsWrong(ConsumerGroupHeartbeatRequest request) => request switch
+    private static string? Validate(ConsumerGroupHeartbeatRequest request) => request switch
     {
         { InstanceId: "" } => "InstanceId must not be empty.",
-        { MemberEpoch: < ConsumerMember.AwayEpoch } => "MemberEpoch must not be below -2.",
-        { MemberEpoch: ConsumerMember.AwayEpoch, InstanceId: null } => "Only a static member, with an InstanceId, can leave with epoch -2.",
+        { MemberEpoch: < ConsumerMember.StaticLeaveEpoch } => "MemberEpoch must not be below -2.",
+        { MemberEpoch: ConsumerMember.StaticLeaveEpoch, InstanceId: null } =>
+            "Only a static member, with an InstanceId, can leave with epoch -2.",
         { MemberEpoch: 0, RebalanceTimeoutMs: < 0 } => "A member that joins must send RebalanceTimeoutMs.",
         { MemberEpoch: 0, TopicPartitions: not { Count: 0 } } => "A member that joins must send an empty list of TopicPartitions.",
         { MemberEpoch: 0, SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
@@ -71,7 +72,7 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
         _waiting.Add((call, request));
     }
 
-    private string? WhatIsWrongWithExpression(ConsumerGroupHeartbeatRequest request)
+    private string? ValidateExpression(ConsumerGroupHeartbeatRequest request)
     {
         if (request.SubscribedTopicRegex is not { } text) return null;
         string? wrong = text == _lastCheck?.Expression ? _lastCheck.Refusal : TopicExpression.WhyTooLong(text);

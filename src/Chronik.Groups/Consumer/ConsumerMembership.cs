@@ -66,14 +66,15 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     protected override ConsumerStep NewStep() => new(Image, Table, Config.Consumer);
 
     /// <summary>The group must keep <see cref="ConsumerMember.IsAcknowledged"/>, because a client acknowledges only once.</summary>
-    protected override bool HasUnwrittenNews(ConsumerGroup before, ConsumerGroup after) => !ReferenceEquals(before.Members, after.Members);
+    protected override bool HasUnloggedChanges(ConsumerGroup before, ConsumerGroup after) =>
+        !ReferenceEquals(before.Members, after.Members);
 
-    protected override void Follow(ConsumerGroup before)
+    protected override void OnImageChanged(ConsumerGroup before)
     {
         _topics = null;
         _mayBeClassic = Downgrade.IsDue(Image);
         _expressions = NameList.From(Image.Members.Values.Select(member => member.Expression).OfType<string>());
-        base.Follow(before);
+        base.OnImageChanged(before);
     }
 
     protected override void Answering(GroupInput input)

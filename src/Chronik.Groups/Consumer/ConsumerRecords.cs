@@ -37,7 +37,7 @@ internal sealed class ConsumerRecords()
         foreach (string expression in before.Expressions.Keys)
             if (!after.Expressions.ContainsKey(expression))
                 yield return (key with { Item = expression }).Tombstone();
-        foreach ((string expression, FoundTopics found) in after.Expressions)
+        foreach ((string expression, ResolvedTopics found) in after.Expressions)
         {
             if (before.Expressions.GetValueOrDefault(expression) == found) continue;
             yield return (key with { Item = expression }).With(
@@ -68,7 +68,7 @@ internal sealed class ConsumerRecords()
 
             default:
                 ConsumerGroupRegularExpressionValue found = CoordinatorRecords.DecodeValue<ConsumerGroupRegularExpressionValue>(bytes);
-                FoundTopics topics = new(NameList.From(found.Topics), found.Timestamp);
+                ResolvedTopics topics = new(NameList.From(found.Topics), found.Timestamp);
                 return group with { Expressions = group.Expressions.SetItem(key.Item!, topics) };
         }
     }

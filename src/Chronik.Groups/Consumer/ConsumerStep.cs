@@ -8,19 +8,19 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     : ImageStep<ConsumerGroup, ConsumerMember>(before, table, timings)
 {
     private HashSet<PartitionId>? _owned; // Of all members.
-    private ClassicPart? _classic;
+    private ClassicSubgroup? _classic;
 
     protected override GroupAnswer? Admit(GroupInput input)
     {
         if (input.Heartbeat is { } heartbeat) return Admit(input, heartbeat);
         if (input.Request is LeaveGroupRequest leave) return Leave(leave, input.Call!.Version);
-        Heard.Add(input.MemberId);
+        SeenMembers.Add(input.MemberId);
         return null;
     }
 
     private GroupAnswer? Admit(GroupInput input, ConsumerGroupHeartbeatRequest heartbeat)
     {
-        if (input.Join is { } join && !ClassicPart.Accepts(Image, join))
+        if (input.Join is { } join && !ClassicSubgroup.Accepts(Image, join))
             return Refuse(input, KafkaError.InconsistentGroupProtocol, "The classic members have no assignor in common.");
         ConsumerMember? member = Image.Members.GetValueOrDefault(heartbeat.MemberId);
         if (heartbeat.InstanceId is { } instanceId)
@@ -63,7 +63,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
             MustRebalance = true;
         }
 
-        Heard.Add(member.Id);
+        SeenMembers.Add(member.Id);
         MustRebalance |= heartbeat.MemberEpoch == 0 && Limits.PlantedFault == GroupFault.RejoinAsNew;
         ConsumerMember updated = Update(member, input, heartbeat);
         MustRebalance |= !updated.Topics.Equals(member.Topics) || updated.Expression != member.Expression
@@ -99,8 +99,8 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
     private GroupAnswer Leave(GroupInput input, ConsumerMember? member, ConsumerGroupHeartbeatRequest heartbeat)
     {
         if (member is null) return RefuseUnknown(input);
-        if (heartbeat.MemberEpoch == ConsumerMember.AwayEpoch)
-            Image = Image.With(member with { Epoch = ConsumerMember.AwayEpoch, Revoked = PartitionSet.Empty });
+        if (heartbeat.MemberEpoch == ConsumerMember.StaticLeaveEpoch)
+            Image = Image.With(member with { Epoch = ConsumerMember.StaticLeaveEpoch, Revoked = PartitionSet.Empty });
         else Remove(member.Id);
         return new GroupAnswer(new ConsumerGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
     }
@@ -124,16 +124,16 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
 
     protected override void Note(GroupInput input)
     {
-        if (input.News is TopicSearch search) Learn(search);
+        if (input.Result is TopicSearch search) ApplySearch(search);
         else base.Note(input);
     }
 
-    private void Learn(TopicSearch search)
+    private void ApplySearch(TopicSearch search)
     {
         foreach ((string expression, NameList topics) in search.Results)
         {
             if (!IsUsed(expression) || Image.Expressions.GetValueOrDefault(expression)?.Topics.Equals(topics) == true) continue;
-            Image = Image with { Expressions = Image.Expressions.SetItem(expression, new FoundTopics(topics, Now)) };
+            Image = Image with { Expressions = Image.Expressions.SetItem(expression, new ResolvedTopics(topics, Now)) };
             MustRebalance = true;
         }
     }
@@ -176,11 +176,11 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (input.Heartbeat is not { } heartbeat)
             return new GroupAnswer(new HeartbeatResponse { ErrorCode = (short)Check((HeartbeatRequest)input.Request!) });
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out ConsumerMember? member)) return RefuseUnknown(input);
-        if (!Image.HasItsPart(member))
+        if (!Image.IsAtTarget(member))
             member = Reconcile(member, ConsumerMessages.OwnedBy(heartbeat), input.Join is null ? heartbeat.MemberEpoch : null);
         return new GroupAnswer(input.Join is null
             ? Accept(member, heartbeat)
-            : (_classic ??= new ClassicPart(Image)).Welcome(member, input.Call!.Version));
+            : (_classic ??= new ClassicSubgroup(Image)).JoinResponseOf(member, input.Call!.Version));
     }
 
     /// <summary>Answers the heartbeat of a classic member. Such a member must join again to give partitions back, or to get some.</summary>
@@ -190,7 +190,7 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
         if (error != KafkaError.None) return error;
         ConsumerMember member = Image.Members[heartbeat.MemberId];
         if (heartbeat.GenerationId != member.Epoch) return KafkaError.IllegalGeneration;
-        if (Image.HasItsPart(member)) return KafkaError.None;
+        if (Image.IsAtTarget(member)) return KafkaError.None;
 
         // From now on, the member has its rebalance timeout to give them back.
         if (!member.Assigned.IsSubsetOf(member.Target)) member = Reconcile(member, reported: null, usedEpoch: null);

@@ -31,9 +31,9 @@ internal abstract record GroupImage<TImage, TMember>
     public ITopicCatalogue? ComparedWith { get; init; }
 
     public virtual string StateName =>
-        Members.IsEmpty ? "Empty" : Epoch > AssignmentEpoch ? "Assigning" : Members.Values.All(HasItsPart) ? "Stable" : "Reconciling";
+        Members.IsEmpty ? "Empty" : Epoch > AssignmentEpoch ? "Assigning" : Members.Values.All(IsAtTarget) ? "Stable" : "Reconciling";
 
-    public bool HasItsPart(TMember member) => member.IsReconciled && member.Epoch == AssignmentEpoch;
+    public bool IsAtTarget(TMember member) => member.IsReconciled && member.Epoch == AssignmentEpoch;
 
     public virtual TImage With(TMember member) => (TImage)(this with { Members = Members.SetItem(member.Id, member) });
 

@@ -7,8 +7,8 @@ namespace Chronik.Groups;
 /// <param name="Call">Null for a timer.</param>
 /// <param name="Request">Null for a timer. Stays valid until it is answered.</param>
 /// <param name="TimerKey">Meaningless for a request.</param>
-/// <param name="News">Something that the group has asked for; null for a request and for a timer.</param>
-internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Request, GroupTimerKey TimerKey, object? News = null)
+/// <param name="Result">Something that the group has asked for; null for a request and for a timer.</param>
+internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Request, GroupTimerKey TimerKey, object? Result = null)
 {
     public GroupInput(GroupCall call, IRequestMessage request)
         : this(call, request, default)

@@ -10,7 +10,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
     protected GroupTable Table => table;
 
     /// <summary>Names an id that is empty; null if there is none.</summary>
-    protected static string? FindBlank(string groupId, string memberId, string? rackId) =>
+    protected static string? ValidateIds(string groupId, string memberId, string? rackId) =>
         string.IsNullOrWhiteSpace(groupId) ? "GroupId must not be empty."
         : string.IsNullOrWhiteSpace(memberId) ? "MemberId must not be empty."
         : rackId?.Trim() is "" ? "RackId must not be empty."
@@ -45,6 +45,6 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
         if (full != KafkaError.None) Refuse(call, request, full, refusal!, isLimit: true);
         else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));
         else Refuse(call, request, KafkaError.GroupIdNotFound, refusal ?? $"Group {group.Id} is a {group.Membership.TypeName} group.");
-        table.DropIfVestigial(group);
+        table.DropIfUnused(group);
     }
 }

@@ -43,7 +43,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
     public override bool IsEmpty => Image.Members.IsEmpty && !_isWriting;
 
-    public override bool IsVestigial => IsEmpty && Image.Epoch == 0 && Outdated.Count == 0;
+    public override bool IsUnused => IsEmpty && Image.Epoch == 0 && Outdated.Count == 0;
 
     public override bool Expires => true;
 
@@ -103,7 +103,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
 
         // A member's earlier request may give up partitions that the committed image would grant to this one.
         bool overtakes = input.MemberId.Length > 0 && _unanswered.Contains(input.MemberId);
-        if (!overtakes && Changes(Image, alone.Image).Count == 0 && !HasUnwrittenNews(Image, alone.Image))
+        if (!overtakes && Changes(Image, alone.Image).Count == 0 && !HasUnloggedChanges(Image, alone.Image))
         {
             Answer([input], alone.Answers, KafkaError.None);
             return;
@@ -116,7 +116,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     /// <summary>Takes over an image from the log. When the log has been read, call <see cref="Resume"/>.</summary>
     public void Load(TImage image) => Image = image;
 
-    public virtual void Resume() => Follow(GroupImage<TImage, TMember>.None);
+    public virtual void Resume() => OnImageChanged(GroupImage<TImage, TMember>.None);
 
     protected static IEnumerable<TopicPartition> PartitionsOf(OffsetCommitRequest request) =>
         request.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)));
@@ -130,10 +130,10 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
     protected abstract ImageStep<TImage, TMember> NewStep();
 
     /// <summary>True when an image has changes that are not in the log, and must not be dropped.</summary>
-    protected virtual bool HasUnwrittenNews(TImage before, TImage after) => false;
+    protected virtual bool HasUnloggedChanges(TImage before, TImage after) => false;
 
     /// <summary>Adapts timers and <see cref="Membership.Bytes"/> to <see cref="Image"/>, which has just changed.</summary>
-    protected virtual void Follow(TImage before)
+    protected virtual void OnImageChanged(TImage before)
     {
         long bytes = 0;
         foreach (TMember member in before.Members.Values)
@@ -205,13 +205,13 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
                 Outdated = [];
                 TImage before = Image;
                 Image = decision.Image;
-                Follow(before);
+                OnImageChanged(before);
             }
 
             Answer(inputs, decision.Answers, error);
             // A timer that was set again is not over: its member was heard of while the timer waited.
             List<GroupInput> next = _waiting.FindAll(
-                input => input.Call is not null || input.News is not null || !Table.Timers.Contains(input.TimerKey));
+                input => input.Call is not null || input.Result is not null || !Table.Timers.Contains(input.TimerKey));
             _waiting = [];
             if (next.Count > 0) Decide(next);
             else Settled();
@@ -225,7 +225,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             GroupInput input = inputs[i];
             if (input.Call is not { } call)
             {
-                if (error != KafkaError.None && input.News is null) Table.Timers.Set(input.TimerKey, Table.Now + RetryMs);
+                if (error != KafkaError.None && input.Result is null) Table.Timers.Set(input.TimerKey, Table.Now + RetryMs);
                 continue;
             }
 

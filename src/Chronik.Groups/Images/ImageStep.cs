@@ -14,7 +14,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// librdkafka takes the interval as the timeout of its next heartbeat, and after a timeout closes the connection, with the commits on
     /// it. So the shortest interval must hold a round trip and a write.
     /// </summary>
-    private const int SoonMs = 500;
+    private const int ShortIntervalMs = 500;
 
     private Dictionary<NameList, CataloguedTopic[]>? _existing;
 
@@ -30,7 +30,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     protected long Now => table.Now;
 
     /// <summary>The members that sent a request.</summary>
-    protected HashSet<string> Heard { get; } = [];
+    protected HashSet<string> SeenMembers { get; } = [];
 
     protected bool MustRebalance { get; set; }
 
@@ -66,7 +66,8 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     protected virtual void Note(GroupInput input)
     {
         if (!Image.Members.TryGetValue(input.TimerKey.MemberId, out TMember? member)) return;
-        if (input.TimerKey.Kind == GroupTimerKind.Session ? !Heard.Contains(member.Id) : member.Revocation is not null) Remove(member.Id);
+        bool isLate = input.TimerKey.Kind == GroupTimerKind.Session ? !SeenMembers.Contains(member.Id) : member.Revocation is not null;
+        if (isLate) Remove(member.Id);
     }
 
     /// <summary>Calls <see cref="RaiseEpoch"/> if members or topics may have changed.</summary>
@@ -96,7 +97,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     /// and the members of a group together at most 1,000 times a second.
     /// </summary>
     protected int HeartbeatIntervalMs(bool waits) => waits || Image.Epoch != Image.AssignmentEpoch
-        ? (int)Math.Min(timings.HeartbeatIntervalMs, Math.Max(Math.Max(SoonMs, Image.Members.Count), SinceAssignmentMs / 8))
+        ? (int)Math.Min(timings.HeartbeatIntervalMs, Math.Max(Math.Max(ShortIntervalMs, Image.Members.Count), SinceAssignmentMs / 8))
         : timings.HeartbeatIntervalMs;
 
     protected void Put(TMember member)

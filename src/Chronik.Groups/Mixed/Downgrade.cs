@@ -8,12 +8,12 @@ internal static class Downgrade
 {
     public static bool IsDue(ConsumerGroup group) =>
         !group.Members.IsEmpty && group.Epoch == group.AssignmentEpoch
-        && group.Members.Values.All(member => member.Classic is not null && group.HasItsPart(member));
+        && group.Members.Values.All(member => member.Classic is not null && group.IsAtTarget(member));
 
     public static void Run(ConsumerMembership consumers, GroupTable table)
     {
         ConsumerGroup image = consumers.Image;
-        ClassicPart part = new(image);
+        ClassicSubgroup part = new(image);
         ClassicMembership classic = consumers.Group.Become(new ClassicMembership(consumers.Group, table)
         {
             Generation = image.Epoch,

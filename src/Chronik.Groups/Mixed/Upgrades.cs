@@ -22,7 +22,8 @@ internal sealed class Upgrades(GroupTable table, Rebalances rebalances)
             return null;
         }
 
-        foreach (GroupMember member in classic.Members.Values) rebalances.Dismiss(classic, member, KafkaError.RebalanceInProgress);
+        foreach (GroupMember member in classic.Members.Values)
+            rebalances.FailWaitingRequests(classic, member, KafkaError.RebalanceInProgress);
         ConsumerMembership consumers = classic.Group.Become(new ConsumerMembership(classic.Group, table));
         consumers.Load(image);
         consumers.Resume();

@@ -9,13 +9,13 @@ internal sealed record ShareGroup : GroupImage<ShareGroup, ShareGroupMember>
     /// Partitions whose leaders have not confirmed yet that they deliver records. Those with epoch <see cref="FromStart"/> belong to a
     /// topic that the group read before: it must not miss their first records.
     /// </summary>
-    public PartitionSet Beginning { get; init; } = PartitionSet.Empty;
+    public PartitionSet Initializing { get; init; } = PartitionSet.Empty;
 
     /// <summary>Partitions whose leaders know the group. Only these are assigned.</summary>
-    public PartitionSet Begun { get; init; } = PartitionSet.Empty;
+    public PartitionSet Initialized { get; init; } = PartitionSet.Empty;
 
     /// <summary>All partitions whose leaders may have state of the group.</summary>
-    public PartitionSet Known => Begun.Union(Beginning);
+    public PartitionSet Known => Initialized.Union(Initializing);
 
     public override string StateName => Members.IsEmpty ? "Empty" : "Stable";
 }

@@ -55,7 +55,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             }
         }
 
-        membership.Administer(ShareOrderKind.Reset, places, answers =>
+        membership.SendAdminRequest(ShareOrderKind.Reset, places, answers =>
         {
             for (int i = 0; i < answers.Count; i++) answered[i].ErrorCode = (short)answers[i].Error;
             PartitionSet begun =
@@ -107,7 +107,9 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             return;
         }
 
-        PartitionSet begun = table.TryFind(asked.GroupId, out ShareMembership? membership) ? membership.Image.Begun : PartitionSet.Empty;
+        PartitionSet begun = table.TryFind(asked.GroupId, out ShareMembership? membership)
+            ? membership.Image.Initialized
+            : PartitionSet.Empty;
         IEnumerable<(string Name, IEnumerable<int> Partitions)> wanted = asked.Topics is { } named
             ? named.Select(topic => (topic.TopicName, topic.Partitions.AsEnumerable()))
             : begun.ByTopic()

@@ -20,12 +20,12 @@ internal sealed class ShareGroupRecords()
 
     protected override IEnumerable<CoordinatorRecord> OtherChanges(GroupRecordKey key, ShareGroup before, ShareGroup after)
     {
-        if (before.Beginning.Equals(after.Beginning) && before.Begun.Equals(after.Begun)) yield break;
-        PartitionSet fromStart = PartitionSet.From(after.Beginning.Where(one => one.Epoch == ShareGroup.FromStart));
+        if (before.Initializing.Equals(after.Initializing) && before.Initialized.Equals(after.Initialized)) yield break;
+        PartitionSet fromStart = PartitionSet.From(after.Initializing.Where(one => one.Epoch == ShareGroup.FromStart));
         yield return key.With(new ShareGroupStatePartitionMetadataValue
         {
-            InitializingTopics = Write(after.Beginning, after.ComparedWith),
-            InitializedTopics = Write(after.Begun.Union(fromStart), after.ComparedWith),
+            InitializingTopics = Write(after.Initializing, after.ComparedWith),
+            InitializedTopics = Write(after.Initialized.Union(fromStart), after.ComparedWith),
         });
     }
 
@@ -56,7 +56,7 @@ internal sealed class ShareGroupRecords()
                 PartitionSet initialized = PartitionSet.From(partitions.InitializedTopics.SelectMany(Read));
                 PartitionSet beginning = PartitionSet.From(partitions.InitializingTopics.SelectMany(Read)
                     .Select(one => new GrantedPartition(one, initialized.Contains(one) ? ShareGroup.FromStart : 0)));
-                return group with { Begun = initialized.Except(beginning), Beginning = beginning };
+                return group with { Initialized = initialized.Except(beginning), Initializing = beginning };
         }
     }
 

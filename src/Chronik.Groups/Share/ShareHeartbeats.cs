@@ -10,7 +10,7 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
 
     public void Heartbeat(GroupCall call, ShareGroupHeartbeatRequest request)
     {
-        if ((FindBlank(request.GroupId, request.MemberId, request.RackId) ?? WhatIsWrong(request)) is { } problem)
+        if ((ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request)) is { } problem)
             Refuse(call, request, KafkaError.InvalidRequest, problem);
         else Take(call, request, request.GroupId, request.MemberEpoch);
     }
@@ -23,7 +23,7 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
             ? Describe(membership, Table.Topics!)
             : new() { GroupId = groupId, ErrorCode = (short)error, ErrorMessage = message };
 
-    private static string? WhatIsWrong(ShareGroupHeartbeatRequest request) => request switch
+    private static string? Validate(ShareGroupHeartbeatRequest request) => request switch
     {
         { MemberEpoch: < LeavingEpoch } => "MemberEpoch must not be below -1.",
         { MemberEpoch: 0, SubscribedTopicNames: null or { Count: 0 } } => "A member that joins must send SubscribedTopicNames.",
@@ -54,7 +54,7 @@ internal sealed class ShareHeartbeats(GroupTable table) : ImageHeartbeats<ShareG
 
     protected override IImageMembership? MembershipOf(Group group, ShareGroupHeartbeatRequest request, ref string? refusal) =>
         group.Membership as ShareMembership
-        ?? (group.IsVestigial && request.MemberEpoch == 0 ? group.Become(new ShareMembership(group, Table)) : null);
+        ?? (group.IsUnused && request.MemberEpoch == 0 ? group.Become(new ShareMembership(group, Table)) : null);
 
     protected override long BytesNeeded(Membership membership, GroupCall call, ShareGroupHeartbeatRequest request)
     {

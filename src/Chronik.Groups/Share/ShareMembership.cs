@@ -8,20 +8,20 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     : ImageMembership<ShareGroup, ShareGroupMember>(group, table, ShareGroupRecords.Instance)
 {
     private PartitionSet _unconfirmed = PartitionSet.Empty; // Their leaders have answered only an earlier coordinator.
-    private bool _isAdministered; // Leaders carry out an administrator's order.
+    private bool _hasAdminRequest; // Leaders carry out an administrator's order.
 
     /// <summary>Why the group can take no member and no order of an administrator now; null when it can.</summary>
     public string? WhyBusy => Table.Topics is null ? GroupTable.TopicsAreUnknown
-        : _isAdministered ? "An administrator is changing the group."
+        : _hasAdminRequest ? "An administrator is changing the group."
         : null;
 
     public override string TypeName => "share";
 
-    public override bool IsVestigial => base.IsVestigial && Image.Known.Count == 0 && !_isAdministered;
+    public override bool IsUnused => base.IsUnused && Image.Known.Count == 0 && !_hasAdminRequest;
 
     /// <summary>The leaders of existing partitions remember the group until an administrator deletes it.</summary>
     public override bool Expires =>
-        !_isAdministered && Table.Topics is { } topics && !Image.Known.Any(one => topics.FindTopic(one.Id.Topic) is not null);
+        !_hasAdminRequest && Table.Topics is { } topics && !Image.Known.Any(one => topics.FindTopic(one.Id.Topic) is not null);
 
     public override bool IsSubscribedTo(string topic) => Image.Members.Values.Any(member => member.Topics.Contains(topic));
 
@@ -41,12 +41,12 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     }
 
     /// <summary>Passes an administrator's order to the leaders. No member joins meanwhile: it would lose what the leaders forget.</summary>
-    public void Administer(ShareOrderKind kind, IReadOnlyList<SharePlace> places, Action<IReadOnlyList<ShareAnswer>> answered)
+    public void SendAdminRequest(ShareOrderKind kind, IReadOnlyList<SharePlace> places, Action<IReadOnlyList<ShareAnswer>> answered)
     {
-        _isAdministered = true;
+        _hasAdminRequest = true;
         Table.Shares.Send(Id, kind, places, answers =>
         {
-            _isAdministered = false;
+            _hasAdminRequest = false;
             answered(answers);
         });
     }
@@ -54,7 +54,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     /// <summary>Makes the leaders of partitions forget the group.</summary>
     /// <param name="ended">Gets an error for each partition, in the order of the set.</param>
     public void End(PartitionSet partitions, Action<IReadOnlyList<KafkaError>> ended) =>
-        Administer(ShareOrderKind.Delete, [.. partitions.Select(one => new SharePlace(one.Id))], answers =>
+        SendAdminRequest(ShareOrderKind.Delete, [.. partitions.Select(one => new SharePlace(one.Id))], answers =>
             ended([.. answers.Select(answer => answer.Error == KafkaError.UnknownTopicOrPartition ? KafkaError.None : answer.Error)]));
 
     public override void Unload()
@@ -71,7 +71,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     {
         base.Resume();
         if (Image.Members.IsEmpty) return;
-        _unconfirmed = Image.Begun;
+        _unconfirmed = Image.Initialized;
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }
 
@@ -89,10 +89,10 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     /// <summary>Asks the leaders of new partitions to deliver records. Repeated until all have answered.</summary>
     private void Begin()
     {
-        PartitionSet asked = Image.Beginning.Union(_unconfirmed.Intersect(Image.Begun));
+        PartitionSet asked = Image.Initializing.Union(_unconfirmed.Intersect(Image.Initialized));
         if (asked.Count == 0) return;
         Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + (10 * RetryMs)); // The leaders may never answer.
-        if (_isAdministered) return;
+        if (_hasAdminRequest) return;
         GroupConfig config = Table.ConfigOf(Id);
         long since = config.ShareOffsetReset switch
         {
@@ -104,11 +104,11 @@ internal sealed class ShareMembership(Group group, GroupTable table)
             [.. asked.Select(one => new SharePlace(one.Id, SinceMs: one.Epoch == ShareGroup.FromStart ? SharePlace.Earliest : since))];
         Table.Shares.Send(Id, ShareOrderKind.Begin, places, answers =>
         {
-            if (Group.Membership != this || Group.IsDead || _isAdministered) return;
+            if (Group.Membership != this || Group.IsDead || _hasAdminRequest) return;
             PartitionSet begun = PartitionSet.From(asked.Where((_, i) => answers[i].Error == KafkaError.None).Select(one => one.Id));
             if (begun.Count < asked.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
             _unconfirmed = _unconfirmed.Except(begun);
-            if (begun.Intersect(Image.Beginning) is { Count: > 0 } news) Note(news, PartitionSet.Empty);
+            if (begun.Intersect(Image.Initializing) is { Count: > 0 } initialized) Note(initialized, PartitionSet.Empty);
         });
     }
 
@@ -116,9 +116,9 @@ internal sealed class ShareMembership(Group group, GroupTable table)
 
     protected override ShareStep NewStep() => new(Image, Table, Config.Share);
 
-    protected override void Follow(ShareGroup before)
+    protected override void OnImageChanged(ShareGroup before)
     {
-        base.Follow(before);
-        if (!Image.Beginning.IsSubsetOf(before.Beginning)) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
+        base.OnImageChanged(before);
+        if (!Image.Initializing.IsSubsetOf(before.Initializing)) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now);
     }
 }

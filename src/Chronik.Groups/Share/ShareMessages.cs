@@ -3,7 +3,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>Partitions of which leaders have begun or ended to deliver records to a share group.</summary>
-internal sealed record SharesChanged(PartitionSet Begun, PartitionSet Ended);
+internal sealed record SharesChanged(PartitionSet Initialized, PartitionSet Ended);
 
 /// <summary>Sets of partitions in the form of ShareGroupHeartbeat and ShareGroupDescribe.</summary>
 internal static class ShareMessages

@@ -7,7 +7,7 @@ namespace Chronik.Groups;
 internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTimings timings)
     : ImageStep<ShareGroup, ShareGroupMember>(before, table, timings)
 {
-    protected override bool IsIdle => base.IsIdle || Before.Begun.Count == 0;
+    protected override bool IsIdle => base.IsIdle || Before.Initialized.Count == 0;
 
     protected override GroupAnswer? Admit(GroupInput input)
     {
@@ -23,7 +23,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         if (heartbeat.MemberEpoch > 0 && heartbeat.MemberEpoch != member!.Epoch && heartbeat.MemberEpoch != member.PreviousEpoch)
             return RefuseEpoch(input, member, heartbeat.MemberEpoch);
         if (member is null && RefuseIfFull(input) is { } full) return full;
-        Heard.Add(heartbeat.MemberId);
+        SeenMembers.Add(heartbeat.MemberId);
         MustRebalance |= member is null;
         member ??= new ShareGroupMember { Id = heartbeat.MemberId };
         List<string>? names = heartbeat.SubscribedTopicNames;
@@ -41,7 +41,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
 
     protected override void Note(GroupInput input)
     {
-        if (input.News is SharesChanged change) Note(change);
+        if (input.Result is SharesChanged change) Note(change);
         else base.Note(input);
     }
 
@@ -49,8 +49,8 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     {
         Image = Image with
         {
-            Begun = Image.Begun.Union(change.Begun).Except(change.Ended),
-            Beginning = Image.Beginning.Except(change.Begun).Except(change.Ended),
+            Initialized = Image.Initialized.Union(change.Initialized).Except(change.Ended),
+            Initializing = Image.Initializing.Except(change.Initialized).Except(change.Ended),
         };
         MustRebalance |= !Image.Members.IsEmpty;
     }
@@ -72,7 +72,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         PartitionSet known = PartitionSet.From(Image.Known.Where(one => Topics.FindTopic(one.Id.Topic) is not null));
         HashSet<TopicId> read = [.. known.Select(one => one.Id.Topic)];
         bool beginsAgain = Before.Members.IsEmpty && !Image.Members.IsEmpty;
-        List<GrantedPartition> beginning = [.. Image.Beginning.Where(one => known.Contains(one.Id))];
+        List<GrantedPartition> beginning = [.. Image.Initializing.Where(one => known.Contains(one.Id))];
         foreach (CataloguedTopic topic in subscribed)
         {
             for (int i = 0; i < topic.PartitionCount; i++)
@@ -80,20 +80,22 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
                 PartitionId partition = new(topic.Id, i);
                 bool isKnown = known.Contains(partition);
                 if (!isKnown) beginning.Add(new GrantedPartition(partition, read.Contains(topic.Id) ? ShareGroup.FromStart : 0));
-                else if (beginsAgain && Image.Begun.Contains(partition)) beginning.Add(new GrantedPartition(partition));
+                else if (beginsAgain && Image.Initialized.Contains(partition)) beginning.Add(new GrantedPartition(partition));
             }
         }
 
         PartitionSet all = PartitionSet.From(beginning);
-        PartitionSet begun = PartitionSet.From(Image.Begun.Where(one => known.Contains(one.Id))).Except(all);
-        if (!all.Equals(Image.Beginning) || !begun.Equals(Image.Begun)) Image = Image with { Beginning = all, Begun = begun };
+        PartitionSet begun = PartitionSet.From(Image.Initialized.Where(one => known.Contains(one.Id))).Except(all);
+        if (!all.Equals(Image.Initializing) || !begun.Equals(Image.Initialized))
+            Image = Image with { Initializing = all, Initialized = begun };
     }
 
     protected override void Assign()
     {
         ShareGroupMember[] members = [.. Image.Members.Values];
         PartitionSet[] targets = SimpleAssignor.Assign(
-            [.. members.Select(member => new Subscriber(member.Id, null, Existing(member.Topics), member.Target))], Image.Begun.Contains);
+            [.. members.Select(member => new Subscriber(member.Id, null, Existing(member.Topics), member.Target))],
+            Image.Initialized.Contains);
         for (int i = 0; i < members.Length; i++) Put(members[i] with { Target = targets[i] });
     }
 
@@ -102,15 +104,15 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
     {
         ShareGroupHeartbeatRequest heartbeat = (ShareGroupHeartbeatRequest)input.Request!;
         if (!Image.Members.TryGetValue(heartbeat.MemberId, out ShareGroupMember? member)) return RefuseUnknown(input);
-        bool isNews = heartbeat.MemberEpoch != Image.AssignmentEpoch;
-        if (!Image.HasItsPart(member))
+        bool hasNewAssignment = heartbeat.MemberEpoch != Image.AssignmentEpoch;
+        if (!Image.IsAtTarget(member))
             member = Advance(member, member with { PreviousEpoch = member.Epoch, Epoch = Image.AssignmentEpoch }, heartbeat.MemberEpoch);
         return new GroupAnswer(new ShareGroupHeartbeatResponse
         {
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
-            HeartbeatIntervalMs = HeartbeatIntervalMs(waits: Image.Beginning.Count > 0),
-            Assignment = isNews ? ShareMessages.AssignmentOf(member.Target) : null,
+            HeartbeatIntervalMs = HeartbeatIntervalMs(waits: Image.Initializing.Count > 0),
+            Assignment = hasNewAssignment ? ShareMessages.AssignmentOf(member.Target) : null,
         });
     }
 }

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Chronik.Groups;
 
 /// <summary>A member as the assignor sees it.</summary>
-/// <param name="Before">Its last target.</param>
-internal readonly record struct StreamsWorker(string ProcessId, TaskSets Before);
+/// <param name="PreviousTarget">Its last target.</param>
+internal readonly record struct StreamsWorker(string ProcessId, TaskSets PreviousTarget);
 
 /// <summary>
 /// Gives each task to the member that had it, as long as no member gets more than its share; then to a member with a copy of its state; and
@@ -33,8 +33,8 @@ internal sealed class StickyTaskAssignor
                 processes.Add(workers[i].ProcessId, process = new StreamsProcess());
             process.Workers.Add(i);
             _processOf[i] = process;
-            foreach (StreamsTask task in workers[i].Before.Active) _lastOwner[task] = i;
-            foreach (StreamsTask task in workers[i].Before.Standby)
+            foreach (StreamsTask task in workers[i].PreviousTarget.Active) _lastOwner[task] = i;
+            foreach (StreamsTask task in workers[i].PreviousTarget.Standby)
             {
                 if (!_lastStandbys.TryGetValue(task, out List<int>? standbys)) _lastStandbys.Add(task, standbys = []);
                 standbys.Add(i);

@@ -19,7 +19,7 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     public int EndpointsEpoch { get; init; }
 
     /// <summary>The member that wants all others to stop, too; null for none. Not in the log.</summary>
-    public string? StoppedBy { get; init; }
+    public string? ShutdownRequester { get; init; }
 
     public override string StateName =>
         Members.IsEmpty || TopicsHash != 0 ? base.StateName : Plan is { Problem: null } ? "Assigning" : "NotReady";

@@ -13,14 +13,14 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
 
     public void Heartbeat(GroupCall call, StreamsGroupHeartbeatRequest request)
     {
-        if ((FindBlank(request.GroupId, request.MemberId, request.RackId) ?? WhatIsWrong(request)) is { } problem)
+        if ((ValidateIds(request.GroupId, request.MemberId, request.RackId) ?? Validate(request)) is { } problem)
             Refuse(call, request, KafkaError.InvalidRequest, problem);
-        else if (request.Topology is { } topology && WhatIsWrong(topology) is { } wrong)
+        else if (request.Topology is { } topology && Validate(topology) is { } wrong)
             Refuse(call, request, KafkaError.StreamsInvalidTopology, wrong);
         else Take(call, request, request.GroupId, request.MemberEpoch);
     }
 
-    private static string? WhatIsWrong(StreamsGroupHeartbeatRequest request) => request switch
+    private static string? Validate(StreamsGroupHeartbeatRequest request) => request switch
     {
         { InstanceId: not null } => "Static members are not supported in streams groups.",
         { MemberEpoch: < LeaveEpoch } => "MemberEpoch must not be below -1.",
@@ -37,7 +37,7 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
         _ => null,
     };
 
-    private static string? WhatIsWrong(StreamsGroupHeartbeatRequest.GroupTopology topology)
+    private static string? Validate(StreamsGroupHeartbeatRequest.GroupTopology topology)
     {
         if (topology.Subtopologies.Count > SubtopologiesMax)
             return $"The topology has {topology.Subtopologies.Count} subtopologies, at most {SubtopologiesMax} are allowed.";

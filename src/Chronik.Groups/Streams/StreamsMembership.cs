@@ -33,12 +33,12 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     protected override StreamsStep NewStep() => new(Image, Table, Config);
 
     /// <summary>The group must keep <see cref="StreamsMember.MustAcknowledge"/>, because a client acknowledges only once.</summary>
-    protected override bool HasUnwrittenNews(StreamsGroup before, StreamsGroup after) =>
-        before.StoppedBy != after.StoppedBy || !ReferenceEquals(before.Members, after.Members);
+    protected override bool HasUnloggedChanges(StreamsGroup before, StreamsGroup after) =>
+        before.ShutdownRequester != after.ShutdownRequester || !ReferenceEquals(before.Members, after.Members);
 
-    protected override void Follow(StreamsGroup before)
+    protected override void OnImageChanged(StreamsGroup before)
     {
-        base.Follow(before);
+        base.OnImageChanged(before);
         if (!ReferenceEquals(before.Topology, Image.Topology)) Charge(BytesOf(Image.Topology) - BytesOf(before.Topology));
     }
 

@@ -22,7 +22,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             if (heartbeat.MemberEpoch < 0)
             {
                 Remove(member.Id);
-                if (heartbeat.ShutdownApplication) Image = Image with { StoppedBy = member.Id };
+                if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = member.Id };
                 return new GroupAnswer(new StreamsGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
             }
 
@@ -33,10 +33,10 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         if (heartbeat.Topology is { } topology && TakeTopology(topology) is { } refusal)
             return Refuse(input, KafkaError.InvalidRequest, refusal);
         if (Image.Members.IsEmpty)
-            Image = Image with { DelayedUntilMs = Now + config.StreamsInitialRebalanceDelayMs, StoppedBy = null };
-        if (heartbeat.ShutdownApplication) Image = Image with { StoppedBy = heartbeat.MemberId };
+            Image = Image with { DelayedUntilMs = Now + config.StreamsInitialRebalanceDelayMs, ShutdownRequester = null };
+        if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = heartbeat.MemberId };
         MustRebalance |= member is null || (heartbeat.MemberEpoch == 0 && heartbeat.ProcessId != member.ProcessId);
-        Heard.Add(heartbeat.MemberId);
+        SeenMembers.Add(heartbeat.MemberId);
         Put(Update(member ?? new StreamsMember { Id = heartbeat.MemberId }, input.Call!.Origin, heartbeat));
         return null;
     }
@@ -107,7 +107,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         TaskReconciliation? reconciliation = null;
         foreach (GroupInput input in admitted)
         {
-            if (!Image.Members.TryGetValue(input.MemberId, out StreamsMember? member) || Image.HasItsPart(member)) continue;
+            if (!Image.Members.TryGetValue(input.MemberId, out StreamsMember? member) || Image.IsAtTarget(member)) continue;
             reconciliation ??= new TaskReconciliation(Image.Members.Values, Limits.PlantedFault);
             StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
             Advance(member, reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat)), heartbeat.MemberEpoch);
@@ -153,8 +153,8 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         if (Image.Topology is { } topology && member.TopologyEpoch < topology.Epoch)
             yield return Status(StreamsStatus.StaleTopology, $"The group's topology has epoch {topology.Epoch}.");
         if (Image.Plan is { Problem: { } problem, Detail: var detail }) yield return Status(problem, detail);
-        if (Image.StoppedBy is { } stopper)
-            yield return Status(StreamsStatus.ShutdownApplication, $"Member {stopper} stops the application.");
+        if (Image.ShutdownRequester is { } requester)
+            yield return Status(StreamsStatus.ShutdownApplication, $"Member {requester} stops the application.");
         if (IsDelayed) yield return Status(StreamsStatus.AssignmentDelayed, "The first assignment waits for more members.");
 
         static StreamsGroupHeartbeatResponse.GroupStatus Status(StreamsStatus code, string detail) =>

@@ -8,7 +8,7 @@ internal sealed class ConsumerClient(GroupRig rig, string id, string? instance =
 {
     public const short Version = 1;
 
-    private bool _hasNews; // The coordinator does not know yet what the client owns.
+    private bool _mustAcknowledge; // The coordinator does not know yet what the client owns.
 
     public string Id { get; } = id;
 
@@ -41,7 +41,7 @@ internal sealed class ConsumerClient(GroupRig rig, string id, string? instance =
     {
         Epoch = 0;
         Owned = [];
-        _hasNews = false;
+        _mustAcknowledge = false;
     }
 
     public ConsumerGroupHeartbeatRequest Joining()
@@ -66,7 +66,7 @@ internal sealed class ConsumerClient(GroupRig rig, string id, string? instance =
             request.SubscribedTopicRegex = Expression;
         }
 
-        if (_hasNews || isFull) request.TopicPartitions = Partitions(Owned);
+        if (_mustAcknowledge || isFull) request.TopicPartitions = Partitions(Owned);
         return request;
     }
 
@@ -80,11 +80,11 @@ internal sealed class ConsumerClient(GroupRig rig, string id, string? instance =
         }
 
         Epoch = response.MemberEpoch;
-        _hasNews = false;
+        _mustAcknowledge = false;
         if (response.Assignment is null) return KafkaError.None;
         SortedSet<string> assigned =
             [.. response.Assignment.TopicPartitions.SelectMany(topic => topic.Partitions.Select(number => Name(topic.TopicId, number)))];
-        _hasNews = !assigned.SetEquals(Owned);
+        _mustAcknowledge = !assigned.SetEquals(Owned);
         Owned = assigned;
         return KafkaError.None;
     }

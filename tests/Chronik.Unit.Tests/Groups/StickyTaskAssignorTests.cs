@@ -18,7 +18,7 @@ public sealed class StickyTaskAssignorTests
             Check(workers, parts, standbys, first);
 
             // A worker leaves or joins.
-            List<StreamsWorker> next = [.. workers.Select((worker, i) => worker with { Before = first[i] })];
+            List<StreamsWorker> next = [.. workers.Select((worker, i) => worker with { PreviousTarget = first[i] })];
             if (random.Next(2) == 0 && next.Count > 1) next.RemoveAt(random.Next(next.Count));
             else next.Add(new StreamsWorker("new", TaskSets.None));
             Check(next, parts, standbys, StickyTaskAssignor.Assign(next, parts, standbys));
@@ -30,7 +30,8 @@ public sealed class StickyTaskAssignorTests
     {
         StreamsWorker[] workers = [new("a", TaskSets.None), new("b", TaskSets.None), new("c", TaskSets.None)];
         TaskSets[] first = StickyTaskAssignor.Assign(workers, Stateful, standbys: 1);
-        TaskSets[] again = StickyTaskAssignor.Assign([.. workers.Select((worker, i) => worker with { Before = first[i] })], Stateful, 1);
+        TaskSets[] again =
+            StickyTaskAssignor.Assign([.. workers.Select((worker, i) => worker with { PreviousTarget = first[i] })], Stateful, 1);
         Assert.Equal(first, again);
         Assert.All(first, tasks => Assert.Equal((2, 2), (tasks.Active.Count, tasks.Standby.Count)));
     }

@@ -6,7 +6,7 @@ namespace Chronik.Groups.Tests;
 /// <summary>A thread of a Kafka Streams application (KIP-1071) that gives back what it must, at once.</summary>
 internal sealed class StreamsClient(GroupRig rig, string id, string process)
 {
-    private bool _hasNews; // The coordinator does not know yet what the client has.
+    private bool _mustAcknowledge; // The coordinator does not know yet what the client has.
 
     public int Epoch { get; private set; }
 
@@ -48,17 +48,18 @@ internal sealed class StreamsClient(GroupRig rig, string id, string process)
         StreamsGroupHeartbeatRequest request = Epoch == 0
             ? JoinOf(id, process, Topology)
             : new() { GroupId = GroupRig.GroupName, MemberId = id, MemberEpoch = Epoch };
-        if (_hasNews && Epoch > 0) (request.ActiveTasks, request.StandbyTasks, request.WarmupTasks) = (Tasks(Active), Tasks(Standby), []);
+        if (_mustAcknowledge && Epoch > 0)
+            (request.ActiveTasks, request.StandbyTasks, request.WarmupTasks) = (Tasks(Active), Tasks(Standby), []);
 
         Adds(request);
         Last = rig.Get<StreamsGroupHeartbeatResponse>(request, 0);
         if (Last.ErrorCode != 0) return (KafkaError)Last.ErrorCode;
         Epoch = Last.MemberEpoch;
-        _hasNews = false;
+        _mustAcknowledge = false;
         if (Last.ActiveTasks is null) return KafkaError.None;
         SortedSet<string> active = Names(Last.ActiveTasks);
         SortedSet<string> standby = Names(Last.StandbyTasks!);
-        _hasNews = !active.SetEquals(Active) || !standby.SetEquals(Standby);
+        _mustAcknowledge = !active.SetEquals(Active) || !standby.SetEquals(Standby);
         (Active, Standby) = (active, standby);
         return KafkaError.None;
     }

@@ -4,7 +4,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Transactions;
 
 /// <summary>Handles InitProducerId: a producer takes over a transactional id, and the previous producer is fenced.</summary>
-internal sealed class ProducerTakeovers(TransactionTable table, ProducerIds producerIds, TransactionEnds ends)
+internal sealed class ProducerInitialization(TransactionTable table, ProducerIds producerIds, TransactionEnds ends)
 {
     public void Initialize(Transaction transaction, TransactionCall call, InitProducerIdRequest request)
     {

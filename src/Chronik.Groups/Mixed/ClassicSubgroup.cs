@@ -7,10 +7,10 @@ namespace Chronik.Groups;
 /// leave it to their leader to notice new partitions, and that matters once the group is classic.
 /// </summary>
 /// <remarks>The leader and the protocol change only with the group's epoch. So each member knows them when it has that epoch.</remarks>
-internal sealed class ClassicPart
+internal sealed class ClassicSubgroup
 {
     /// <param name="group">Has at least one classic member.</param>
-    public ClassicPart(ConsumerGroup group)
+    public ClassicSubgroup(ConsumerGroup group)
     {
         Members = [.. group.Members.Values.Where(member => member.Classic is not null)];
 
@@ -40,7 +40,7 @@ internal sealed class ClassicPart
     }
 
     /// <summary>The answer to the JoinGroup of a member.</summary>
-    public JoinGroupResponse Welcome(ConsumerMember member, short version)
+    public JoinGroupResponse JoinResponseOf(ConsumerMember member, short version)
     {
         bool leads = member.Id == Leader.Id;
         return new JoinGroupResponse

@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Groups;
 
 /// <summary>Orders to the leaders of partitions, and what follows their answers.</summary>
-internal sealed class ShareOrders(GroupTable table)
+internal sealed class ShareLeaderRequests(GroupTable table)
 {
     private readonly Dictionary<long, Action<IReadOnlyList<ShareAnswer>>> _waiting = [];
     private long _last;

@@ -4,7 +4,7 @@ namespace Chronik.Groups;
 
 /// <summary>A topic, its subscribers, and the owner of each partition, while <see cref="UniformAssignor"/> works.</summary>
 /// <remarks>Members are numbers: their places in the list of all members. The array of loads has the partitions of each.</remarks>
-internal sealed class SharedTopic : IComparable<SharedTopic>
+internal sealed class TopicOwnership : IComparable<TopicOwnership>
 {
     private const int Free = -1;
 
@@ -12,7 +12,7 @@ internal sealed class SharedTopic : IComparable<SharedTopic>
     private readonly List<int> _subscribers = [];
     private readonly int[] _owners;
 
-    private SharedTopic(CataloguedTopic topic)
+    private TopicOwnership(CataloguedTopic topic)
     {
         _topic = topic;
         _owners = new int[topic.PartitionCount];
@@ -22,19 +22,19 @@ internal sealed class SharedTopic : IComparable<SharedTopic>
     /// <summary>The topics of all members. Partitions stay with the members that had them, and still subscribe to the topic.</summary>
     /// <param name="members">The members.</param>
     /// <param name="load">Gets the number of partitions that each member keeps.</param>
-    public static List<SharedTopic> Of(IReadOnlyList<Subscriber> members, int[] load)
+    public static List<TopicOwnership> Of(IReadOnlyList<Subscriber> members, int[] load)
     {
-        Dictionary<TopicId, SharedTopic> topics = [];
+        Dictionary<TopicId, TopicOwnership> topics = [];
         for (int member = 0; member < members.Count; member++)
         {
             foreach (CataloguedTopic topic in members[member].Topics)
             {
-                if (!topics.TryGetValue(topic.Id, out SharedTopic? shared)) topics.Add(topic.Id, shared = new SharedTopic(topic));
+                if (!topics.TryGetValue(topic.Id, out TopicOwnership? shared)) topics.Add(topic.Id, shared = new TopicOwnership(topic));
                 shared._subscribers.Add(member);
             }
 
             foreach (GrantedPartition had in members[member].Target)
-                if (topics.TryGetValue(had.Id.Topic, out SharedTopic? shared) && shared.Keep(member, had.Id.Partition))
+                if (topics.TryGetValue(had.Id.Topic, out TopicOwnership? shared) && shared.Keep(member, had.Id.Partition))
                     load[member]++;
         }
 
@@ -42,7 +42,7 @@ internal sealed class SharedTopic : IComparable<SharedTopic>
     }
 
     /// <summary>More partitions for each subscriber first, then fewer subscribers, then the lower id.</summary>
-    public int CompareTo(SharedTopic? other)
+    public int CompareTo(TopicOwnership? other)
     {
         long mine = (long)_owners.Length * other!._subscribers.Count;
         long others = (long)other._owners.Length * _subscribers.Count;
