@@ -5,8 +5,8 @@ namespace Chronik.Metadata;
 
 public static class MetadataVoters
 {
-    private const int Few = 3;
-    private const int Many = 5; // For a cluster that was created by 5 or more nodes.
+    private const int DefaultVoters = 3;
+    private const int LargeClusterVoters = 5; // For a cluster that was created by 5 or more nodes.
 
     /// <summary>Returns the next voters. Keeps the current ones, and their order, unless a change is needed.</summary>
     /// <param name="voters">The current voters, at least one.</param>
@@ -35,7 +35,7 @@ public static class MetadataVoters
         if (chosen.Count == 0) chosen = irreplaceable; // Keep leaving voters until another broker can replace them.
         if (chosen.Count == 0) return voters;
         int live = image.Brokers.Values.Count(broker => broker.IsLive);
-        int size = Math.Min(formedOf >= Many ? Many : Few, live % 2 == 0 ? live - 1 : live);
+        int size = Math.Min(formedOf >= LargeClusterVoters ? LargeClusterVoters : DefaultVoters, live % 2 == 0 ? live - 1 : live);
         int added = Math.Min(size - chosen.Count, spare.Count);
         if ((chosen.Count + added) % 2 == 0) added--; // An even number of voters tolerates no more failures than one voter fewer.
         for (int i = 0; i < added; i++) chosen.Add(Take(null));

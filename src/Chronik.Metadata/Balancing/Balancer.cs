@@ -124,18 +124,18 @@ public static class Balancer
 
     public static BalancerPlan Plan(MetadataImage image, BalancerInput input)
     {
-        BalancerBoard board = new(image, input);
-        BalancerSteps steps = new(board);
+        BalancerModel model = new(image, input);
+        BalancerSteps steps = new(model);
         while (steps.Evacuate(onlyDead: false) || steps.SpreadRacks() || steps.SpreadReplicas())
         {
         }
 
         steps.LeaveDraining();
-        while (steps.BringHome() || steps.SpreadLeaders())
+        while (steps.MoveLeaderToDataCenter() || steps.SpreadLeaders())
         {
         }
 
-        return new BalancerPlan(board.Moves(), board.Stuck());
+        return new BalancerPlan(model.Moves(), model.Stuck());
     }
 
     /// <summary>
@@ -147,24 +147,24 @@ public static class Balancer
     public static IReadOnlyList<BalancerMove> Next(
         MetadataImage image, BalancerInput input, BalancerScope scope, int moves, int leaders)
     {
-        BalancerBoard board = new(image, input) { StepsOnce = true };
-        BalancerSteps steps = new(board);
+        BalancerModel model = new(image, input) { MovesEachOnce = true };
+        BalancerSteps steps = new(model);
         bool more = true;
-        while (more && board.Changed < moves)
+        while (more && model.Changed < moves)
         {
             more = steps.Evacuate(onlyDead: true)
                 || (scope >= BalancerScope.Draining && steps.Evacuate(onlyDead: false))
                 || (scope == BalancerScope.All && (steps.SpreadRacks() || steps.SpreadReplicas()));
         }
 
-        if (board.Changed > 0 || moves == 0 || board.IsMoving || scope == BalancerScope.Dead) return board.Moves();
+        if (model.Changed > 0 || moves == 0 || model.IsMoving || scope == BalancerScope.Dead) return model.Moves();
         steps.LeaveDraining();
-        board.StepsOnce = false;
-        while (scope == BalancerScope.All && board.Changed < leaders && (steps.BringHome() || steps.SpreadLeaders()))
+        model.MovesEachOnce = false;
+        while (scope == BalancerScope.All && model.Changed < leaders && (steps.MoveLeaderToDataCenter() || steps.SpreadLeaders()))
         {
         }
 
-        return board.Moves();
+        return model.Moves();
     }
 
     /// <summary>

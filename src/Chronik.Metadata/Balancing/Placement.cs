@@ -12,14 +12,14 @@ namespace Chronik.Metadata;
 internal static class Placement
 {
     /// <summary>Places partitions. The caller makes sure that enough brokers do not drain. The same image gives the same result.</summary>
-    /// <param name="home">The topic's leader data centre; empty for any.</param>
+    /// <param name="leaderCenter">The topic's leader data centre; empty for any.</param>
     public static ImmutableArray<PartitionImage> Choose(
-        MetadataImage image, int count, int factor, string home, Func<BrokerImage, bool> isAway)
+        MetadataImage image, int count, int factor, string leaderCenter, Func<BrokerImage, bool> isAway)
     {
         Candidate[] nodes =
         [
             .. image.Brokers.Values.Where(broker => !broker.IsDraining).OrderBy(broker => broker.Id.Value).Select(broker => new Candidate(
-                broker, isAway(broker), broker.DataCenter != home, image.ReplicaCounts.GetValueOrDefault(broker.Id),
+                broker, isAway(broker), broker.DataCenter != leaderCenter, image.ReplicaCounts.GetValueOrDefault(broker.Id),
                 image.PreferredCounts.GetValueOrDefault(broker.Id))),
         ];
         Invariant.Require(factor >= 1 && factor <= nodes.Length);
@@ -36,7 +36,8 @@ internal static class Placement
             {
                 Candidate best = nodes.Where(node => !chosen.Contains(node))
                     .MinBy(node => (
-                        node.IsAway, centers.GetValueOrDefault(node.DataCenter), node.IsAbroad, racks.GetValueOrDefault(node.Rack),
+                        node.IsAway, centers.GetValueOrDefault(node.DataCenter), node.IsOutsideLeaderCenter,
+                        racks.GetValueOrDefault(node.Rack),
                         node.Replicas, node.Id.Value))!;
                 chosen.Add(best);
                 centers[best.DataCenter] = centers.GetValueOrDefault(best.DataCenter) + 1;
@@ -45,9 +46,9 @@ internal static class Placement
 
             foreach (Candidate node in chosen) node.Replicas++;
             chosen.Sort((a, b) => a.Id.Value.CompareTo(b.Id.Value));
-            int leader = chosen.IndexOf(chosen.MinBy(node => (node.IsAway, node.IsAbroad, node.Preferred, node.Id.Value))!);
+            int leader = chosen.IndexOf(chosen.MinBy(node => (node.IsAway, node.IsOutsideLeaderCenter, node.Preferred, node.Id.Value))!);
             chosen[leader].Preferred++;
-            NodeId[] others = [.. InTurn(chosen, leader, i).OrderBy(node => node.IsAbroad).Select(node => node.Id)];
+            NodeId[] others = [.. InTurn(chosen, leader, i).OrderBy(node => node.IsOutsideLeaderCenter).Select(node => node.Id)];
             partitions.Add(On(image, [chosen[leader].Id, .. others]));
         }
 
@@ -75,7 +76,7 @@ internal static class Placement
             yield return chosen[(leader + 1 + ((partition / chosen.Count + i) % others)) % chosen.Count];
     }
 
-    private sealed class Candidate(BrokerImage broker, bool isAway, bool isAbroad, int replicas, int preferred)
+    private sealed class Candidate(BrokerImage broker, bool isAway, bool isOutsideLeaderCenter, int replicas, int preferred)
     {
         public NodeId Id { get; } = broker.Id;
 
@@ -86,7 +87,7 @@ internal static class Placement
         public bool IsAway { get; } = isAway;
 
         /// <summary>True if the broker is not in the topic's leader data centre; true for all if the topic has none.</summary>
-        public bool IsAbroad { get; } = isAbroad;
+        public bool IsOutsideLeaderCenter { get; } = isOutsideLeaderCenter;
 
         public int Replicas { get; set; } = replicas;
 

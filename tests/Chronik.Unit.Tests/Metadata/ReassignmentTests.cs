@@ -241,16 +241,16 @@ public sealed class ReassignmentTests
         Granted(_world.Register(7));
         _world.Fence(7);
         Granted(Unregister(7));
-        MetadataImage anew = MetadataImage.Empty;
+        MetadataImage fresh = MetadataImage.Empty;
         foreach (MetadataRecord record in _world.Image.ToRecords())
-            anew = anew.Apply(MetadataRecordCodec.Read(MetadataRecordCodec.ToBytes(record)));
-        PartitionImage partition = anew.Topics["t"].Partitions[0];
+            fresh = fresh.Apply(MetadataRecordCodec.Read(MetadataRecordCodec.ToBytes(record)));
+        PartitionImage partition = fresh.Topics["t"].Partitions[0];
         Assert.Equal<NodeId>(Partition.Replicas, partition.Replicas);
         Assert.Equal<NodeId>(Partition.Adding, partition.Adding);
         Assert.Equal<NodeId>(Partition.Removing, partition.Removing);
         Assert.Equal<Guid>(Partition.Directories, partition.Directories);
-        Assert.Equal(_world.Image.Unregistered, anew.Unregistered);
-        Assert.Equal(_world.Image.ReplicaCounts.Where(count => count.Value > 0), anew.ReplicaCounts.Where(count => count.Value > 0));
+        Assert.Equal(_world.Image.Unregistered, fresh.Unregistered);
+        Assert.Equal(_world.Image.ReplicaCounts.Where(count => count.Value > 0), fresh.ReplicaCounts.Where(count => count.Value > 0));
     }
 
     [Fact]

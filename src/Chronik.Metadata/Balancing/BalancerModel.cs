@@ -7,13 +7,13 @@ namespace Chronik.Metadata;
 /// The cluster's placement while the balancer plans. Brokers, racks and topics are array positions, and totals stay up to date.
 /// </summary>
 /// <remarks>Partitions that are already moving count at their target, and do not move again.</remarks>
-internal sealed class BalancerBoard
+internal sealed class BalancerModel
 {
     private const int TolerancePart = 20; // Ignore differences below 1/20 of the average.
 
     private readonly string[] _topics;
 
-    public BalancerBoard(MetadataImage image, BalancerInput input)
+    public BalancerModel(MetadataImage image, BalancerInput input)
     {
         NodeId[] ids =
         [
@@ -37,17 +37,17 @@ internal sealed class BalancerBoard
         CanLead = [.. ids.Select(_ => new int[ids.Length])];
         for (int topic = 0; topic < topics.Length; topic++)
         {
-            int home = Array.IndexOf(centers, input.LeaderDataCenter(topics[topic]));
+            int leaderCenter = Array.IndexOf(centers, input.LeaderDataCenter(topics[topic]));
             for (int i = 0; i < topics[topic].Partitions.Length; i++)
             {
-                PartitionImage partition = topics[topic].Partitions[i];
-                int[] replicas = [.. partition.Target.Select(replica => at[replica])];
+                PartitionImage current = topics[topic].Partitions[i];
+                int[] replicas = [.. current.Target.Select(replica => at[replica])];
                 bool hasMajority = 2 * replicas.Count(replica => !Brokers[replica].IsDead) > replicas.Length;
-                BalancerSeat seat = new(topic, i, replicas, partition.IsMoving, hasMajority) { Home = home };
-                IsMoving |= seat.IsMoving;
-                Seats.Add(seat);
-                foreach (int broker in replicas) Enter(seat, broker);
-                SetLeader(seat, +1);
+                BalancerPartition partition = new(topic, i, replicas, current.IsMoving, hasMajority) { LeaderCenter = leaderCenter };
+                IsMoving |= partition.IsMoving;
+                Partitions.Add(partition);
+                foreach (int broker in replicas) Enter(partition, broker);
+                SetLeader(partition, +1);
             }
         }
 
@@ -57,7 +57,7 @@ internal sealed class BalancerBoard
 
     public BalancerBroker[] Brokers { get; }
 
-    public List<BalancerSeat> Seats { get; } = [];
+    public List<BalancerPartition> Partitions { get; } = [];
 
     /// <summary>Number of replicas by topic and broker.</summary>
     public int[][] TopicReplicas { get; }
@@ -74,7 +74,7 @@ internal sealed class BalancerBoard
     public int ReplicasMax { get; }
 
     /// <summary>True if each partition may move only once, because the moves start at once.</summary>
-    public bool StepsOnce { get; set; }
+    public bool MovesEachOnce { get; set; }
 
     /// <summary>True if any partition was already moving.</summary>
     public bool IsMoving { get; }
@@ -85,57 +85,60 @@ internal sealed class BalancerBoard
     /// <summary>Returns the changed placements in the order of topics and partitions.</summary>
     public IReadOnlyList<BalancerMove> Moves() =>
     [
-        .. Seats.Where(seat => seat.Reason is not null && !seat.Replicas.AsSpan().SequenceEqual(seat.Before)).Select(seat =>
-            new BalancerMove(_topics[seat.Topic], seat.Partition, Ids(seat.Before), Ids(HomeFirst(seat)), seat.Reason!)),
+        .. Partitions
+            .Where(partition => partition.Reason is not null && !partition.Replicas.AsSpan().SequenceEqual(partition.Before))
+            .Select(partition => new BalancerMove(
+                _topics[partition.Topic], partition.Index, Ids(partition.Before), Ids(LeaderCenterFirst(partition)), partition.Reason!)),
     ];
 
     /// <summary>Returns the replicas that are still on draining brokers.</summary>
     public IReadOnlyList<StuckReplica> Stuck() =>
     [
-        .. Seats.Where(seat => !seat.IsMoving).SelectMany(seat => seat.Replicas.Where(broker => Brokers[broker].IsDraining).Select(
-            broker => new StuckReplica(_topics[seat.Topic], seat.Partition, Brokers[broker].Id, seat.Replicas.Length))),
+        .. Partitions.Where(partition => !partition.IsMoving).SelectMany(partition => partition.Replicas
+            .Where(broker => Brokers[broker].IsDraining)
+            .Select(broker => new StuckReplica(_topics[partition.Topic], partition.Index, Brokers[broker].Id, partition.Replicas.Length))),
     ];
 
-    public bool IsFree(BalancerSeat seat) => !seat.IsFixed && !(StepsOnce && seat.Reason is not null);
+    public bool IsFree(BalancerPartition partition) => !partition.IsFixed && !(MovesEachOnce && partition.Reason is not null);
 
-    public void Replace(BalancerSeat seat, int from, int to, string reason)
+    public void Replace(BalancerPartition partition, int from, int to, string reason)
     {
-        SetLeader(seat, -1);
-        seat.Replicas[Array.IndexOf(seat.Replicas, from)] = to;
-        Brokers[from].Seats.Remove(seat);
-        TopicReplicas[seat.Topic][from]--;
-        Enter(seat, to);
-        SetLeader(seat, +1);
-        Note(seat, reason);
+        SetLeader(partition, -1);
+        partition.Replicas[Array.IndexOf(partition.Replicas, from)] = to;
+        Brokers[from].Partitions.Remove(partition);
+        TopicReplicas[partition.Topic][from]--;
+        Enter(partition, to);
+        SetLeader(partition, +1);
+        Note(partition, reason);
     }
 
-    public void Prefer(BalancerSeat seat, int broker, string reason)
+    public void Prefer(BalancerPartition partition, int broker, string reason)
     {
-        SetLeader(seat, -1);
-        int at = Array.IndexOf(seat.Replicas, broker);
-        Array.Copy(seat.Replicas, 0, seat.Replicas, 1, at);
-        seat.Replicas[0] = broker;
-        SetLeader(seat, +1);
-        Note(seat, reason);
+        SetLeader(partition, -1);
+        int at = Array.IndexOf(partition.Replicas, broker);
+        Array.Copy(partition.Replicas, 0, partition.Replicas, 1, at);
+        partition.Replicas[0] = broker;
+        SetLeader(partition, +1);
+        Note(partition, reason);
     }
 
     /// <summary>Whether a broker may become the preferred leader. A leader in the topic's leader data centre must not leave it.</summary>
-    public bool MayTakeOver(BalancerSeat seat, int broker) =>
-        Brokers[seat.Replicas[0]].Center != seat.Home || Brokers[broker].Center == seat.Home;
+    public bool MayTakeOver(BalancerPartition partition, int broker) =>
+        Brokers[partition.Replicas[0]].Center != partition.LeaderCenter || Brokers[broker].Center == partition.LeaderCenter;
 
     /// <summary>
     /// How badly a partition's replicas are spread. In order of weight: pairs in the same data centre, replicas outside the topic's leader
     /// data centre, and pairs in the same rack.
     /// </summary>
-    public long Crowding(BalancerSeat seat, int from = -1, int to = -1)
+    public long SpreadPenalty(BalancerPartition partition, int from = -1, int to = -1)
     {
         const int next = 20; // Bits per count, enough for all pairs of 1,000 replicas.
         long crowding = 0;
-        for (int i = 0; i < seat.Replicas.Length; i++)
+        for (int i = 0; i < partition.Replicas.Length; i++)
         {
             BalancerBroker one = At(i);
-            if (seat.Home >= 0 && one.Center != seat.Home) crowding += 1L << next;
-            for (int j = i + 1; j < seat.Replicas.Length; j++)
+            if (partition.LeaderCenter >= 0 && one.Center != partition.LeaderCenter) crowding += 1L << next;
+            for (int j = i + 1; j < partition.Replicas.Length; j++)
             {
                 BalancerBroker other = At(j);
                 if (one.Center == other.Center) crowding += 1L << (2 * next);
@@ -145,36 +148,36 @@ internal sealed class BalancerBoard
 
         return crowding;
 
-        BalancerBroker At(int i) => Brokers[seat.Replicas[i] == from ? to : seat.Replicas[i]];
+        BalancerBroker At(int i) => Brokers[partition.Replicas[i] == from ? to : partition.Replicas[i]];
     }
 
     public static int Tolerance(int total, int brokers) => Math.Max(1, total / Math.Max(1, brokers) / TolerancePart);
 
     /// <summary>After the preferred leader, lists replicas in the topic's leader data centre first: they should lead next.</summary>
-    private int[] HomeFirst(BalancerSeat seat) =>
-        [seat.Replicas[0], .. seat.Replicas.Skip(1).OrderBy(replica => Brokers[replica].Center != seat.Home)];
+    private int[] LeaderCenterFirst(BalancerPartition partition) =>
+        [partition.Replicas[0], .. partition.Replicas.Skip(1).OrderBy(replica => Brokers[replica].Center != partition.LeaderCenter)];
 
     private ImmutableArray<NodeId> Ids(int[] brokers) => [.. brokers.Select(broker => Brokers[broker].Id)];
 
-    private void Note(BalancerSeat seat, string reason)
+    private void Note(BalancerPartition partition, string reason)
     {
-        if (seat.Reason is null) Changed++;
-        seat.Reason ??= reason;
+        if (partition.Reason is null) Changed++;
+        partition.Reason ??= reason;
     }
 
-    private void Enter(BalancerSeat seat, int broker)
+    private void Enter(BalancerPartition partition, int broker)
     {
-        Brokers[broker].Seats.Add(seat);
-        TopicReplicas[seat.Topic][broker]++;
+        Brokers[broker].Partitions.Add(partition);
+        TopicReplicas[partition.Topic][broker]++;
     }
 
-    private void SetLeader(BalancerSeat seat, int by)
+    private void SetLeader(BalancerPartition partition, int by)
     {
-        int leader = seat.Replicas[0];
+        int leader = partition.Replicas[0];
         Brokers[leader].Leaders += by;
-        TopicLeaders[seat.Topic][leader] += by;
-        if (seat.IsFixed) return;
-        foreach (int broker in seat.Replicas)
-            if (broker != leader && MayTakeOver(seat, broker)) CanLead[leader][broker] += by;
+        TopicLeaders[partition.Topic][leader] += by;
+        if (partition.IsFixed) return;
+        foreach (int broker in partition.Replicas)
+            if (broker != leader && MayTakeOver(partition, broker)) CanLead[leader][broker] += by;
     }
 }

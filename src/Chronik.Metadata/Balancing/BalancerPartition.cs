@@ -2,11 +2,11 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-internal sealed class BalancerSeat(int topic, int partition, int[] replicas, bool isMoving, bool hasMajority)
+internal sealed class BalancerPartition(int topic, int index, int[] replicas, bool isMoving, bool hasMajority)
 {
     public int Topic { get; } = topic;
 
-    public int Partition { get; } = partition;
+    public int Index { get; } = index;
 
     public int[] Before { get; } = [.. replicas];
 
@@ -15,7 +15,7 @@ internal sealed class BalancerSeat(int topic, int partition, int[] replicas, boo
     public bool IsMoving { get; } = isMoving;
 
     /// <summary>The data centre that should have the leader; -1 for any.</summary>
-    public required int Home { get; init; }
+    public required int LeaderCenter { get; init; }
 
     /// <summary>
     /// True if the partition must not move: it is already moving, or too few of its replicas are live to agree to a move.
@@ -45,7 +45,7 @@ internal sealed class BalancerBroker(int at, NodeId id, int rack, int center)
     /// <summary>True if the broker may get replicas, and give some to others.</summary>
     public bool IsOpen => !IsDraining && !IsDead;
 
-    public HashSet<BalancerSeat> Seats { get; } = [];
+    public HashSet<BalancerPartition> Partitions { get; } = [];
 
     public int Leaders { get; set; }
 }
