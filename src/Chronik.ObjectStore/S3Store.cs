@@ -14,23 +14,23 @@ internal sealed class S3Store : IObjectStore
     private const int MostDeletedAtOnce = 1000;
 
     /// <summary>For one request and its answer, without retries. An object has 16 MiB, or more if its batches are larger.</summary>
-    private static readonly TimeSpan UsualDeadline = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
     private readonly string _bucket;
     private readonly string _prefix;
-    private readonly TimeSpan _deadline;
+    private readonly TimeSpan _timeout;
     private readonly AmazonS3Client _client;
 
-    public S3Store(string bucket, string prefix, Uri? endpoint, TimeSpan? deadline = null)
+    public S3Store(string bucket, string prefix, Uri? endpoint, TimeSpan? timeout = null)
     {
-        _deadline = deadline ?? UsualDeadline;
+        _timeout = timeout ?? DefaultTimeout;
         _bucket = bucket;
         _prefix = prefix;
         Name = $"{endpoint?.ToString() ?? "s3://"}{bucket}/{prefix}";
         AmazonS3Config config = new()
         {
-            Timeout = _deadline,
-            HttpClientFactory = new WholeAnswers.Factory(_deadline),
+            Timeout = _timeout,
+            HttpClientFactory = new BufferingHandler.Factory(_timeout),
             MaxErrorRetry = 2,
             RetryMode = RequestRetryMode.Standard,
             // Servers other than Amazon's may only know the checksum of the request itself.
@@ -143,7 +143,7 @@ internal sealed class S3Store : IObjectStore
             {
                 Call(() => _client.DeleteObjectsAsync(request, cancellation).GetAwaiter().GetResult());
             }
-            catch (ObjectStoreException refused) when (RefusesMany(refused))
+            catch (ObjectStoreException refused) when (RefusesBatchDelete(refused))
             {
                 foreach (string key in some)
                     Call(() => _client.DeleteObjectAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult());
@@ -170,7 +170,7 @@ internal sealed class S3Store : IObjectStore
         }
         catch (TimeoutException late)
         {
-            throw new ObjectStoreException($"{Name} did not answer within {_deadline.TotalSeconds:0.#} s", late) { IsTransient = true };
+            throw new ObjectStoreException($"{Name} did not answer within {_timeout.TotalSeconds:0.#} s", late) { IsTransient = true };
         }
         catch (AmazonClientException failure)
         {
@@ -188,7 +188,7 @@ internal sealed class S3Store : IObjectStore
     private static HttpStatusCode? StatusOf(ObjectStoreException refused) => (refused.InnerException as AmazonS3Exception)?.StatusCode;
 
     /// <summary>Some servers refuse this request: they do not know it, or want a Content-MD5, which the SDK does not send.</summary>
-    private static bool RefusesMany(ObjectStoreException refused) =>
+    private static bool RefusesBatchDelete(ObjectStoreException refused) =>
         !refused.IsTransient && refused.InnerException is AmazonS3Exception and not DeleteObjectsException;
 
     private static bool IsTransient(AmazonS3Exception refused) =>

@@ -51,7 +51,7 @@ public sealed class NodeStorage : IDisposable
             _groups[group.Id] = new GroupFiles { Stored = group.Stored?.WithoutState(), Referenced = group.ReferencedFiles() };
         }
 
-        foreach (PartitionId group in DataDirectory.Logs(disk, options.DataDirectory)) FilesOf(group).HasFolder = true;
+        foreach (PartitionId partitionId in DataDirectory.Logs(disk, options.DataDirectory)) FilesOf(partitionId).HasFolder = true;
         _latch.Failed += failure => Failed?.Invoke(failure);
         Wal.Writer.ShortageChanged += shortage => ShortageChanged?.Invoke(shortage);
         Wal.Writer.CheckpointWanted += group => CheckpointWanted?.Invoke(group);
@@ -316,7 +316,7 @@ public sealed class NodeStorage : IDisposable
         _lock.Dispose();
     }
 
-    private void Remove(PartitionId group, GroupFiles files, bool isRepeated)
+    private void Remove(PartitionId partitionId, GroupFiles files, bool isRepeated)
     {
         lock (files)
         {
@@ -324,10 +324,10 @@ public sealed class NodeStorage : IDisposable
             files.Log = null;
         }
 
-        DataDirectory.RemoveGroup(_disk, _options.DataDirectory, group, isRepeated);
-        _groups.TryRemove(group, out _);
-        Wal.Forget(group);
+        DataDirectory.RemoveGroup(_disk, _options.DataDirectory, partitionId, isRepeated);
+        _groups.TryRemove(partitionId, out _);
+        Wal.Forget(partitionId);
     }
 
-    private GroupFiles FilesOf(PartitionId group) => _groups.GetOrAdd(group, static _ => new GroupFiles());
+    private GroupFiles FilesOf(PartitionId partitionId) => _groups.GetOrAdd(partitionId, static _ => new GroupFiles());
 }

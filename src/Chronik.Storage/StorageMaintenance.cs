@@ -19,7 +19,7 @@ internal sealed class StorageMaintenance(
     private List<CarryOver> _carryOvers = [];
     private bool _isWanted;
     private bool _stopping;
-    private bool _isPutOff; // Work waits for space or file handles.
+    private bool _isDeferred; // Work waits for space or file handles.
 
     /// <summary>Thread-safe.</summary>
     public void Add(CheckpointJob job)
@@ -88,7 +88,7 @@ internal sealed class StorageMaintenance(
         {
             lock (_lock)
             {
-                while (!_isWanted && !_stopping && Monitor.Wait(_lock, _isPutOff ? ShortagePause : Timeout.InfiniteTimeSpan))
+                while (!_isWanted && !_stopping && Monitor.Wait(_lock, _isDeferred ? ShortagePause : Timeout.InfiniteTimeSpan))
                 {
                 }
 
@@ -114,15 +114,15 @@ internal sealed class StorageMaintenance(
             (checkpoints, _checkpoints) = (_checkpoints, []);
             (deletions, _deletions) = (_deletions, []);
             (carryOvers, _carryOvers) = (_carryOvers, []);
-            _isPutOff = false;
+            _isDeferred = false;
         }
 
         // Skip checkpoints of partitions that are being deleted. On a full disk they may not fit before the deletion.
-        List<CheckpointJob> moot = deletions.Count == 0
+        List<CheckpointJob> obsolete = deletions.Count == 0
             ? []
             : checkpoints.FindAll(checkpoint => deletions.Exists(deletion => deletion.Group == checkpoint.Stored.Group));
-        foreach (CheckpointJob job in moot) checkpoints.Remove(job);
-        End(moot, null);
+        foreach (CheckpointJob job in obsolete) checkpoints.Remove(job);
+        End(obsolete, null);
         if (TryDo(() => deletions.ForEach(deletion => deletion.RemoveFiles()), out Exception? failure))
             deletions.ForEach(deletion => deletion.Done?.Invoke(failure));
         else
@@ -141,7 +141,7 @@ internal sealed class StorageMaintenance(
         bool filled = isDone && failure is null && Fill();
         lock (_lock)
         {
-            return !_isPutOff && (filled || checkpoints.Count > 0 || deletions.Count > 0 || carryOvers.Count > 0);
+            return !_isDeferred && (filled || checkpoints.Count > 0 || deletions.Count > 0 || carryOvers.Count > 0);
         }
     }
 
@@ -159,8 +159,8 @@ internal sealed class StorageMaintenance(
             ballast.Release();
             lock (_lock)
             {
-                _isPutOff = !_stopping;
-                if (_isPutOff) return false;
+                _isDeferred = !_stopping;
+                if (_isDeferred) return false;
             }
 
             failure = shortage;
@@ -262,13 +262,13 @@ internal sealed record CheckpointJob(StoredCheckpoint Stored, LogCapture? Captur
 /// <summary>
 /// Reads a partition's entries on the maintenance thread. The WAL's thread writes them, and then the maintenance thread releases old files.
 /// </summary>
-internal sealed class CarryOver(Wal wal, StorageMaintenance maintenance, PartitionId group, Action<Exception?>? done) : IWalCompletion
+internal sealed class CarryOver(Wal wal, StorageMaintenance maintenance, PartitionId partitionId, Action<Exception?>? done) : IWalCompletion
 {
     public void Begin()
     {
         try
         {
-            wal.CarryOver(group, this);
+            wal.CarryOver(partitionId, this);
         }
         catch (StorageException refusal)
         {
@@ -287,11 +287,11 @@ internal sealed class CarryOver(Wal wal, StorageMaintenance maintenance, Partiti
 /// <param name="remove">Deletes the files. Its argument is true if an earlier attempt was interrupted.</param>
 /// <param name="done">Called with null after the deletion, or with the reason of a failure.</param>
 internal sealed class GroupDeletion(
-    StorageMaintenance maintenance, PartitionId group, Action<bool> remove, Action<Exception?>? done) : IWalCompletion
+    StorageMaintenance maintenance, PartitionId partitionId, Action<bool> remove, Action<Exception?>? done) : IWalCompletion
 {
     private bool _isRepeated;
 
-    public PartitionId Group => group;
+    public PartitionId Group => partitionId;
 
     public Action<Exception?>? Done => done;
 

@@ -35,7 +35,7 @@ public static class CleanableLog
         // Tombstones alone justify a pass only when all of them have expired. Before that, a pass for other records removes them.
         CleaningState state = log.Cleaning;
         bool areOld = log.Compaction.HasTombstones && state.RetainedTombstonesFrom(terms.NowMs, terms.DeleteRetentionMs) >= state.CleanedTo;
-        KafkaOffset tombstonesTo = state.TombstonesThatMayGo(terms with { TombstonesTo = log.Compaction.TombstonesMayGoNowTo });
+        KafkaOffset tombstonesTo = state.RemovableTombstonesTo(terms with { TombstonesTo = log.Compaction.TombstonesMayGoNowTo });
         return new CleaningNeed(clean, dirty, oldestMs) { HasTombstones = areOld && tombstonesTo > state.TombstonesTo };
     }
 

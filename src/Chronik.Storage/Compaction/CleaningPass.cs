@@ -24,7 +24,7 @@ public sealed class CleaningPass : IDisposable
     private readonly KafkaOffset _tombstonesTo; // The pass removes tombstones and markers below this offset.
     private KeyMap? _keys;
     private bool _hasTombstones;
-    private bool _isSpoiled; // A segment could not be read completely, so the pass has no result.
+    private bool _isAborted; // A segment could not be read completely, so the pass has no result.
     private KafkaOffset _end; // The end of the segments that may be cleaned.
     private KafkaOffset _mappedTo;
 
@@ -34,7 +34,7 @@ public sealed class CleaningPass : IDisposable
         _disk = disk;
         _pool = pool;
         _terms = terms;
-        _tombstonesTo = log.Cleaning.TombstonesThatMayGo(terms);
+        _tombstonesTo = log.Cleaning.RemovableTombstonesTo(terms);
     }
 
     public long BytesRead { get; private set; }
@@ -70,7 +70,7 @@ public sealed class CleaningPass : IDisposable
             if (Rewrite(segments, ref at) is { } rewritten) yield return rewritten;
         }
 
-        if (_isSpoiled) yield break;
+        if (_isAborted) yield break;
         Result = new CleaningResult(_mappedTo, _terms.NowMs, _terms.DeleteRetentionMs)
         {
             Log = _log,
@@ -129,17 +129,17 @@ public sealed class CleaningPass : IDisposable
             {
                 Segment segment = segments[at++];
                 before += segment.Bytes;
-                _isSpoiled |= !TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
+                _isAborted |= !TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
                 {
                     Rewrite(batch, writer);
                     return true;
                 });
             }
-            while (!_isSpoiled && at < segments.Length && FitsBehind(writer, segments, at));
+            while (!_isAborted && at < segments.Length && FitsBehind(writer, segments, at));
 
             bool isSame = at == first + 1 && !writer.HasChanged;
-            if (!_isSpoiled && !isSame) writer.Finish();
-            if (_isSpoiled || isSame)
+            if (!_isAborted && !isSame) writer.Finish();
+            if (_isAborted || isSame)
             {
                 _log.Compaction.Discard(writer.Segment);
                 return null;
@@ -229,15 +229,15 @@ public sealed class CleaningPass : IDisposable
             bool isAll = from.Value <= segment.BaseOffset;
             long position = isAll ? 0 : segment.PositionOf(from.Value, end);
             using IDiskFile file = _disk.Open(segment.LogPath, DiskOpen.Read);
-            int unpaid = 0;
+            int unthrottledBytes = 0;
             KafkaOffset first = isAll ? new KafkaOffset(segment.BaseOffset) : KafkaOffset.Unknown;
             segment.Walk(file, position, first, end, PieceBytes, _pool, (in batch) =>
             {
-                unpaid += (int)batch.Size;
-                if (unpaid >= PieceBytes) Pay(ref unpaid);
+                unthrottledBytes += (int)batch.Size;
+                if (unthrottledBytes >= PieceBytes) Throttle(ref unthrottledBytes);
                 return wantsMore(batch);
             });
-            Pay(ref unpaid);
+            Throttle(ref unthrottledBytes);
             file.DropCache();
             return true;
         }
@@ -251,7 +251,7 @@ public sealed class CleaningPass : IDisposable
         }
     }
 
-    private void Pay(ref int bytes)
+    private void Throttle(ref int bytes)
     {
         BytesRead += bytes;
         _terms.Pace?.Invoke(bytes);

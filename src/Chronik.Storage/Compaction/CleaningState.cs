@@ -30,7 +30,7 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
     }
 
     /// <summary>The pass removes tombstones below this offset.</summary>
-    internal KafkaOffset TombstonesThatMayGo(CleaningTerms terms)
+    internal KafkaOffset RemovableTombstonesTo(CleaningTerms terms)
     {
         KafkaOffset retainedFrom = RetainedTombstonesFrom(terms.NowMs, terms.DeleteRetentionMs);
         KafkaOffset to = terms.TombstonesTo < CleanedTo ? terms.TombstonesTo : CleanedTo;

@@ -8,7 +8,7 @@ public sealed class LogCompaction
     private readonly PartitionLog _log;
     private readonly IDisk _disk;
     private readonly FailureLatch _latch;
-    private readonly Lock _filing = new(); // Held while creating or deleting files that no checkpoint lists.
+    private readonly Lock _filesLock = new(); // Held while creating or deleting files that no checkpoint lists.
     private volatile CleaningState _state = CleaningState.None;
     private volatile bool _hasTombstones; // The last pass kept some that a later one may remove.
     private long _durablyCleanedTo;
@@ -114,7 +114,7 @@ public sealed class LogCompaction
     /// <exception cref="ObjectDisposedException">The log is closed, and its files may be deleted.</exception>
     internal Segment CreateRewritten(Segment first)
     {
-        lock (_filing)
+        lock (_filesLock)
         {
             ObjectDisposedException.ThrowIf(_closed, _log);
             return Segment.Create(_disk, _log.Directory, first.BaseOffset, first.CreatedMs, NextNumber());
@@ -129,7 +129,7 @@ public sealed class LogCompaction
     /// <summary>Deletes a new segment that is not needed. Thread-safe.</summary>
     internal void Discard(Segment rewritten)
     {
-        lock (_filing)
+        lock (_filesLock)
         {
             if (!_closed) rewritten.Unlink();
         }
@@ -140,6 +140,6 @@ public sealed class LogCompaction
     /// <summary>Creates and deletes no more files, because the log's folder may be gone.</summary>
     internal void Close()
     {
-        lock (_filing) _closed = true;
+        lock (_filesLock) _closed = true;
     }
 }

@@ -40,7 +40,7 @@ internal static class CheckpointFile
     private const int VersionWithLogEnd = 2; // Adds the end of the log after the header. Written only if it differs from the next offset.
     private const int VersionWithCleaning = 3; // Adds the cleaning state after that. Written only for compacted logs.
 
-    public static string PathOf(string directory, PartitionId group) => Path.Combine(directory, group + Suffix);
+    public static string PathOf(string directory, PartitionId partitionId) => Path.Combine(directory, partitionId + Suffix);
 
     /// <summary>Writes and syncs the file under its temporary name. The caller renames it and syncs the directory.</summary>
     public static void WriteTemporary(IDisk disk, string directory, StoredCheckpoint stored)
@@ -120,8 +120,8 @@ internal static class CheckpointFile
         {
             LogEndOffset = new KafkaOffset(logEnd),
         };
-        PartitionId group = new(new TopicId(header.Topic), header.Partition);
-        return new StoredCheckpoint(group, checkpoint, new WalPosition(header.WalGeneration, header.WalPosition), segments)
+        PartitionId partitionId = new(new TopicId(header.Topic), header.Partition);
+        return new StoredCheckpoint(partitionId, checkpoint, new WalPosition(header.WalGeneration, header.WalPosition), segments)
         {
             Cleaning = cleaning,
         };

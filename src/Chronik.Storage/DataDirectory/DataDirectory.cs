@@ -24,7 +24,7 @@ internal static class DataDirectory
         foreach (string above in changed) disk.SyncDirectory(above);
     }
 
-    public static string LogOf(string directory, PartitionId group) => Path.Combine(directory, LogsName, group.ToString());
+    public static string LogOf(string directory, PartitionId partitionId) => Path.Combine(directory, LogsName, partitionId.ToString());
 
     /// <summary>The partitions whose logs have a folder.</summary>
     public static IEnumerable<PartitionId> Logs(IDisk disk, string directory)
@@ -74,8 +74,8 @@ internal static class DataDirectory
             foreach (PartitionId deleted in recovery.Deleted)
             {
                 // A crash interrupted the deletion, unless the partition was created again since.
-                bool isNew = recovery.Found.TryGetValue(deleted, out RecoveringGroup? anew)
-                    && (anew.Stored is not null || anew.ReferencedFiles().Count > 0);
+                bool isNew = recovery.Found.TryGetValue(deleted, out RecoveringGroup? fresh)
+                    && (fresh.Stored is not null || fresh.ReferencedFiles().Count > 0);
                 if (!isNew) RemoveGroup(disk, directory, deleted);
             }
 
@@ -102,20 +102,20 @@ internal static class DataDirectory
     /// </summary>
     public static NodeIdentity SetAside(IDisk disk, string directory, NodeIdentity identity)
     {
-        NodeIdentity anew = identity with { DirectoryId = Guid.NewGuid() };
-        IdentityFile.Write(disk, directory, anew); // First: the old id must never stand beside half of the old files.
+        NodeIdentity fresh = identity with { DirectoryId = Guid.NewGuid() };
+        IdentityFile.Write(disk, directory, fresh); // First: the old id must never stand beside half of the old files.
         foreach (string folder in (string[])[Path.Combine(directory, CheckpointsName), Path.Combine(directory, WalName)])
         {
             foreach (DiskEntry entry in disk.List(folder))
             {
                 if (entry.Name.Contains(DamagedInfix, StringComparison.Ordinal)) continue;
-                disk.Rename(Path.Combine(folder, entry.Name), Path.Combine(folder, $"{entry.Name}{DamagedInfix}{anew.DirectoryId:N}"));
+                disk.Rename(Path.Combine(folder, entry.Name), Path.Combine(folder, $"{entry.Name}{DamagedInfix}{fresh.DirectoryId:N}"));
             }
 
             disk.SyncDirectory(folder);
         }
 
-        return anew;
+        return fresh;
     }
 
     public static Dictionary<PartitionId, StoredCheckpoint> ReadCheckpoints(IDisk disk, string directory)
@@ -134,15 +134,15 @@ internal static class DataDirectory
     }
 
     /// <param name="isRepeated">True if an earlier attempt may have deleted files without syncing the folders.</param>
-    public static void RemoveGroup(IDisk disk, string directory, PartitionId group, bool isRepeated = false)
+    public static void RemoveGroup(IDisk disk, string directory, PartitionId partitionId, bool isRepeated = false)
     {
         string checkpoints = Path.Combine(directory, CheckpointsName);
-        string checkpoint = CheckpointFile.PathOf(checkpoints, group);
+        string checkpoint = CheckpointFile.PathOf(checkpoints, partitionId);
         bool hasCheckpoint = disk.FileExists(checkpoint);
         if (hasCheckpoint) disk.Delete(checkpoint);
         if (hasCheckpoint || isRepeated) disk.SyncDirectory(checkpoints);
 
-        string log = LogOf(directory, group);
+        string log = LogOf(directory, partitionId);
         bool hasLog = disk.DirectoryExists(log);
         if (hasLog)
         {

@@ -6,7 +6,7 @@ public sealed class DirectoryOwner
 {
     private readonly IDisk _disk;
     private readonly string _directory;
-    private readonly Lock _identifying = new();
+    private readonly Lock _identityLock = new();
 
     internal DirectoryOwner(IDisk disk, string directory, NodeIdentity identity)
     {
@@ -23,7 +23,7 @@ public sealed class DirectoryOwner
     /// <param name="metadataVoters">The nodes that created the cluster.</param>
     public void Form(string clusterId, IReadOnlyList<MetadataVoter> metadataVoters, int level)
     {
-        lock (_identifying)
+        lock (_identityLock)
         {
             if (Identity.IsFormed && Identity.ClusterId != clusterId)
                 throw new StorageException($"{_directory} belongs to cluster {Identity.ClusterId}, not {clusterId}");
@@ -43,7 +43,7 @@ public sealed class DirectoryOwner
     /// </summary>
     public void Promise(IReadOnlyList<FoundingPromise> promises)
     {
-        lock (_identifying)
+        lock (_identityLock)
         {
             if (Identity.IsFormed) throw new StorageException($"{_directory} belongs to cluster {Identity.ClusterId}");
             Identify(Identity with { Promises = promises });
@@ -55,7 +55,7 @@ public sealed class DirectoryOwner
     /// </summary>
     public void Raise(int level)
     {
-        lock (_identifying)
+        lock (_identityLock)
         {
             if (level > Identity.Level) Identify(Identity with { Level = level });
         }
@@ -64,7 +64,7 @@ public sealed class DirectoryOwner
     /// <summary>Writes whether this node is a standby; durable on return.</summary>
     public void StandBy(bool isStandby)
     {
-        lock (_identifying)
+        lock (_identityLock)
         {
             if (isStandby != Identity.IsStandby) Identify(Identity with { IsStandby = isStandby });
         }
@@ -80,7 +80,7 @@ public sealed class DirectoryOwner
     /// <summary>Called when all partitions know that this node has taken the cluster over.</summary>
     public void EndTakeOver()
     {
-        lock (_identifying) Identify(Identity with { IsTakingOver = false });
+        lock (_identityLock) Identify(Identity with { IsTakingOver = false });
     }
 
     private void Identify(NodeIdentity identity)

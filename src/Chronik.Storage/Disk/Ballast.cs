@@ -16,9 +16,9 @@ internal sealed class Ballast(IDisk disk, string directory, long length)
     private bool? _isThere;
 
     /// <summary>True if the file is configured but does not exist.</summary>
-    public bool IsMissing => length > 0 && !IsThere;
+    public bool IsMissing => length > 0 && !Exists;
 
-    private bool IsThere
+    private bool Exists
     {
         get { lock (_lock) return _isThere ??= disk.FileExists(_path); }
     }

@@ -7,7 +7,7 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
     private const int NearlyFull = 16; // Times the reserve.
 
     // A fast disk can fill the whole reserve within a second.
-    private static readonly TimeSpan UsualAge = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DefaultAge = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan NearlyFullAge = TimeSpan.FromMilliseconds(50);
 
     private long _freeBytes;
@@ -25,7 +25,7 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
             long now = time.GetTimestamp();
             long at = Volatile.Read(ref _freeBytesAt);
             long free = Volatile.Read(ref _freeBytes);
-            TimeSpan age = free < NearlyFull * options.ReserveBytes ? NearlyFullAge : UsualAge;
+            TimeSpan age = free < NearlyFull * options.ReserveBytes ? NearlyFullAge : DefaultAge;
             if (at != 0 && time.GetElapsedTime(at, now) < age) return free;
             free = disk.FreeBytes(options.DataDirectory);
             Volatile.Write(ref _freeBytes, free);

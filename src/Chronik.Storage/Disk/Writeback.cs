@@ -22,13 +22,13 @@ internal sealed class Writeback(Action wanted)
     public const int AheadBytes = 16 << 20;
 
     private readonly Lock _lock = new();
-    private readonly Queue<(Segment Segment, long From, long Bytes)> _underWay = new();
+    private readonly Queue<(Segment Segment, long From, long Bytes)> _inFlight = new();
     private readonly LinkedList<Segment> _gathering = new();
     private List<Segment> _due = [];
     private List<Segment> _running = [];
     private long _bytes;
     private long _sinceStep; // New bytes of all segments since one became due.
-    private long _bytesUnderWay; // Sum of _underWay.
+    private long _bytesInFlight; // Sum of _inFlight.
 
     /// <summary>Notes that a segment has grown. The log's writer calls this after it has published the bytes.</summary>
     public void Appended(Segment segment, int bytes)
@@ -37,11 +37,11 @@ internal sealed class Writeback(Action wanted)
         lock (_lock)
         {
             bool wasIdle = _due.Count == 0;
-            if (segment.Gathering is null) segment.Gathering = _gathering.AddLast(segment);
-            segment.Gathered += bytes;
+            if (segment.WritebackNode is null) segment.WritebackNode = _gathering.AddLast(segment);
+            segment.UnwrittenBytes += bytes;
             _bytes += bytes;
             _sinceStep += bytes;
-            if (segment.Gathered >= StepBytes && _sinceStep >= StepBytes) MakeDue(segment);
+            if (segment.UnwrittenBytes >= StepBytes && _sinceStep >= StepBytes) MakeDue(segment);
             while (_bytes > TotalBytes) MakeDue(_gathering.First!.Value);
             wake = wasIdle && _due.Count > 0;
         }
@@ -59,7 +59,7 @@ internal sealed class Writeback(Action wanted)
     {
         lock (_lock)
         {
-            if (segment.Gathering is not null) Take(segment);
+            if (segment.WritebackNode is not null) Take(segment);
         }
     }
 
@@ -73,9 +73,9 @@ internal sealed class Writeback(Action wanted)
             if (bytes == 0) continue;
             lock (_lock)
             {
-                _underWay.Enqueue((segment, from, bytes));
-                _bytesUnderWay += bytes;
-                while (_bytesUnderWay > 2 * AheadBytes) TakeUnderWay(); // Too old to wait for: the disk has these bytes by now.
+                _inFlight.Enqueue((segment, from, bytes));
+                _bytesInFlight += bytes;
+                while (_bytesInFlight > 2 * AheadBytes) TakeInFlight(); // Too old to wait for: the disk has these bytes by now.
             }
         }
 
@@ -92,17 +92,17 @@ internal sealed class Writeback(Action wanted)
         (Segment Segment, long From, long Bytes) oldest;
         lock (_lock)
         {
-            if (_bytesUnderWay <= AheadBytes) return;
-            oldest = TakeUnderWay();
+            if (_bytesInFlight <= AheadBytes) return;
+            oldest = TakeInFlight();
         }
 
         oldest.Segment.AwaitWriteback(oldest.From, oldest.Bytes);
     }
 
-    private (Segment Segment, long From, long Bytes) TakeUnderWay()
+    private (Segment Segment, long From, long Bytes) TakeInFlight()
     {
-        (Segment Segment, long From, long Bytes) oldest = _underWay.Dequeue();
-        _bytesUnderWay -= oldest.Bytes;
+        (Segment Segment, long From, long Bytes) oldest = _inFlight.Dequeue();
+        _bytesInFlight -= oldest.Bytes;
         return oldest;
     }
 
@@ -115,9 +115,9 @@ internal sealed class Writeback(Action wanted)
 
     private void Take(Segment segment)
     {
-        _bytes -= segment.Gathered;
-        segment.Gathered = 0;
-        _gathering.Remove(segment.Gathering!);
-        segment.Gathering = null;
+        _bytes -= segment.UnwrittenBytes;
+        segment.UnwrittenBytes = 0;
+        _gathering.Remove(segment.WritebackNode!);
+        segment.WritebackNode = null;
     }
 }

@@ -22,7 +22,7 @@ public static class LogReading
         if (records is { BeginsEmpty: true })
         {
             records.Dispose();
-            records = log.ReadUnchecked(log.PassEmpty(from, limit), limit, maxBytes, atLeastOneBatch);
+            records = log.ReadUnchecked(log.SkipEmptyBatches(from, limit), limit, maxBytes, atLeastOneBatch);
         }
 
         try
@@ -192,7 +192,7 @@ public static class LogReading
     }
 
     /// <summary>The start of the next batch with records, or of the last batch below the limit if none has records.</summary>
-    private static KafkaOffset PassEmpty(this PartitionLog log, KafkaOffset from, KafkaOffset limit)
+    private static KafkaOffset SkipEmptyBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit)
     {
         KafkaOffset found = from;
         for (long next = from.Value; next < limit.Value;)

@@ -35,14 +35,14 @@ public sealed class PartitionLog
     private bool _closed;
 
     internal PartitionLog(
-        PartitionId group, LogOptions options, IDisk disk, BufferPool pool, TimeProvider time, FailureLatch latch, Writeback writeback,
-        Ballast ballast, StorageOptions storage, GroupFiles found)
+        PartitionId partitionId, LogOptions options, IDisk disk, BufferPool pool, TimeProvider time, FailureLatch latch,
+        Writeback writeback, Ballast ballast, StorageOptions storage, GroupFiles found)
     {
         _ballast = ballast;
         _storage = storage;
         _removed = new RemovedSegments(storage.PlantedFault);
         if (found.Referenced.Count > 0 && storage.PlantedFault != StorageFault.CutReferenced) _referenced = new(found.Referenced);
-        Group = group;
+        Group = partitionId;
         _options = options;
         _disk = disk;
         _pool = pool;

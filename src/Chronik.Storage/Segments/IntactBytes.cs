@@ -35,16 +35,16 @@ internal sealed class IntactBytes
         lock (_lock) (found, known) = (Math.Min(end, _found), _checked);
         if (start >= found) return end;
         if (known.From <= start && found <= known.To) return end;
-        bool goesOn = known.From <= start && start <= known.To;
-        long to = goesOn ? known.To : start;
-        KafkaOffset next = goesOn ? known.Next : start == 0 ? new KafkaOffset(_segment.BaseOffset) : KafkaOffset.Unknown;
+        bool continues = known.From <= start && start <= known.To;
+        long to = continues ? known.To : start;
+        KafkaOffset next = continues ? known.Next : start == 0 ? new KafkaOffset(_segment.BaseOffset) : KafkaOffset.Unknown;
         StorageException? damage = null;
         while (to < found && damage is null) to += _segment.CheckPiece(_segment.Log, to, found, CheckBytes, ref next, pool, out damage);
         if (damage is not null && to == start) throw damage;
         lock (_lock)
         {
-            bool stillGoesOn = _checked.From <= start && start <= _checked.To;
-            if (!stillGoesOn) _checked = new Checked(start, to, next);
+            bool stillContinues = _checked.From <= start && start <= _checked.To;
+            if (!stillContinues) _checked = new Checked(start, to, next);
             else if (to > _checked.To) _checked = new Checked(_checked.From, to, next);
         }
 

@@ -93,10 +93,10 @@ internal sealed class Segment
     public string IndexPath => _path + ".index";
 
     /// <summary>New bytes since the last writeback. Only <see cref="Writeback"/> uses it.</summary>
-    public int Gathered { get; set; }
+    public int UnwrittenBytes { get; set; }
 
     /// <summary>The segment's place in the list of <see cref="Writeback"/>.</summary>
-    public LinkedListNode<Segment>? Gathering { get; set; }
+    public LinkedListNode<Segment>? WritebackNode { get; set; }
 
     /// <summary>Where the last indexed batch starts. Only the writer uses it.</summary>
     public long IndexedTo { get; set; }

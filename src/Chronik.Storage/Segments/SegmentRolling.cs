@@ -35,12 +35,12 @@ internal static class SegmentRolling
         BatchHeader.TryRead(batch.Span, out header) && header.Bytes == batch.Length && header.BaseOffset == offset;
 
     /// <summary>Throws unless the batches are complete and follow one another from the given offset.</summary>
-    public static void RequireContinues(ReadOnlySpan<BufferSlice> batches, long next, PartitionId group)
+    public static void RequireContinues(ReadOnlySpan<BufferSlice> batches, long next, PartitionId partitionId)
     {
         foreach (BufferSlice batch in batches)
         {
             if (!IsBatchAt(batch, next, out BatchHeader header))
-                throw new InvariantViolationException($"cannot append to partition {group}: this is no batch at offset {next}");
+                throw new InvariantViolationException($"cannot append to partition {partitionId}: this is no batch at offset {next}");
             next = header.LastOffset + 1;
         }
     }

@@ -101,7 +101,7 @@ public sealed class MemoryDisk : IDisk
     {
         lock (_lock)
         {
-            Alive();
+            ThrowIfPoweredOff();
             for (string at = Normal(path); at.Length > 0; at = Parent(at))
             {
                 if (_directories.ContainsKey(at)) break;
@@ -213,7 +213,7 @@ public sealed class MemoryDisk : IDisk
     {
         lock (_lock)
         {
-            Alive();
+            ThrowIfPoweredOff();
             string normal = Normal(directory);
             return _locks.Add(normal) ? new HeldLock(this, normal) : null;
         }
@@ -241,14 +241,14 @@ public sealed class MemoryDisk : IDisk
         DirectoryOf(path).Names.TryGetValue(Path.GetFileName(path), out MemoryFile? file) ? file : throw new FileNotFoundException(
             $"{path} does not exist");
 
-    private void Alive()
+    private void ThrowIfPoweredOff()
     {
         if (_dead) throw new IOException("the disk has lost power");
     }
 
     private void Operate(DiskOperation operation, string path)
     {
-        Alive();
+        ThrowIfPoweredOff();
         _operations++;
         if (Fault?.Invoke(_operations, operation, Normal(path)) is { } failure) throw failure;
     }
@@ -279,7 +279,7 @@ public sealed class MemoryDisk : IDisk
             lock (disk._lock)
             {
                 ObjectDisposedException.ThrowIf(_closed, this);
-                disk.Alive();
+                disk.ThrowIfPoweredOff();
                 return file.Read(bytes, position);
             }
         }

@@ -22,11 +22,11 @@ internal sealed class DirectWrites(StorageOptions options, WalQueue queue, SyncT
         }
 
         writes.RemoveRange(passed, writes.Count - passed);
-        foreach ((PartitionId group, Waiting waiting) in _waiting)
+        foreach ((PartitionId partitionId, Waiting waiting) in _waiting)
         {
             if (waiting.Sync is { IsDone: false }) continue;
             while (waiting.Writes.TryPeek(out WalWrite? first) && IsReady(first, waiting)) writes.Add(waiting.Take());
-            if (waiting.Writes.Count == 0) _waiting.Remove(group);
+            if (waiting.Writes.Count == 0) _waiting.Remove(partitionId);
         }
     }
 

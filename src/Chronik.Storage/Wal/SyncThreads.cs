@@ -2,7 +2,7 @@ namespace Chronik.Storage;
 
 /// <summary>The threads that sync segments for direct writes. A thread starts when all others are busy. Thread-safe.</summary>
 /// <param name="done">Called after each sync.</param>
-/// <param name="stalled">See <see cref="StallWatch"/>.</param>
+/// <param name="stalled">See <see cref="DiskStallDetector"/>.</param>
 internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLatch latch, Action done, Action<string?> stalled)
 {
     private const int Most = 8; // The file system commits syncs that run at the same time together.
@@ -51,7 +51,7 @@ internal sealed class SyncThreads(StorageOptions options, IDisk disk, FailureLat
 
     private void Run()
     {
-        using StallWatch stalls = new(WalWriter.LongestWrite, stalled);
+        using DiskStallDetector stalls = new(WalWriter.StallTimeout, stalled);
         while (Take() is { } job)
         {
             stalls.Begin();

@@ -178,7 +178,7 @@ public sealed class Wal
 
     internal void CloseFiles() => _index.CloseFiles();
 
-    private LogEntry ReadRecord(WalFile file, WalLocation location, PartitionId group, LogIndex index)
+    private LogEntry ReadRecord(WalFile file, WalLocation location, PartitionId partitionId, LogIndex index)
     {
         (WalRecordType type, int length) =
             location.IsReference ? (WalRecordType.Reference, WalReference.Bytes) : (WalRecordType.Entry, location.PayloadBytes);
@@ -187,10 +187,10 @@ public sealed class Wal
         {
             int read = SegmentSearch.Read(file.File, buffer.Span, location.Position);
             if (read < buffer.Length || !WalFormat.TryRead(buffer.Span, location.Generation, location.Position, out WalHeader header)
-                || header.Type != type || header.A != index.Value || header.Group != group || header.Length != length)
+                || header.Type != type || header.A != index.Value || header.Group != partitionId || header.Length != length)
             {
                 throw new StorageException(
-                    $"{file.File.Path} is damaged at position {location.Position}: entry {index} of partition {group} cannot be read")
+                    $"{file.File.Path} is damaged at position {location.Position}: entry {index} of partition {partitionId} cannot be read")
                 {
                     IsDamage = true,
                 };

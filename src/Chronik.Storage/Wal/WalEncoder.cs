@@ -36,13 +36,14 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _used = WalFormat.HeaderBytes;
     }
 
-    public void Add(WalRecordType type, PartitionId group, long a, long b = 0) => AddHeader(type, group, a, b, 0, default, default);
+    public void Add(WalRecordType type, PartitionId partitionId, long a, long b = 0) =>
+        AddHeader(type, partitionId, a, b, 0, default, default);
 
     /// <summary>Returns the position of the record.</summary>
-    public long AddEntry(PartitionId group, in LogEntry entry)
+    public long AddEntry(PartitionId partitionId, in LogEntry entry)
     {
         BufferSlice payload = entry.Payload;
-        long position = AddHeader(WalRecordType.Entry, group, entry, payload.Span);
+        long position = AddHeader(WalRecordType.Entry, partitionId, entry, payload.Span);
         if (payload.Length < GatherFromBytes)
         {
             Copy(payload.Span);
@@ -57,10 +58,10 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
     }
 
     /// <summary>Returns the position of the record.</summary>
-    public long AddReference(PartitionId group, in LogEntry entry, in WalReference reference)
+    public long AddReference(PartitionId partitionId, in LogEntry entry, in WalReference reference)
     {
         ReadOnlySpan<byte> payload = MemoryMarshal.AsBytes(new ReadOnlySpan<WalReference>(in reference));
-        long position = AddHeader(WalRecordType.Reference, group, entry, payload);
+        long position = AddHeader(WalRecordType.Reference, partitionId, entry, payload);
         Copy(payload);
         return position;
     }
@@ -102,10 +103,10 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
         _staging.Clear();
     }
 
-    private long AddHeader(WalRecordType type, PartitionId group, in LogEntry entry, ReadOnlySpan<byte> payload) =>
-        AddHeader(type, group, entry.Index.Value, entry.Term.Value, entry.NextOffset.Value, entry.Kind, payload);
+    private long AddHeader(WalRecordType type, PartitionId partitionId, in LogEntry entry, ReadOnlySpan<byte> payload) =>
+        AddHeader(type, partitionId, entry.Index.Value, entry.Term.Value, entry.NextOffset.Value, entry.Kind, payload);
 
-    private long AddHeader(WalRecordType type, PartitionId group, long a, long b, long c, EntryKind kind, ReadOnlySpan<byte> payload)
+    private long AddHeader(WalRecordType type, PartitionId partitionId, long a, long b, long c, EntryKind kind, ReadOnlySpan<byte> payload)
     {
         long position = Position;
         WalHeader header = new()
@@ -115,8 +116,8 @@ internal sealed class WalEncoder(BufferPool pool) : IDisposable
             Position = position,
             Type = type,
             Kind = kind,
-            Topic = group.Topic.Value,
-            Partition = group.Partition,
+            Topic = partitionId.Topic.Value,
+            Partition = partitionId.Partition,
             A = a,
             B = b,
             C = c,

@@ -32,7 +32,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     private const string Suffix = ".wal";
     private const string SparePrefix = "spare-";
 
-    private static readonly TimeSpan HandlePause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan HandleRetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _spares = new();
@@ -117,7 +117,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         string spare = SparePrefix + generation.ToString("D10", CultureInfo.InvariantCulture) + Suffix;
         if (keep) disk.Rename(path, Path.Combine(directory, spare));
         else disk.Delete(path);
-        while (!TrySyncNames()) Thread.Sleep(HandlePause); // Must be durable before the next file is retired.
+        while (!TrySyncNames()) Thread.Sleep(HandleRetryDelay); // Must be durable before the next file is retired.
         if (!keep) return;
         lock (_lock) _spares.Enqueue(spare);
     }

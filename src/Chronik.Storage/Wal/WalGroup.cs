@@ -41,7 +41,7 @@ internal sealed class WalGroup(PartitionId id)
     public long LiveBytes { get; private set; }
 
     /// <summary>The value of <see cref="LiveBytes"/> at which the replica is asked for its next checkpoint.</summary>
-    public long WantedAt { get; set; }
+    public long CheckpointAtBytes { get; set; }
 
     /// <summary>The oldest file that the partition needs; <see cref="uint.MaxValue"/> if it needs none.</summary>
     public uint Pinned
@@ -60,7 +60,7 @@ internal sealed class WalGroup(PartitionId id)
     }
 
     /// <summary>Removes everything after a deletion, but still needs the file that holds the deletion's record.</summary>
-    public void Bury(uint generation)
+    public void MarkDeleted(uint generation)
     {
         _locations = [];
         _head = _count = 0;

@@ -23,7 +23,7 @@ internal sealed class WalIndex
         foreach (WalGroup group in recovered.Groups)
         {
             group.LastSubmitted = group.Last;
-            group.WantedAt = options.CheckpointBytes;
+            group.CheckpointAtBytes = options.CheckpointBytes;
             _groups.Add(group.Id, group);
         }
     }
@@ -87,7 +87,7 @@ internal sealed class WalIndex
                 if (write.DeletesGroup)
                 {
                     // Keep the file with the deletion's record until the partition's files are deleted.
-                    GroupOf(write.Group).Bury(_current!.Generation);
+                    GroupOf(write.Group).MarkDeleted(_current!.Generation);
                     continue;
                 }
 
@@ -96,12 +96,12 @@ internal sealed class WalIndex
                 if (write.TruncateFrom is { } from) group.TruncateFrom(from);
                 for (int n = 0; n < write.Entries.Count; n++, next++) group.Add(entries[next].Index, entries[next].Location);
                 if (write.CarriedAt is not null) _mayRetire = true;
-                if (group.LiveBytes < group.WantedAt) continue;
-                group.WantedAt = group.LiveBytes + _options.CheckpointBytes;
+                if (group.LiveBytes < group.CheckpointAtBytes) continue;
+                group.CheckpointAtBytes = group.LiveBytes + _options.CheckpointBytes;
                 wanted.Add(write.Group);
             }
 
-            WantPinnedGroups(wanted);
+            RequestCheckpointsOfOldest(wanted);
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class WalIndex
             WalGroup group = GroupOf(id);
             group.Release(index, hardState);
             _mayRetire = true;
-            group.WantedAt = _options.CheckpointBytes;
+            group.CheckpointAtBytes = _options.CheckpointBytes;
         }
     }
 
@@ -238,7 +238,7 @@ internal sealed class WalIndex
     /// <summary>
     /// If the WAL is too large, asks the partitions that need its oldest files for a checkpoint. Does this once per new file.
     /// </summary>
-    private void WantPinnedGroups(List<PartitionId> wanted)
+    private void RequestCheckpointsOfOldest(List<PartitionId> wanted)
     {
         if (_current!.Generation == _askedAt) return;
         _askedAt = _current.Generation;
@@ -270,7 +270,7 @@ internal sealed class WalIndex
     private WalGroup GroupOf(PartitionId id)
     {
         if (_groups.TryGetValue(id, out WalGroup? group)) return group;
-        group = new WalGroup(id) { WantedAt = _options.CheckpointBytes };
+        group = new WalGroup(id) { CheckpointAtBytes = _options.CheckpointBytes };
         _groups.Add(id, group);
         return group;
     }

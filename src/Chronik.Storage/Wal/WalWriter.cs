@@ -10,7 +10,7 @@ namespace Chronik.Storage;
 internal sealed class WalWriter
 {
     /// <summary>A longer write is reported.</summary>
-    public static readonly TimeSpan LongestWrite = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan ShortagePause = TimeSpan.FromMilliseconds(250);
 
@@ -24,7 +24,7 @@ internal sealed class WalWriter
     private readonly FailureLatch _latch;
     private readonly StorageMeters _meters;
     private readonly Ballast _ballast;
-    private readonly StallWatch? _stalls;
+    private readonly DiskStallDetector? _stalls;
     // Writes of any partitions that share one sync.
     private readonly List<WalWrite> _group = [];
     private readonly List<Exception?> _refusals = [];
@@ -53,7 +53,7 @@ internal sealed class WalWriter
         _latch = latch;
         _meters = meters;
         _ballast = ballast;
-        if (options.OwnThreads) _stalls = new StallWatch(LongestWrite, stall => ShortageChanged?.Invoke(stall));
+        if (options.OwnThreads) _stalls = new DiskStallDetector(StallTimeout, stall => ShortageChanged?.Invoke(stall));
         _nextGeneration = recovered.NextGeneration;
         _durable = recovered.End;
     }
@@ -73,7 +73,7 @@ internal sealed class WalWriter
         get
         {
             TimeSpan own = _stalls?.Running ?? TimeSpan.Zero;
-            return Volatile.Read(ref _stalledSegments) > 0 && own < LongestWrite ? LongestWrite : own;
+            return Volatile.Read(ref _stalledSegments) > 0 && own < StallTimeout ? StallTimeout : own;
         }
     }
 

@@ -10,7 +10,7 @@ public sealed class WholeAnswersTests
     {
         TaskCompletionSource<HttpResponseMessage> answer = new();
         HttpMessageHandler socket = new Handler(answer.Task);
-        using HttpMessageInvoker client = new(isWhole ? new WholeAnswers(socket) : socket);
+        using HttpMessageInvoker client = new(isWhole ? new BufferingHandler(socket) : socket);
         using HttpRequestMessage request = new(HttpMethod.Get, "http://localhost");
         bool isOnPool = await Task.Run(() =>
         {

@@ -246,9 +246,9 @@ public class NodeStorageTests
         storage.Checkpoint(Make.GroupA, checkpoint, null);
         storage.DeleteGroup(Make.GroupA);
         storage.RunQueued();
-        Outcome anew = new GroupWriter(storage, _pool, Make.GroupA).Append(2, [1]);
+        Outcome fresh = new GroupWriter(storage, _pool, Make.GroupA).Append(2, [1]);
         storage.RunQueued();
-        Assert.Null(anew.Failure);
+        Assert.Null(fresh.Failure);
         BufferSlice payload = storage.Wal.Read(Make.GroupA, new LogIndex(1));
         payload.Release();
     }

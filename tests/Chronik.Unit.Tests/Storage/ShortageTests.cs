@@ -47,7 +47,7 @@ public sealed class ShortageTests
     public async Task A_stalled_disk_and_its_return_are_logged_once()
     {
         Channel<string?> said = Channel.CreateUnbounded<string?>();
-        using StallWatch watch = new(TimeSpan.FromMilliseconds(20), change => said.Writer.TryWrite(change));
+        using DiskStallDetector watch = new(TimeSpan.FromMilliseconds(20), change => said.Writer.TryWrite(change));
         watch.Begin();
         Assert.Equal(
             "the disk has not finished a write within 0.02 s", await said.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));

@@ -134,11 +134,11 @@ public class WalDamageTests
 
         disk = disk.Kill();
         disk.FlipBit(First, 20, 0);
-        using NodeStorage anew = Make.Open(disk, Make.Small() with { AwaitsCluster = true }, _pool);
-        Assert.Contains(First, anew.Damage?.WithSlashes());
-        Assert.NotEqual(directory, anew.Identity.DirectoryId);
-        Assert.Equal(("c", 2), (anew.Identity.ClusterId, anew.Identity.MetadataVoters.Count));
-        Assert.Empty(anew.Recovered);
+        using NodeStorage fresh = Make.Open(disk, Make.Small() with { AwaitsCluster = true }, _pool);
+        Assert.Contains(First, fresh.Damage?.WithSlashes());
+        Assert.NotEqual(directory, fresh.Identity.DirectoryId);
+        Assert.Equal(("c", 2), (fresh.Identity.ClusterId, fresh.Identity.MetadataVoters.Count));
+        Assert.Empty(fresh.Recovered);
         Assert.Contains(disk.List("/data/wal"), entry => entry.Name.StartsWith("0000000001.wal.damaged-", StringComparison.Ordinal));
     }
 

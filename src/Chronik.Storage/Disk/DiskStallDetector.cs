@@ -4,15 +4,15 @@ namespace Chronik.Storage;
 /// Reports a disk that does not finish a write. Such a write is no error, but every partition of the node waits for it. The timer runs only
 /// while the node writes. Thread-safe.
 /// </summary>
-/// <param name="patience">Time after which a write is reported.</param>
+/// <param name="timeout">Time after which a write is reported.</param>
 /// <param name="changed">Called once with the reason, and with null when that write has ended.</param>
-internal sealed class StallWatch(TimeSpan patience, Action<string?> changed) : IDisposable
+internal sealed class DiskStallDetector(TimeSpan timeout, Action<string?> changed) : IDisposable
 {
     private readonly Lock _lock = new();
     private Timer? _timer;
     private long _writingSince; // 0 while no write is running.
-    private bool _isTimed;
-    private bool _isSaid;
+    private bool _isScheduled;
+    private bool _isReported;
 
     /// <summary>How long the present write has taken so far; zero without one.</summary>
     public TimeSpan Running
@@ -28,7 +28,7 @@ internal sealed class StallWatch(TimeSpan patience, Action<string?> changed) : I
         lock (_lock)
         {
             _writingSince = Environment.TickCount64;
-            if (!_isTimed) LookIn(patience);
+            if (!_isScheduled) ScheduleCheck(timeout);
         }
     }
 
@@ -38,36 +38,36 @@ internal sealed class StallWatch(TimeSpan patience, Action<string?> changed) : I
         lock (_lock)
         {
             _writingSince = 0;
-            if (!_isSaid) return;
-            _isSaid = false;
+            if (!_isReported) return;
+            _isReported = false;
             changed(null);
         }
     }
 
     public void Dispose() => _timer?.Dispose();
 
-    private void LookIn(TimeSpan time)
+    private void ScheduleCheck(TimeSpan time)
     {
-        _isTimed = true;
-        _timer ??= new Timer(_ => Look());
+        _isScheduled = true;
+        _timer ??= new Timer(_ => Check());
         _timer.Change(time, Timeout.InfiniteTimeSpan);
     }
 
-    private void Look()
+    private void Check()
     {
         lock (_lock)
         {
-            _isTimed = false;
-            if (_writingSince == 0 || _isSaid) return;
-            TimeSpan left = patience - TimeSpan.FromMilliseconds(Environment.TickCount64 - _writingSince);
+            _isScheduled = false;
+            if (_writingSince == 0 || _isReported) return;
+            TimeSpan left = timeout - TimeSpan.FromMilliseconds(Environment.TickCount64 - _writingSince);
             if (left > TimeSpan.Zero)
             {
-                LookIn(left);
+                ScheduleCheck(left);
                 return;
             }
 
-            _isSaid = true;
-            changed($"the disk has not finished a write within {patience.TotalSeconds} s");
+            _isReported = true;
+            changed($"the disk has not finished a write within {timeout.TotalSeconds} s");
         }
     }
 }

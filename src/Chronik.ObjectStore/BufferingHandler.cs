@@ -6,7 +6,7 @@ namespace Chronik.ObjectStore;
 /// Gives the SDK only complete answers, on threads of the pool. Otherwise, the SDK would wait for the rest of an answer without a deadline,
 /// and block the thread on which it arrives. In a broker, that thread also reads other sockets.
 /// </summary>
-internal sealed class WholeAnswers(HttpMessageHandler inner) : DelegatingHandler(inner)
+internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -25,10 +25,10 @@ internal sealed class WholeAnswers(HttpMessageHandler inner) : DelegatingHandler
         return answer;
     }
 
-    /// <param name="deadline">For one request and its complete answer.</param>
-    internal sealed class Factory(TimeSpan deadline) : HttpClientFactory
+    /// <param name="timeout">For one request and its complete answer.</param>
+    internal sealed class Factory(TimeSpan timeout) : HttpClientFactory
     {
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
-            new(new WholeAnswers(new SocketsHttpHandler { AllowAutoRedirect = false })) { Timeout = deadline };
+            new(new BufferingHandler(new SocketsHttpHandler { AllowAutoRedirect = false })) { Timeout = timeout };
     }
 }
