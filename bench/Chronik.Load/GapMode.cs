@@ -12,7 +12,7 @@ namespace Chronik.Load;
 internal static class GapMode
 {
     private const int IntervalMs = 5;
-    private const int PatienceMs = 1_000;
+    private const int RequestTimeoutMs = 1_000;
 
     // How long a client retries before an append fails for its application: Kafka's request.timeout.ms.
     private const int GiveUpMs = 30_000;
@@ -95,7 +95,7 @@ internal static class GapMode
                 {
                     try
                     {
-                        using Connection connection = new(host, port, PatienceMs);
+                        using Connection connection = new(host, port, RequestTimeoutMs);
                         if (connection.Locate(topic).Leaders is { Length: > 0 } leaders)
                         {
                             // A leader that is not among the brokers counts as none.
@@ -155,7 +155,7 @@ internal static class GapMode
 
                 try
                 {
-                    using Connection connection = new(host, port, PatienceMs);
+                    using Connection connection = new(host, port, RequestTimeoutMs);
                     while (Stopwatch.GetTimestamp() < end)
                     {
                         connection.Send(frame);

@@ -46,10 +46,10 @@ internal static class GroupsMode
                     group => Enumerable.Range(0, options.Members).Select(_ => new LoadMember($"{name}-{group}", options.Topic))),
             ];
             while (members.Any(member => member.Partitions < partitions / options.Members))
-                starting[worker].Add(LoadMember.BeatNext(connection, members));
+                starting[worker].Add(LoadMember.SendNextHeartbeat(connection, members));
             unstable.Signal();
             foreach (LoadMember member in members) member.Scatter(5_000);
-            while (members.Length > 0 && LoadMember.BeatNext(connection, members) is var ticks && !end.IsCancellationRequested)
+            while (members.Length > 0 && LoadMember.SendNextHeartbeat(connection, members) is var ticks && !end.IsCancellationRequested)
                 (Volatile.Read(ref isMeasured) ? resting : starting)[worker].Add(ticks);
             foreach (LoadMember member in members) member.Leave(connection); // Or their sessions would end during the next run.
         }

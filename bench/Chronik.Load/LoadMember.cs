@@ -13,7 +13,7 @@ internal sealed class LoadMember(string group, string topic)
     private const sbyte GroupResource = 32;
 
     private readonly string _id = Guid.NewGuid().ToString();
-    private List<ConsumerGroupHeartbeatRequest.TopicPartitionList>? _news;
+    private List<ConsumerGroupHeartbeatRequest.TopicPartitionList>? _toAcknowledge;
     private int _epoch;
 
     /// <summary>The timestamp of the next heartbeat.</summary>
@@ -52,12 +52,12 @@ internal sealed class LoadMember(string group, string topic)
     };
 
     /// <summary>Waits for the member whose heartbeat is due first, and sends that heartbeat. Returns the ticks until the answer.</summary>
-    public static long BeatNext(Connection connection, IEnumerable<LoadMember> members)
+    public static long SendNextHeartbeat(Connection connection, IEnumerable<LoadMember> members)
     {
         LoadMember next = members.MinBy(member => member.Due)!;
         if (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), next.Due) is { Ticks: > 0 } left) Thread.Sleep(left);
         long sent = Stopwatch.GetTimestamp();
-        next.Beat(connection);
+        next.SendHeartbeat(connection);
         return Stopwatch.GetTimestamp() - sent;
     }
 
@@ -67,19 +67,20 @@ internal sealed class LoadMember(string group, string topic)
     public void Leave(Connection connection) =>
         connection.Ask(new ConsumerGroupHeartbeatRequest { GroupId = group, MemberId = _id, MemberEpoch = -1 }, 1);
 
-    private void Beat(Connection connection)
+    private void SendHeartbeat(Connection connection)
     {
-        ConsumerGroupHeartbeatRequest request = new() { GroupId = group, MemberId = _id, MemberEpoch = _epoch, TopicPartitions = _news };
+        ConsumerGroupHeartbeatRequest request =
+            new() { GroupId = group, MemberId = _id, MemberEpoch = _epoch, TopicPartitions = _toAcknowledge };
         if (_epoch == 0) (request.RebalanceTimeoutMs, request.SubscribedTopicNames, request.TopicPartitions) = (300_000, [topic], []);
         ConsumerGroupHeartbeatResponse response = connection.Ask(request, 1);
         int pauseMs = 100;
         if (IsAccepted(response.ErrorCode))
         {
             _epoch = response.MemberEpoch;
-            _news = response.Assignment?.TopicPartitions.ConvertAll(
+            _toAcknowledge = response.Assignment?.TopicPartitions.ConvertAll(
                 one => new ConsumerGroupHeartbeatRequest.TopicPartitionList { TopicId = one.TopicId, Partitions = one.Partitions });
-            Partitions = _news?.Sum(one => one.Partitions.Count) ?? Partitions;
-            pauseMs = _news is null ? response.HeartbeatIntervalMs : 0;
+            Partitions = _toAcknowledge?.Sum(one => one.Partitions.Count) ?? Partitions;
+            pauseMs = _toAcknowledge is null ? response.HeartbeatIntervalMs : 0;
         }
 
         Due = Stopwatch.GetTimestamp() + (pauseMs * Stopwatch.Frequency / 1000);

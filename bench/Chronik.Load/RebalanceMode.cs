@@ -19,7 +19,7 @@ internal static class RebalanceMode
         {
             members.ForEach(member => member.Scatter(options.HeartbeatMs ?? 5_000));
             long joins = Stopwatch.GetTimestamp() + (RestMs * Stopwatch.Frequency / 1000);
-            while (members.Exists(member => member.Due < joins)) LoadMember.BeatNext(connection, members);
+            while (members.Exists(member => member.Due < joins)) LoadMember.SendNextHeartbeat(connection, members);
             if (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), joins) is { Ticks: > 0 } left) Thread.Sleep(left);
             members.Add(new LoadMember(group, options.Topic));
             Share();
@@ -40,7 +40,7 @@ internal static class RebalanceMode
             while (members.Sum(one => one.Partitions) < partitions || members.Exists(one => one.Partitions < partitions / members.Count))
             {
                 if (Stopwatch.GetElapsedTime(began).TotalSeconds > 60) throw new LoadException("a rebalance has not ended after 60 s");
-                LoadMember.BeatNext(connection, members);
+                LoadMember.SendNextHeartbeat(connection, members);
             }
         }
     }

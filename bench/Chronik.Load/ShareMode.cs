@@ -85,7 +85,7 @@ internal static class ShareMode
                 ShareGroupHeartbeatResponse response = connection.Ask(request, 1);
                 if (!LoadMember.IsAccepted(response.ErrorCode)) continue;
                 epochs[i] = response.MemberEpoch;
-                if (response.Assignment is { } news) assigned[i] = news.TopicPartitions.SingleOrDefault() ?? new Assignment();
+                if (response.Assignment is { } assignment) assigned[i] = assignment.TopicPartitions.SingleOrDefault() ?? new Assignment();
             }
 
             bool isShared = epochs.Distinct().Count() == 1 && assigned.All(one => one.Partitions.Count > 0);

@@ -64,7 +64,7 @@ public sealed class TrustStore
 
     /// <summary>The certificate of the file on which an accepted chain depends. Of several for one key, it is the last to expire.</summary>
     public X509Certificate2? AnchorOf(X509Chain accepted) => accepted.ChainElements
-        .Select(element => Certificates.Where(listed => HaveSameHolder(listed, element.Certificate)).MaxBy(listed => listed.NotAfter))
+        .Select(element => Certificates.Where(listed => HaveSameIdentity(listed, element.Certificate)).MaxBy(listed => listed.NotAfter))
         .FirstOrDefault(anchor => anchor is not null);
 
     private static bool IsValid(X509Chain refused, Anchor anchor)
@@ -84,7 +84,7 @@ public sealed class TrustStore
         return chain.Build(isListedItself ? anchor.Copy : shown[0]);
     }
 
-    private static bool HaveSameHolder(X509Certificate2 one, X509Certificate2 other) =>
+    private static bool HaveSameIdentity(X509Certificate2 one, X509Certificate2 other) =>
         one.Subject == other.Subject && one.GetPublicKey().AsSpan().SequenceEqual(other.GetPublicKey());
 
     /// <summary>The copy keeps the issuer's name and the serial number, because certificates may name their issuer by these.</summary>

@@ -43,9 +43,9 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
     {
         await WriteAsync(
             [
-                new AtomicWrite(Event("p", 1, new Happened("a"))),
-                new AtomicWrite([Event("p", 2, new Happened("b")), Event("p", 3, new Unspeakable())]),
-                new AtomicWrite(Event("p", 4, new Happened("d"))),
+                new AtomicWrite(Event("p", 1, new TestEvent("a"))),
+                new AtomicWrite([Event("p", 2, new TestEvent("b")), Event("p", 3, new UnserializableEvent())]),
+                new AtomicWrite(Event("p", 4, new TestEvent("d"))),
             ],
             4,
             rejected: [2, 3]);
@@ -63,7 +63,7 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
         await WriteAsync("p", 1, "a", "b");
         Probe probe = new(System);
         Akka.Persistence.Persistence.Instance.Apply(System).JournalFor(null)
-            .Tell(new WriteMessages([new AtomicWrite(Event("p", 2, new Happened("x")))], probe.Ref, 1));
+            .Tell(new WriteMessages([new AtomicWrite(Event("p", 2, new TestEvent("x")))], probe.Ref, 1));
         Assert.Contains("event 2 exists already", (await probe.ExpectAsync<WriteMessagesFailed>()).Cause.Message);
         await probe.ExpectAsync<WriteMessageFailure>();
         Assert.Equal("ab", await TextAsync("p", 1, long.MaxValue, long.MaxValue, highest: 2));

@@ -57,8 +57,8 @@ public abstract class JournalSpec
     [Fact]
     public async Task Events_written_together_are_there_together()
     {
-        AtomicWrite together = new([Event(Id, 1, new Happened("a")), Event(Id, 2, new Happened("b"))]);
-        await WriteAsync([together, new AtomicWrite(Event(Id, 3, new Happened("c")))], 3);
+        AtomicWrite together = new([Event(Id, 1, new TestEvent("a")), Event(Id, 2, new TestEvent("b"))]);
+        await WriteAsync([together, new AtomicWrite(Event(Id, 3, new TestEvent("c")))], 3);
         Assert.Equal("abc", await TextAsync(Id, 1, long.MaxValue, long.MaxValue, highest: 3));
     }
 
@@ -77,7 +77,7 @@ public abstract class JournalSpec
 
     protected async Task WriteAsync(string id, long first, params string[] what)
     {
-        AtomicWrite[] writes = [.. what.Select((text, i) => new AtomicWrite(Event(id, first + i, new Happened(text))))];
+        AtomicWrite[] writes = [.. what.Select((text, i) => new AtomicWrite(Event(id, first + i, new TestEvent(text))))];
         await WriteAsync(writes, what.Length);
     }
 
@@ -111,7 +111,7 @@ public abstract class JournalSpec
     /// <summary>Call after a restart of the actor system.</summary>
     protected void Forget() => _probe = null;
 
-    private static string What(IPersistentRepresentation persistent) => ((Happened)persistent.Payload).What;
+    private static string What(IPersistentRepresentation persistent) => ((TestEvent)persistent.Payload).What;
 
     private async Task<IPersistentRepresentation[]> ReplayAsync(string id, long from, long to, long max, long highest)
     {

@@ -69,7 +69,8 @@ internal sealed class Node : IAsyncDisposable
     private (NodeStorage Storage, ActorSystem System) Start()
     {
         NodeStorage storage = NodeStorage.Open(_options, new NodeId(1), "test", _wrap(_disk), Pool, TimeProvider.System);
-        Config config = ConfigurationFactory.ParseString(Plugins).WithFallback(ConfigurationFactory.ParseString(HappenedSerializer.Config));
+        Config config = ConfigurationFactory.ParseString(Plugins)
+            .WithFallback(ConfigurationFactory.ParseString(TestEventSerializer.Config));
         ActorSystem system = ActorSystem.Create("test", config);
         ChronikPersistence.Install(system, storage, Pool);
         return (storage, system);

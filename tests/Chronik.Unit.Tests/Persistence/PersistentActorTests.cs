@@ -63,18 +63,18 @@ public sealed class PersistentActorTests
 
         public Writer()
         {
-            Recover<Happened>(happened => _text += happened.What);
-            Recover<SnapshotOffer>(offer => _text = ((Happened)offer.Snapshot).What);
+            Recover<TestEvent>(testEvent => _text += testEvent.What);
+            Recover<SnapshotOffer>(offer => _text = ((TestEvent)offer.Snapshot).What);
             Command<string>(message => message == "save", _ =>
             {
                 _saver = Sender;
-                SaveSnapshot(new Happened(_text));
+                SaveSnapshot(new TestEvent(_text));
             });
             Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
             Command<DeleteMessagesSuccess>(_ => _saver.Tell("saved"));
-            Command<string>(message => Persist(new Happened(message), happened =>
+            Command<string>(message => Persist(new TestEvent(message), testEvent =>
             {
-                _text += happened.What;
+                _text += testEvent.What;
                 Sender.Tell(_text);
             }));
         }

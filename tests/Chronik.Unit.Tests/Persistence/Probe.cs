@@ -11,7 +11,7 @@ internal sealed class Probe
     public Probe(ActorSystem system)
     {
         ChannelWriter<object> writer = _messages.Writer;
-        Ref = system.ActorOf(Props.Create(() => new Keeper(writer)));
+        Ref = system.ActorOf(Props.Create(() => new Collector(writer)));
     }
 
     public IActorRef Ref { get; }
@@ -21,7 +21,7 @@ internal sealed class Probe
 
     public Task<object> ExpectAnyAsync() => _messages.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
-    private sealed class Keeper(ChannelWriter<object> writer) : UntypedActor
+    private sealed class Collector(ChannelWriter<object> writer) : UntypedActor
     {
         protected override void OnReceive(object message) => writer.TryWrite(message);
     }

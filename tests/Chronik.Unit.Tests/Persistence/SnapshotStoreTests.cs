@@ -75,7 +75,7 @@ public sealed class SnapshotStoreTests : IAsyncLifetime
     [Fact]
     public async Task A_snapshot_that_cannot_be_serialised_fails_and_harms_no_other()
     {
-        Store.Tell(new SaveSnapshot(new SnapshotMetadata(Id, 60, DateTime.UtcNow), new Unspeakable()), _probe.Ref);
+        Store.Tell(new SaveSnapshot(new SnapshotMetadata(Id, 60, DateTime.UtcNow), new UnserializableEvent()), _probe.Ref);
         Assert.Equal(60, (await _probe.ExpectAsync<SaveSnapshotFailure>()).Metadata.SequenceNr);
         Assert.Equal("s-50", await WhatAsync(SnapshotSelectionCriteria.Latest));
     }
@@ -90,7 +90,7 @@ public sealed class SnapshotStoreTests : IAsyncLifetime
         _probe = new Probe(_node.System);
         SelectedSnapshot? loaded = await LoadAsync(Id, SnapshotSelectionCriteria.Latest);
         Assert.Equal(_saved[3], loaded!.Metadata);
-        Assert.Equal(new Happened("s-40"), loaded.Snapshot);
+        Assert.Equal(new TestEvent("s-40"), loaded.Snapshot);
         await DeleteAsync(SnapshotSelectionCriteria.Latest);
         await (crash ? _node.CrashAsync() : _node.RestartAsync());
         _probe = new Probe(_node.System);
@@ -100,7 +100,7 @@ public sealed class SnapshotStoreTests : IAsyncLifetime
     private async Task<SnapshotMetadata> SaveAsync(long number, string what)
     {
         SnapshotMetadata metadata = new(Id, number, new DateTime(2025, 1, 1, 0, 0, 0, DateTimeKind.Utc).AddSeconds(number));
-        Store.Tell(new SaveSnapshot(metadata, new Happened(what)), _probe.Ref);
+        Store.Tell(new SaveSnapshot(metadata, new TestEvent(what)), _probe.Ref);
         return (await _probe.ExpectAsync<SaveSnapshotSuccess>()).Metadata;
     }
 
@@ -117,7 +117,7 @@ public sealed class SnapshotStoreTests : IAsyncLifetime
     }
 
     private async Task<string?> WhatAsync(SnapshotSelectionCriteria criteria, long to = long.MaxValue) =>
-        ((Happened?)(await LoadAsync(Id, criteria, to))?.Snapshot)?.What;
+        ((TestEvent?)(await LoadAsync(Id, criteria, to))?.Snapshot)?.What;
 
     private async Task<SelectedSnapshot?> LoadAsync(string id, SnapshotSelectionCriteria criteria, long to = long.MaxValue)
     {

@@ -11,7 +11,7 @@ public sealed class SaslSessionTests
     private const short ApiVersions = 18;
     private const short Authenticate = 36;
 
-    private readonly UserBook _book = new();
+    private readonly TestUsers _users = new();
 
     [Fact]
     public void Before_the_login_a_client_can_only_log_in()
@@ -95,7 +95,7 @@ public sealed class SaslSessionTests
         Assert.Equal(RequestVerdict.Serve, session.Check(Handshake, 11_100));
 
         session.Handshake("SCRAM-SHA-256", 1, 11_100);
-        _book.Add("eve", ScramMechanism.Sha256, "pw");
+        _users.Add("eve", ScramMechanism.Sha256, "pw");
         Assert.Equal(
             "Cannot change principals during re-authentication from User.alice: User.eve", LogIn(session, "eve", "pw", 11_100).Message);
         Assert.True(session.HasFailed);
@@ -109,7 +109,7 @@ public sealed class SaslSessionTests
         session.Handshake("SCRAM-SHA-256", 1, 0);
         LogIn(session, "alice", "pw", 0);
         Assert.Equal(KafkaError.None, session.Handshake("PLAIN", 1, 5000));
-        SaslAnswer answer = session.Authenticate("\0alice\0pw"u8, _book.At(5000));
+        SaslAnswer answer = session.Authenticate("\0alice\0pw"u8, _users.At(5000));
         Assert.Contains("'PLAIN' requested by client is not supported for re-authentication of mechanism 'SCRAM-SHA-256'", answer.Message);
         Assert.True(session.HasFailed);
     }
@@ -120,10 +120,10 @@ public sealed class SaslSessionTests
     [InlineData(500, 400)]
     public void A_login_lives_no_longer_than_its_token(long maxReauthMs, long expected)
     {
-        _book.Add("id", new DelegationToken("User:alice", "User:alice", [], 0, 1000, 500));
+        _users.Add("id", new DelegationToken("User:alice", "User:alice", [], 0, 1000, 500));
         SaslSession session = New(maxReauthMs);
         session.Handshake("SCRAM-SHA-256", 1, 0);
-        string password = Convert.ToBase64String(Users.TokenHmac(UserBook.TokenKey, "id"));
+        string password = Convert.ToBase64String(Users.TokenHmac(TestUsers.TokenKey, "id"));
         Assert.Equal(expected, LogIn(session, "id", password, 100, isToken: true).LifetimeMs);
         Assert.Equal(100 + expected, session.ExpiresMs);
         Assert.True(session.Identity?.IsByToken);
@@ -132,9 +132,9 @@ public sealed class SaslSessionTests
     [Fact]
     public void Other_mechanisms_can_be_added()
     {
-        SaslSession session = new(new() { Mechanisms = ["X"], Others = name => name == "X" ? new Trusting() : null }, () => "n");
+        SaslSession session = new(new() { Mechanisms = ["X"], Others = name => name == "X" ? new AcceptAllExchange() : null }, () => "n");
         Assert.Equal(KafkaError.None, session.Handshake("X", 1, 0));
-        Assert.Equal("dave", Encoding.UTF8.GetString(session.Authenticate("dave"u8, _book.At(0)).Bytes));
+        Assert.Equal("dave", Encoding.UTF8.GetString(session.Authenticate("dave"u8, _users.At(0)).Bytes));
         Assert.Equal(Principal.OfUser("dave"), session.Identity?.Principal);
     }
 
@@ -144,12 +144,12 @@ public sealed class SaslSessionTests
     private SaslAnswer LogIn(SaslSession session, string user, string password, long nowMs, bool isToken = false)
     {
         ScramClient client = new(ScramMechanism.Sha256, user, password) { IsToken = isToken };
-        SaslAnswer first = session.Authenticate(client.First(), _book.At(nowMs));
+        SaslAnswer first = session.Authenticate(client.First(), _users.At(nowMs));
         Assert.Equal(KafkaError.None, first.Error);
-        return session.Authenticate(client.Last(first.Bytes), _book.At(nowMs));
+        return session.Authenticate(client.Last(first.Bytes), _users.At(nowMs));
     }
 
-    private sealed class Trusting : ISaslExchange
+    private sealed class AcceptAllExchange : ISaslExchange
     {
         public SaslStep Next(ReadOnlySpan<byte> token, Users users) =>
             SaslStep.Complete(token.ToArray(), new SaslIdentity(Principal.OfUser(Encoding.UTF8.GetString(token))));

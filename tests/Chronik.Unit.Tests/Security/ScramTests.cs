@@ -5,21 +5,21 @@ namespace Chronik.Security.Tests;
 
 public sealed class ScramTests
 {
-    private static readonly UserBook Book = new();
+    private static readonly TestUsers Accounts = new();
 
     [Fact]
     public void The_example_of_RFC_7677_logs_in()
     {
         ScramCredential credential = Scram.CredentialOf(
             ScramMechanism.Sha256, "pencil", Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ=="));
-        UserBook book = new();
-        book.Add("user", ScramMechanism.Sha256, credential);
+        TestUsers users = new();
+        users.Add("user", ScramMechanism.Sha256, credential);
         ScramExchange exchange = new(ScramMechanism.Sha256, "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0");
         Assert.Equal(
             "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096",
-            Text(exchange.Next("n,,n=user,r=rOprNGfwEbeRWgbNEkqO"u8, book.At(0))));
+            Text(exchange.Next("n,,n=user,r=rOprNGfwEbeRWgbNEkqO"u8, users.At(0))));
         SaslStep last = exchange.Next(
-            "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="u8, book.At(0));
+            "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="u8, users.At(0));
         Assert.Equal("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", Text(last));
         Assert.Equal(new SaslIdentity(Principal.OfUser("user")), last.Identity);
     }
@@ -30,15 +30,15 @@ public sealed class ScramTests
     [InlineData(ScramMechanism.Sha512, "a=b,c", "pässword, with = and ,")]
     public void A_client_with_the_password_logs_in_and_one_without_does_not(ScramMechanism mechanism, string user, string password)
     {
-        UserBook book = new();
-        book.Add(user, mechanism, password);
+        TestUsers users = new();
+        users.Add(user, mechanism, password);
         ScramClient client = new(mechanism, user, password);
-        SaslStep last = client.LogIn(new ScramExchange(mechanism, "server"), book.At(0));
+        SaslStep last = client.LogIn(new ScramExchange(mechanism, "server"), users.At(0));
         Assert.Null(last.Failure);
         Assert.Equal(user, last.Identity!.Principal.Name);
         Assert.Equal(client.ExpectedSignature, Text(last));
 
-        SaslStep wrong = new ScramClient(mechanism, user, password + "x").LogIn(new ScramExchange(mechanism, "server"), book.At(0));
+        SaslStep wrong = new ScramClient(mechanism, user, password + "x").LogIn(new ScramExchange(mechanism, "server"), users.At(0));
         Assert.Contains("password is wrong", wrong.Failure);
         Assert.Null(wrong.Identity);
         Assert.Null(wrong.TextForClient);
@@ -55,24 +55,24 @@ public sealed class ScramTests
 
         static SaslStep Reply(Func<string, string> change) =>
             new ScramClient(ScramMechanism.Sha256, "alice", "pw") { ChangeNonce = change }
-                .LogIn(new ScramExchange(ScramMechanism.Sha256, "server"), Book.At(0));
+                .LogIn(new ScramExchange(ScramMechanism.Sha256, "server"), Accounts.At(0));
     }
 
     [Fact]
     public void An_unknown_user_is_answered_like_a_known_one_and_always_with_the_same_salt()
     {
-        string[] known = [.. Enumerable.Range(0, 2).Select(_ => First("alice", Book))];
-        string[] unknown = [.. Enumerable.Range(0, 2).Select(_ => First("nobody", new UserBook()))];
+        string[] known = [.. Enumerable.Range(0, 2).Select(_ => First("alice", Accounts))];
+        string[] unknown = [.. Enumerable.Range(0, 2).Select(_ => First("nobody", new TestUsers()))];
         Assert.Equal(known[0], known[1]);
         Assert.Equal(unknown[0], unknown[1]);
-        Assert.NotEqual(unknown[0], First("somebody", Book));
+        Assert.NotEqual(unknown[0], First("somebody", Accounts));
         Assert.Matches("^r=client1server,s=[A-Za-z0-9+/]{32,36}=*,i=4096$", unknown[0]);
         Assert.Matches("^r=client1server,s=[A-Za-z0-9+/]{32,36}=*,i=4096$", known[0]);
         ScramClient client = new(ScramMechanism.Sha256, "nobody", "");
-        Assert.Contains("unknown", client.LogIn(new ScramExchange(ScramMechanism.Sha256, "server"), Book.At(0)).Failure);
+        Assert.Contains("unknown", client.LogIn(new ScramExchange(ScramMechanism.Sha256, "server"), Accounts.At(0)).Failure);
 
-        static string First(string user, UserBook book) =>
-            Text(new ScramExchange(ScramMechanism.Sha256, "server").Next(Encoding.UTF8.GetBytes($"n,,n={user},r=client1"), book.At(0)));
+        static string First(string user, TestUsers users) =>
+            Text(new ScramExchange(ScramMechanism.Sha256, "server").Next(Encoding.UTF8.GetBytes($"n,,n={user},r=client1"), users.At(0)));
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class ScramTests
     [InlineData("n,a=bob,n=alice,r=x")]
     [InlineData("\0\0\0")]
     public void A_first_message_that_is_not_valid_is_refused(string message) =>
-        Assert.NotNull(new ScramExchange(ScramMechanism.Sha256, "server").Next(Encoding.UTF8.GetBytes(message), Book.At(0)).Failure);
+        Assert.NotNull(new ScramExchange(ScramMechanism.Sha256, "server").Next(Encoding.UTF8.GetBytes(message), Accounts.At(0)).Failure);
 
     [Theory]
     [InlineData("")]
@@ -101,8 +101,8 @@ public sealed class ScramTests
     public void A_last_message_that_is_not_valid_is_refused(string message)
     {
         ScramExchange exchange = new(ScramMechanism.Sha256, "server");
-        Assert.Null(exchange.Next("n,,n=alice,r=client1"u8, Book.At(0)).Failure);
-        SaslStep last = exchange.Next(Encoding.UTF8.GetBytes(message), Book.At(0));
+        Assert.Null(exchange.Next("n,,n=alice,r=client1"u8, Accounts.At(0)).Failure);
+        SaslStep last = exchange.Next(Encoding.UTF8.GetBytes(message), Accounts.At(0));
         Assert.NotNull(last.Failure);
         Assert.Null(last.Identity);
     }
@@ -111,14 +111,14 @@ public sealed class ScramTests
     public void A_name_cannot_write_lines_into_the_log()
     {
         string name = "x\nuser 'admin' logged in" + new string('y', 100_000);
-        string failure = new PlainExchange().Next(Encoding.UTF8.GetBytes($"\0{name}\0pw"), Book.At(0)).Failure!;
+        string failure = new PlainExchange().Next(Encoding.UTF8.GetBytes($"\0{name}\0pw"), Accounts.At(0)).Failure!;
         Assert.StartsWith("user 'x?user 'admin'", failure);
         Assert.InRange(failure.Length, 100, 200);
     }
 
     [Fact]
     public void Bytes_that_are_no_text_are_refused() =>
-        Assert.NotNull(new ScramExchange(ScramMechanism.Sha256, "server").Next([0xFF, 0xFE], Book.At(0)).Failure);
+        Assert.NotNull(new ScramExchange(ScramMechanism.Sha256, "server").Next([0xFF, 0xFE], Accounts.At(0)).Failure);
 
     [Fact]
     public void A_stored_token_whose_owner_is_no_user_does_not_log_in()
@@ -133,19 +133,19 @@ public sealed class ScramTests
     [Fact]
     public void A_client_with_a_delegation_token_is_its_owner_until_the_token_expires()
     {
-        UserBook book = new();
-        book.Add("id1", new DelegationToken("User:alice", "User:alice", [], 0, 1000, 500));
-        string password = Convert.ToBase64String(Users.TokenHmac(UserBook.TokenKey, "id1"));
-        SaslStep last = LogIn(book, 500, password, isToken: true);
+        TestUsers users = new();
+        users.Add("id1", new DelegationToken("User:alice", "User:alice", [], 0, 1000, 500));
+        string password = Convert.ToBase64String(Users.TokenHmac(TestUsers.TokenKey, "id1"));
+        SaslStep last = LogIn(users, 500, password, isToken: true);
         Assert.Equal(new SaslIdentity(Principal.OfUser("alice"), 500, IsByToken: true), last.Identity);
-        Assert.NotNull(LogIn(book, 501, password, isToken: true).Failure);
-        Assert.NotNull(LogIn(book, 0, password + "x", isToken: true).Failure);
-        Assert.NotNull(LogIn(book, 0, password, isToken: false).Failure);
-        Assert.NotNull(LogIn(new UserBook(), 0, password, isToken: true).Failure);
+        Assert.NotNull(LogIn(users, 501, password, isToken: true).Failure);
+        Assert.NotNull(LogIn(users, 0, password + "x", isToken: true).Failure);
+        Assert.NotNull(LogIn(users, 0, password, isToken: false).Failure);
+        Assert.NotNull(LogIn(new TestUsers(), 0, password, isToken: true).Failure);
 
-        static SaslStep LogIn(UserBook book, long nowMs, string password, bool isToken) =>
+        static SaslStep LogIn(TestUsers users, long nowMs, string password, bool isToken) =>
             new ScramClient(ScramMechanism.Sha512, "id1", password) { IsToken = isToken }
-                .LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), book.At(nowMs));
+                .LogIn(new ScramExchange(ScramMechanism.Sha512, "server"), users.At(nowMs));
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class ScramTests
         Assert.Contains("authorization id", Plain("bob\0alice\0pw").TextForClient);
         Assert.Contains("expected 3 tokens, got 2", Plain("alice\0pw").TextForClient);
 
-        static SaslStep Plain(string token) => new PlainExchange().Next(Encoding.UTF8.GetBytes(token), Book.At(0));
+        static SaslStep Plain(string token) => new PlainExchange().Next(Encoding.UTF8.GetBytes(token), Accounts.At(0));
     }
 
     [Fact]

@@ -5,13 +5,13 @@ using Chronik.Metadata.Tests;
 namespace Chronik.Security.Tests;
 
 /// <summary>A cluster with the users alice (password pw) and bob (password bobs), and those that a test adds.</summary>
-internal sealed class UserBook
+internal sealed class TestUsers
 {
     public const string TokenKey = "secret";
 
     private readonly World _world = World.Operable();
 
-    public UserBook()
+    public TestUsers()
     {
         Add("alice", ScramMechanism.Sha256, "pw");
         Add("bob", ScramMechanism.Sha512, "bobs");
