@@ -71,7 +71,13 @@ internal sealed class LoadMember(string group, string topic)
     {
         ConsumerGroupHeartbeatRequest request =
             new() { GroupId = group, MemberId = _id, MemberEpoch = _epoch, TopicPartitions = _toAcknowledge };
-        if (_epoch == 0) (request.RebalanceTimeoutMs, request.SubscribedTopicNames, request.TopicPartitions) = (300_000, [topic], []);
+        if (_epoch == 0)
+        {
+            request.RebalanceTimeoutMs = 300_000;
+            request.SubscribedTopicNames = [topic];
+            request.TopicPartitions = [];
+        }
+
         ConsumerGroupHeartbeatResponse response = connection.Ask(request, 1);
         int pauseMs = 100;
         if (IsAccepted(response.ErrorCode))

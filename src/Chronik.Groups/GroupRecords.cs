@@ -73,18 +73,21 @@ internal static class GroupRecords
         if (type == OffsetCommitKey.RecordType)
         {
             OffsetCommitKey body = CoordinatorRecords.DecodeKey<OffsetCommitKey>(key);
-            (groupId, partition) = (body.Group, new TopicPartition(body.Topic, body.Partition));
+            groupId = body.Group;
+            partition = new TopicPartition(body.Topic, body.Partition);
             return true;
         }
 
         if (type == LegacyOffsetCommitKey.RecordType)
         {
             LegacyOffsetCommitKey body = CoordinatorRecords.DecodeKey<LegacyOffsetCommitKey>(key);
-            (groupId, partition) = (body.Group, new TopicPartition(body.Topic, body.Partition));
+            groupId = body.Group;
+            partition = new TopicPartition(body.Topic, body.Partition);
             return true;
         }
 
-        (groupId, partition) = ("", default);
+        groupId = "";
+        partition = default;
         return false;
     }
 

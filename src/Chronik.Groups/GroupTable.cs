@@ -59,12 +59,23 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     public T? Find<T>(string groupId, string typeName, out KafkaError error, out string? message)
         where T : Membership
     {
-        T? membership = null;
-        (error, message) = Topics is null ? (KafkaError.CoordinatorLoadInProgress, TopicsAreUnknown)
-            : TryFind(groupId, out membership) ? (KafkaError.None, null)
-            : Groups.ContainsKey(groupId) ? (KafkaError.GroupIdNotFound, $"Group {groupId} is not a {typeName} group.")
-            : (KafkaError.GroupIdNotFound, $"Group {groupId} not found.");
-        return membership;
+        if (Topics is null)
+        {
+            error = KafkaError.CoordinatorLoadInProgress;
+            message = TopicsAreUnknown;
+            return null;
+        }
+
+        if (TryFind(groupId, out T? membership))
+        {
+            error = KafkaError.None;
+            message = null;
+            return membership;
+        }
+
+        error = KafkaError.GroupIdNotFound;
+        message = Groups.ContainsKey(groupId) ? $"Group {groupId} is not a {typeName} group." : $"Group {groupId} not found.";
+        return null;
     }
 
     /// <summary>Returns null, with the reason, when there are too many groups.</summary>

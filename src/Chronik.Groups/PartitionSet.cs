@@ -45,8 +45,11 @@ internal sealed class PartitionSet : IReadOnlyList<GrantedPartition>, IEquatable
     /// <summary>The partitions that the other set does not have.</summary>
     public PartitionSet Except(PartitionSet other) => Where(other, isIn: false);
 
-    public PartitionSet Union(PartitionSet other) =>
-        other.Count == 0 ? this : Count == 0 ? other : From(_sorted.Concat(other._sorted));
+    public PartitionSet Union(PartitionSet other)
+    {
+        if (other.Count == 0) return this;
+        return Count == 0 ? other : From(_sorted.Concat(other._sorted));
+    }
 
     public bool Overlaps(PartitionSet other) => Count > 0 && other.Count > 0 && Intersect(other).Count > 0;
 
@@ -117,6 +120,7 @@ internal sealed class PartitionSet : IReadOnlyList<GrantedPartition>, IEquatable
             if (isThere == isIn) found.Add(partition);
         }
 
-        return found.Count == Count ? this : found.Count == 0 ? Empty : new PartitionSet([.. found]);
+        if (found.Count == Count) return this;
+        return found.Count == 0 ? Empty : new PartitionSet([.. found]);
     }
 }

@@ -212,9 +212,12 @@ internal sealed partial class TopicExpression
         if (UnicodeClass.Match(text, at) is not { Success: true } unicode) return null;
         bool isNot = unicode.Groups["not"].Success != (text[at + 1] == 'P');
         string name = unicode.Groups["name"].Value;
-        string characters = name is "Any" or "Latin"
-            ? CharactersOf(NamedClasses[name == "Any" ? "ascii" : "alpha"], isNot)
-            : $@"\{(isNot ? 'P' : 'p')}{{{name}}}";
+        string characters = name switch
+        {
+            "Any" => CharactersOf(NamedClasses["ascii"], isNot),
+            "Latin" => CharactersOf(NamedClasses["alpha"], isNot),
+            _ => $@"\{(isNot ? 'P' : 'p')}{{{name}}}",
+        };
         return (characters, unicode.Length);
     }
 

@@ -35,7 +35,9 @@ public static class MetadataVoters
         if (chosen.Count == 0) chosen = irreplaceable; // Keep leaving voters until another broker can replace them.
         if (chosen.Count == 0) return voters;
         int live = image.Brokers.Values.Count(broker => broker.IsLive);
-        int size = Math.Min(formedOf >= LargeClusterVoters ? LargeClusterVoters : DefaultVoters, live % 2 == 0 ? live - 1 : live);
+        int wanted = formedOf >= LargeClusterVoters ? LargeClusterVoters : DefaultVoters;
+        int oddLive = live % 2 == 0 ? live - 1 : live;
+        int size = Math.Min(wanted, oddLive);
         int added = Math.Min(size - chosen.Count, spare.Count);
         if ((chosen.Count + added) % 2 == 0) added--; // An even number of voters tolerates no more failures than one voter fewer.
         for (int i = 0; i < added; i++) chosen.Add(Take(null));

@@ -31,7 +31,7 @@ internal sealed class PayloadCodec(ActorSystem system)
         string writerGuid = reader.ReadString();
         long timestamp = reader.ReadInt64();
         object payload = ReadObject(reader);
-        return new Persistent(payload, sequenceNr, persistenceId, manifest, false, ActorRefs.NoSender, writerGuid, timestamp);
+        return new Persistent(payload, sequenceNr, persistenceId, manifest, isDeleted: false, ActorRefs.NoSender, writerGuid, timestamp);
     }
 
     public byte[] EncodeSnapshot(object snapshot)

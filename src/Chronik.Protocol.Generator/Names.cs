@@ -55,6 +55,6 @@ internal static class Names
     public static string Flexible(Message message, VersionRange within)
     {
         string condition = Condition(message.Schema.Flexible, within);
-        return condition == "" ? "true" : condition == "false" ? "false" : condition;
+        return condition == "" ? "true" : condition;
     }
 }

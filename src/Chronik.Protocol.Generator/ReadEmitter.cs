@@ -76,7 +76,8 @@ internal static class ReadEmitter
     {
         string count = Names.Local(field, "Count");
         string list = Names.Local(field, "List");
-        int smallest = Math.Min(SchemaChecker.SmallestElement(message, field, true), SchemaChecker.SmallestElement(message, field, false));
+        int smallest = Math.Min(
+            SchemaChecker.SmallestElement(message, field, flexible: true), SchemaChecker.SmallestElement(message, field, flexible: false));
         string allowed = nullable == "" ? "true" : nullable;
         code.Line($"int {count} = reader.ReadArrayLength({flexible}, {smallest}, \"{message.Name}.{field.Name}\", nullable: {allowed});");
         if (nullable != "false") code.Open($"if ({count} < 0)").Line($"{target} = null;").Close().Open("else");

@@ -50,13 +50,13 @@ internal sealed class SchemaParser
         {
             case "api":
                 _schema.IsApi = true;
-                Head(words, at, true);
+                Head(words, at, hasKey: true);
                 break;
             case "header" or "data":
-                Head(words, at, false);
+                Head(words, at, hasKey: false);
                 break;
             case "record-key" or "record-value":
-                Head(words, at, true);
+                Head(words, at, hasKey: true);
                 break;
             case "versions":
                 _schema.Versions = Range(Word(words, 1, at), short.MaxValue, at);

@@ -24,7 +24,8 @@ internal sealed class ProducerIds(TransactionTable table)
 
     public void Add(long first, int count)
     {
-        (_next, _end) = (first, first + count);
+        _next = first;
+        _end = first + count;
         Transaction[] waiting = [.. _waiting];
         _waiting.Clear();
         foreach (Transaction transaction in waiting) table.ServeWaiting(transaction);

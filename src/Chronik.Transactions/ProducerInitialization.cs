@@ -37,11 +37,12 @@ internal sealed class ProducerInitialization(TransactionTable table, ProducerIds
         }
 
         bool isKnown = request.ProducerId != TransactionImage.NoProducer;
+        long previousProducerId = TransactionImage.NoProducer;
+        if (image is not null) previousProducerId = needsId ? image.ProducerId : image.PreviousProducerId;
         TransactionImage next = new()
         {
             ProducerId = producerId,
-            PreviousProducerId = image is null ? TransactionImage.NoProducer
-                : needsId ? image.ProducerId : image.PreviousProducerId,
+            PreviousProducerId = previousProducerId,
             Epoch = needsId ? (short)0 : (short)(image!.Epoch + 1),
             RetriedEpoch = isKnown && image is not null ? image.Epoch : TransactionImage.NoEpoch,
             TimeoutMs = request.TransactionTimeoutMs,

@@ -34,10 +34,11 @@ internal sealed class Transaction(string id)
         long due = Waiting.TryPeek(out TransactionCall? oldest) ? oldest.DeadlineMs : long.MaxValue;
         if (WaitsForRetry) due = Math.Min(due, RetryAtMs);
         if (Image is null || IsWriting) return due;
-        long next = Image.IsEnding ? RetryAtMs
-            : Image.Status == TransactionStatus.Ongoing ? Math.Max(Image.StartedAtMs + Image.TimeoutMs, RetryAtMs)
-            : Math.Max(Image.UpdatedAtMs + limits.IdExpirationMs, RetryAtMs);
-        return Math.Min(due, next);
+        if (Image.IsEnding) return Math.Min(due, RetryAtMs);
+        long expiresAtMs = Image.Status == TransactionStatus.Ongoing
+            ? Image.StartedAtMs + Image.TimeoutMs
+            : Image.UpdatedAtMs + limits.IdExpirationMs;
+        return Math.Min(due, Math.Max(expiresAtMs, RetryAtMs));
     }
 }
 

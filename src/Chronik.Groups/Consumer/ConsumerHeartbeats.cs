@@ -61,9 +61,14 @@ internal sealed class ConsumerHeartbeats(GroupTable table, Upgrades upgrades, Fu
     private bool MustWait(ConsumerGroupHeartbeatRequest request) =>
         NeedsCheck(request) || _waiting.Exists(one => one.Request.MemberId == request.MemberId && one.Request.GroupId == request.GroupId);
 
-    private bool NeedsCheck(ConsumerGroupHeartbeatRequest request) =>
-        request.SubscribedTopicRegex is { Length: > 0 } text && text != _lastCheck?.Expression && TopicExpression.WhyTooLong(text) is null
-        && !(Table.TryFind(request.GroupId, out ConsumerMembership? group) && group.Image.Expressions.ContainsKey(text));
+    private bool NeedsCheck(ConsumerGroupHeartbeatRequest request)
+    {
+        string? text = request.SubscribedTopicRegex;
+        if (string.IsNullOrEmpty(text) || text == _lastCheck?.Expression) return false;
+        if (TopicExpression.WhyTooLong(text) is not null) return false;
+        bool isKnown = Table.TryFind(request.GroupId, out ConsumerMembership? group) && group.Image.Expressions.ContainsKey(text);
+        return !isKnown;
+    }
 
     /// <summary>One check runs at a time, so that clients cannot occupy the thread pool.</summary>
     private void AwaitCheck(GroupCall call, ConsumerGroupHeartbeatRequest request)

@@ -90,8 +90,12 @@ internal sealed class ConsumerRecords()
         _ => key.With(CurrentOf(member)),
     };
 
-    protected override ConsumerMember Read(ConsumerMember member, short type, ReadOnlyMemory<byte> bytes) =>
-        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
+    protected override ConsumerMember Read(ConsumerMember member, short type, ReadOnlyMemory<byte> bytes) => type switch
+    {
+        MemberType => ReadDetails(member, bytes),
+        TargetType => ReadTarget(member, bytes),
+        _ => ReadCurrent(member, bytes),
+    };
 
     private static ConsumerMember WithoutPartitions(ConsumerMember member) => member with
     {
@@ -156,10 +160,16 @@ internal sealed class ConsumerRecords()
     {
         MemberEpoch = member.Epoch,
         PreviousMemberEpoch = member.PreviousEpoch,
-        State = (sbyte)(member.Revoked.Count > 0 ? MemberState.MustRevoke : member.IsReconciled ? MemberState.Stable : MemberState.Waits),
+        State = (sbyte)StateOf(member),
         AssignedPartitions = Write(member.Assigned),
         PartitionsPendingRevocation = Write(member.Revoked),
     };
+
+    private static MemberState StateOf(ConsumerMember member)
+    {
+        if (member.Revoked.Count > 0) return MemberState.MustRevoke;
+        return member.IsReconciled ? MemberState.Stable : MemberState.Waits;
+    }
 
     private static ConsumerMember ReadCurrent(ConsumerMember member, ReadOnlyMemory<byte> value)
     {

@@ -91,7 +91,12 @@ internal sealed class ConsumerStep(ConsumerGroup before, GroupTable table, Group
             Topics = heartbeat.SubscribedTopicNames is { } names && !names.SequenceEqual(member.Topics)
                 ? NameList.From(names)
                 : member.Topics,
-            Expression = heartbeat.SubscribedTopicRegex is { } text ? (text.Length == 0 ? null : text) : member.Expression,
+            Expression = heartbeat.SubscribedTopicRegex switch
+            {
+                null => member.Expression,
+                "" => null,
+                string text => text,
+            },
             Assignor = input.Join is null ? heartbeat.ServerAssignor ?? member.Assignor : null,
             Classic = input.Join?.Client,
         };

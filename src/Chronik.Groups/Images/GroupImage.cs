@@ -30,8 +30,15 @@ internal abstract record GroupImage<TImage, TMember>
     /// <summary>The catalogue that <see cref="TopicsHash"/> was last compared with. Not in the log.</summary>
     public ITopicCatalogue? ComparedWith { get; init; }
 
-    public virtual string StateName =>
-        Members.IsEmpty ? "Empty" : Epoch > AssignmentEpoch ? "Assigning" : Members.Values.All(IsAtTarget) ? "Stable" : "Reconciling";
+    public virtual string StateName
+    {
+        get
+        {
+            if (Members.IsEmpty) return "Empty";
+            if (Epoch > AssignmentEpoch) return "Assigning";
+            return Members.Values.All(IsAtTarget) ? "Stable" : "Reconciling";
+        }
+    }
 
     public bool IsAtTarget(TMember member) => member.IsReconciled && member.Epoch == AssignmentEpoch;
 

@@ -10,11 +10,12 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
     protected GroupTable Table => table;
 
     /// <summary>Names an id that is empty; null if there is none.</summary>
-    protected static string? ValidateIds(string groupId, string memberId, string? rackId) =>
-        string.IsNullOrWhiteSpace(groupId) ? "GroupId must not be empty."
-        : string.IsNullOrWhiteSpace(memberId) ? "MemberId must not be empty."
-        : rackId?.Trim() is "" ? "RackId must not be empty."
-        : null;
+    protected static string? ValidateIds(string groupId, string memberId, string? rackId)
+    {
+        if (string.IsNullOrWhiteSpace(groupId)) return "GroupId must not be empty.";
+        if (string.IsNullOrWhiteSpace(memberId)) return "MemberId must not be empty.";
+        return rackId?.Trim() is "" ? "RackId must not be empty." : null;
+    }
 
     /// <summary>How much larger the group becomes when it takes over what the member says.</summary>
     protected abstract long BytesNeeded(Membership membership, GroupCall call, TRequest request);

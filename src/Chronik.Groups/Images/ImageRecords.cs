@@ -60,7 +60,12 @@ internal abstract class ImageRecords<TImage, TMember>(RecordTypes types)
     /// <summary>Applies a record of the group. Returns null when the record deletes the group.</summary>
     public virtual TImage? Apply(TImage group, GroupRecordKey key, ReadOnlyMemory<byte>? value)
     {
-        if (value is not { } bytes) return key.Type == types.Group ? null : key.Type == types.Member ? group.Without(key.Item!) : group;
+        if (value is not { } bytes)
+        {
+            if (key.Type == types.Group) return null;
+            return key.Type == types.Member ? group.Without(key.Item!) : group;
+        }
+
         return types.OfMember.Contains(key.Type)
             ? group.With(Read(group.Members.GetValueOrDefault(key.Item!) ?? NewMember(key.Item!), key.Type, bytes))
             : Read(group, key, bytes);

@@ -29,7 +29,8 @@ internal sealed class ClassicSubgroup
     /// <summary>Classic members must have a protocol in common, or the group could not become classic.</summary>
     public static bool Accepts(ConsumerGroup group, ClassicJoin join)
     {
-        (string memberId, string? instanceId) = (join.Heartbeat.MemberId, join.Heartbeat.InstanceId);
+        string memberId = join.Heartbeat.MemberId;
+        string? instanceId = join.Heartbeat.InstanceId;
         if (group.Members.GetValueOrDefault(memberId)?.Classic?.Names == join.Client.Names) return true;
         List<ConsumerMember> others =
         [

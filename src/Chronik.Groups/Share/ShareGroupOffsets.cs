@@ -102,7 +102,8 @@ internal sealed class ShareGroupOffsets(GroupTable table)
     {
         if (table.Topics is not { } topics)
         {
-            (group.ErrorCode, group.ErrorMessage) = ((short)KafkaError.CoordinatorLoadInProgress, GroupTable.TopicsAreUnknown);
+            group.ErrorCode = (short)KafkaError.CoordinatorLoadInProgress;
+            group.ErrorMessage = GroupTable.TopicsAreUnknown;
             done();
             return;
         }
@@ -136,7 +137,9 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             for (int i = 0; i < answers.Count; i++)
             {
                 answered[i].ErrorCode = (short)answers[i].Error;
-                (answered[i].StartOffset, answered[i].LeaderEpoch, answered[i].Lag) = (answers[i].Start, answers[i].Epoch, answers[i].Open);
+                answered[i].StartOffset = answers[i].Start;
+                answered[i].LeaderEpoch = answers[i].Epoch;
+                answered[i].Lag = answers[i].Open;
             }
 
             done();

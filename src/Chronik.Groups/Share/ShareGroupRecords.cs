@@ -76,8 +76,12 @@ internal sealed class ShareGroupRecords()
         _ => key.With(CurrentOf(member)),
     };
 
-    protected override ShareGroupMember Read(ShareGroupMember member, short type, ReadOnlyMemory<byte> bytes) =>
-        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
+    protected override ShareGroupMember Read(ShareGroupMember member, short type, ReadOnlyMemory<byte> bytes) => type switch
+    {
+        MemberType => ReadDetails(member, bytes),
+        TargetType => ReadTarget(member, bytes),
+        _ => ReadCurrent(member, bytes),
+    };
 
     private static ShareGroupMemberMetadataValue DetailsOf(ShareGroupMember member) => new()
     {

@@ -11,9 +11,14 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     private bool _hasAdminRequest; // Leaders carry out an administrator's order.
 
     /// <summary>Why the group can take no member and no order of an administrator now; null when it can.</summary>
-    public string? WhyBusy => Table.Topics is null ? GroupTable.TopicsAreUnknown
-        : _hasAdminRequest ? "An administrator is changing the group."
-        : null;
+    public string? WhyBusy
+    {
+        get
+        {
+            if (Table.Topics is null) return GroupTable.TopicsAreUnknown;
+            return _hasAdminRequest ? "An administrator is changing the group." : null;
+        }
+    }
 
     public override string TypeName => "share";
 
@@ -108,7 +113,8 @@ internal sealed class ShareMembership(Group group, GroupTable table)
             PartitionSet begun = PartitionSet.From(asked.Where((_, i) => answers[i].Error == KafkaError.None).Select(one => one.Id));
             if (begun.Count < asked.Count) Table.Timers.Set(GroupTimerKey.BeginOf(this), Table.Now + RetryMs);
             _unconfirmed = _unconfirmed.Except(begun);
-            if (begun.Intersect(Image.Initializing) is { Count: > 0 } initialized) Note(initialized, PartitionSet.Empty);
+            PartitionSet initialized = begun.Intersect(Image.Initializing);
+            if (initialized.Count > 0) Note(initialized, PartitionSet.Empty);
         });
     }
 

@@ -21,8 +21,14 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     /// <summary>The member that wants all others to stop, too; null for none. Not in the log.</summary>
     public string? ShutdownRequester { get; init; }
 
-    public override string StateName =>
-        Members.IsEmpty || TopicsHash != 0 ? base.StateName : Plan is { Problem: null } ? "Assigning" : "NotReady";
+    public override string StateName
+    {
+        get
+        {
+            if (Members.IsEmpty || TopicsHash != 0) return base.StateName;
+            return Plan is { Problem: null } ? "Assigning" : "NotReady";
+        }
+    }
 }
 
 /// <summary>A member of a <see cref="StreamsGroup"/>: one thread of a process.</summary>

@@ -76,8 +76,12 @@ internal sealed class StreamsRecords()
         _ => key.With(CurrentOf(member)),
     };
 
-    protected override StreamsMember Read(StreamsMember member, short type, ReadOnlyMemory<byte> bytes) =>
-        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
+    protected override StreamsMember Read(StreamsMember member, short type, ReadOnlyMemory<byte> bytes) => type switch
+    {
+        MemberType => ReadDetails(member, bytes),
+        TargetType => ReadTarget(member, bytes),
+        _ => ReadCurrent(member, bytes),
+    };
 
     private static StreamsMember WithoutTasks(StreamsMember member) => member with
     {
@@ -140,8 +144,7 @@ internal sealed class StreamsRecords()
         {
             MemberEpoch = member.Epoch,
             PreviousMemberEpoch = member.PreviousEpoch,
-            State = (sbyte)(member.Revoked.Count > 0 ? MemberState.MustRevoke
-                : member.IsReconciled ? MemberState.Stable : MemberState.Waits),
+            State = (sbyte)StateOf(member),
             ActiveTasks = Write(member.Assigned.Active),
             StandbyTasks = Write(member.Assigned.Standby),
             ActiveTasksPendingRevocation = Write(member.Revoked.Active),
@@ -150,6 +153,12 @@ internal sealed class StreamsRecords()
 
         static List<StreamsGroupCurrentMemberAssignmentValue.TaskIds> Write(IEnumerable<StreamsTask> tasks) => TaskMessages.BySubtopology(
             tasks, (part, numbers) => new StreamsGroupCurrentMemberAssignmentValue.TaskIds { SubtopologyId = part, Partitions = numbers });
+    }
+
+    private static MemberState StateOf(StreamsMember member)
+    {
+        if (member.Revoked.Count > 0) return MemberState.MustRevoke;
+        return member.IsReconciled ? MemberState.Stable : MemberState.Waits;
     }
 
     private static StreamsMember ReadCurrent(StreamsMember member, ReadOnlyMemory<byte> value)

@@ -117,8 +117,9 @@ public static class Balancer
         bool IsGone(NodeId node)
         {
             bool isDown = input.Down.TryGetValue(node, out TimeSpan time);
-            return !image.Brokers.TryGetValue(node, out BrokerImage? broker)
-                || (isDown && time >= DownGrace) || (broker.IsDraining && (isDown || !broker.IsLive));
+            if (!image.Brokers.TryGetValue(node, out BrokerImage? broker)) return true;
+            if (isDown && time >= DownGrace) return true;
+            return broker.IsDraining && (isDown || !broker.IsLive);
         }
     }
 

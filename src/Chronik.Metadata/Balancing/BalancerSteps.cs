@@ -82,8 +82,8 @@ internal sealed class BalancerSteps(BalancerModel model)
                 bool leads = partition.Replicas[0] == source.At;
                 bool helpsLeaders = leads && source.Leaders - target.Leaders >= 2;
                 double share = (double)difference / model.TopicTotals[partition.Topic];
-                (int, double, int, int, int) rank =
-                    (leads && !helpsLeaders ? 1 : 0, -share, helpsLeaders ? 0 : 1, partition.Topic, partition.Index);
+                bool harmsLeaders = leads && !helpsLeaders;
+                (int, double, int, int, int) rank = (harmsLeaders ? 1 : 0, -share, helpsLeaders ? 0 : 1, partition.Topic, partition.Index);
                 if (best is not null && rank.CompareTo(bestRank) >= 0) continue;
                 best = partition;
                 bestRank = rank;

@@ -68,12 +68,17 @@ internal static class NewPartitions
         int open = draft.Image.Brokers.Values.Count(broker => !broker.IsDraining);
         int live = draft.Image.Brokers.Values.Count(broker => broker.IsOpen);
         int needed = (factor / 2) + 1;
-        string? reason = factor > open
-            ? $"only {open} broker(s) are registered" +
-              (open < registered ? $" that do not drain, of {registered} (draining: {registered - open})" : "")
-            : live < needed
-                ? $"only {live} broker(s) are live of {registered} that are registered, and a leader needs {needed} live replicas"
-                : null;
+        string? reason = null;
+        if (factor > open)
+        {
+            reason = $"only {open} broker(s) are registered";
+            if (open < registered) reason += $" that do not drain, of {registered} (draining: {registered - open})";
+        }
+        else if (live < needed)
+        {
+            reason = $"only {live} broker(s) are live of {registered} that are registered, and a leader needs {needed} live replicas";
+        }
+
         if (reason is not null)
         {
             string message = $"Unable to replicate the partition {factor} time(s): the replication factor of {factor} cannot be reached " +

@@ -22,7 +22,8 @@ public static class TakenOver
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
             for (int i = 0; i < topic.Partitions.Length; i++)
                 records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], [], []));
-        if (image.Brokers.GetValueOrDefault(self) is { IsDraining: true }) records.Add(new BrokerDrainingChanged(self, false, false));
+        if (image.Brokers.GetValueOrDefault(self) is { IsDraining: true })
+            records.Add(new BrokerDrainingChanged(self, IsDraining: false, IsLeaving: false));
         records.AddRange(image.Brokers.Keys.Where(id => id != self).OrderBy(id => id.Value).Select(id => new BrokerUnregistered(id)));
         return records;
     }

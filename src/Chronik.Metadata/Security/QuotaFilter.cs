@@ -56,8 +56,9 @@ public sealed record QuotaFilter(IReadOnlyList<QuotaFilterPart> Parts, bool IsSt
     public bool Matches(QuotaEntity entity)
     {
         QuotaEntityPart[] parts = [.. entity.Parts];
-        return (!IsStrict || parts.Length == Parts.Count) && Parts.All(wanted => parts.Any(part => part.Type == wanted.Type
-            && (wanted.Match == QuotaMatchType.Specified || part.Name == wanted.Name)));
+        if (IsStrict && parts.Length != Parts.Count) return false;
+        return Parts.All(wanted =>
+            parts.Any(part => part.Type == wanted.Type && (wanted.Match == QuotaMatchType.Specified || part.Name == wanted.Name)));
     }
 }
 

@@ -52,8 +52,11 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
         if (text == _signature) return null;
         if (_signature is not null) throw new ProtocolException("the broker does not know the password, so it may be a false one");
         string[] parts = text.Split(',');
-        if (parts.Length < 3 || !parts[0].StartsWith($"r={nonce}", StringComparison.Ordinal)
-            || !parts[1].StartsWith("s=", StringComparison.Ordinal) || !parts[2].StartsWith("i=", StringComparison.Ordinal)
+        bool hasAllAttributes = parts.Length >= 3
+            && parts[0].StartsWith($"r={nonce}", StringComparison.Ordinal)
+            && parts[1].StartsWith("s=", StringComparison.Ordinal)
+            && parts[2].StartsWith("i=", StringComparison.Ordinal);
+        if (!hasAllAttributes
             || !int.TryParse(parts[2].AsSpan(2), NumberStyles.None, CultureInfo.InvariantCulture, out int iterations)
             || iterations is < IterationsMin or > IterationsMax)
             throw new ProtocolException("the broker's answer to the login is invalid");

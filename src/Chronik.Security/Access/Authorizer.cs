@@ -24,14 +24,16 @@ public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnp
     /// <summary>Decides about one operation on one resource.</summary>
     public AclDecision Decide(AclTable acls, Client client, AclOperation operation, AclResourceType type, string name)
     {
-        if (IsSuperUser(client.Principal)) return new AclDecision(true, AclReason.SuperUser);
+        if (IsSuperUser(client.Principal)) return new AclDecision(IsAllowed: true, AclReason.SuperUser);
         AclRule? allows = null;
-        if (FindDeny(acls.Of(client.Principal.Text), ref allows) is { } own) return new AclDecision(false, AclReason.Rule, own);
-        if (FindDeny(acls.Of(AclRule.AnyUser), ref allows) is { } common) return new AclDecision(false, AclReason.Rule, common);
-        if (allows is not null) return new AclDecision(true, AclReason.Rule, allows);
+        if (FindDeny(acls.Of(client.Principal.Text), ref allows) is { } own)
+            return new AclDecision(IsAllowed: false, AclReason.Rule, own);
+        if (FindDeny(acls.Of(AclRule.AnyUser), ref allows) is { } common)
+            return new AclDecision(IsAllowed: false, AclReason.Rule, common);
+        if (allows is not null) return new AclDecision(IsAllowed: true, AclReason.Rule, allows);
         return allowsUnprotected && !acls.Covers(type, name)
-            ? new AclDecision(true, AclReason.Unprotected)
-            : new AclDecision(false, AclReason.NoRule);
+            ? new AclDecision(IsAllowed: true, AclReason.Unprotected)
+            : new AclDecision(IsAllowed: false, AclReason.NoRule);
 
         AclRule? FindDeny(PatternMap<ImmutableArray<AclRule>> patterns, ref AclRule? allow)
         {

@@ -82,7 +82,8 @@ internal sealed partial class PemFile
     private SkippedBlock? Add(Match block)
     {
         if (!block.Groups["label"].Success) return Damaged("is incomplete");
-        (string label, string body) = (block.Groups["label"].Value, block.Groups["body"].Value);
+        string label = block.Groups["label"].Value;
+        string body = block.Groups["body"].Value;
         if (body.Contains("Proc-Type:", StringComparison.Ordinal))
             return Intact("is a key in OpenSSL's old encryption; convert it: openssl pkcs8 -topk8 -in FILE");
         if (!Base64.IsValid(body)) return Damaged("is damaged");

@@ -109,7 +109,8 @@ public sealed partial class PrincipalMapper
             {
                 int longer = 10 * number + CharUnicodeInfo.GetDecimalDigitValue(Replacement[start + length]);
                 if (length > 0 && longer >= match.Groups.Count) break;
-                (number, length) = (longer, length + 1);
+                number = longer;
+                length++;
             }
 
             return length > 0 && number < match.Groups.Count ? match.Groups[number].Value : null;

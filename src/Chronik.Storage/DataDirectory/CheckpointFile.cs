@@ -48,9 +48,12 @@ internal static class CheckpointFile
         Checkpoint checkpoint = stored.Checkpoint;
         bool isCleaned = !stored.Cleaning.IsNone || Array.Exists(stored.Segments, segment => segment.Rewritten > 0);
         bool isAhead = checkpoint.LogEndOffset != checkpoint.NextOffset;
+        int version = Version;
+        if (isCleaned) version = VersionWithCleaning;
+        else if (isAhead) version = VersionWithLogEnd;
         Header header = new()
         {
-            Version = isCleaned ? VersionWithCleaning : isAhead ? VersionWithLogEnd : Version,
+            Version = version,
             Topic = stored.Group.Topic.Value,
             Partition = stored.Group.Partition,
             Index = stored.Checkpoint.Index.Value,

@@ -13,7 +13,9 @@ public sealed class StandbyDirectory : IDisposable
 
     private StandbyDirectory(IDisk disk, string directory, IDisposable held, NodeIdentity identity)
     {
-        (_disk, _directory, _lock) = (disk, directory, held);
+        _disk = disk;
+        _directory = directory;
+        _lock = held;
         Identity = identity;
     }
 

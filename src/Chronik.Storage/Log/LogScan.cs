@@ -60,7 +60,8 @@ public sealed class LogScan : IDisposable
             Close();
             _next = new KafkaOffset(next.BaseOffset);
             _file = _disk.Open(next.LogPath, DiskOpen.Read);
-            (_segment, next) = (next, null);
+            _segment = next;
+            next = null;
             return true;
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException && !_log.Has(next!))

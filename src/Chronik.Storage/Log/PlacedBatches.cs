@@ -30,7 +30,8 @@ internal sealed class PlacedBatches(StorageFault fault)
     public Placement? Add(Segment segment, ReadOnlySpan<LogEntry> entries, int earlier, long next, LogOptions options, long nowMs)
     {
         long start = Any ? segment.PlacedTo : segment.Bytes;
-        (long from, long end) = (start, start);
+        long from = start;
+        long end = start;
         if (Any) next = _next;
         try
         {
@@ -41,7 +42,8 @@ internal sealed class PlacedBatches(StorageFault fault)
                 if (!SegmentRolling.IsBatchAt(batch, next, out BatchHeader header)
                     || !SegmentRolling.Fits(segment, end, segment.FirstTimestamp, batch, options, nowMs)) return null;
                 _writing.Add(batch);
-                (next, end) = (header.LastOffset + 1, end + batch.Length);
+                next = header.LastOffset + 1;
+                end += batch.Length;
                 if (i < earlier) from = end;
             }
 

@@ -91,11 +91,12 @@ public readonly record struct BatchDamage(int Position, KafkaOffset First, Kafka
     /// <summary>True if the memory ends before the batch. The batch may still be complete in the file.</summary>
     public bool IsCutOff { get; init; }
 
-    public override string ToString() =>
-        First == KafkaOffset.Unknown ? Why
-        : Last < First ? $"offset {First} on: {Why}"
-        : Last == First ? $"offset {First}: {Why}"
-        : $"offsets {First} to {Last}: {Why}";
+    public override string ToString()
+    {
+        if (First == KafkaOffset.Unknown) return Why;
+        if (Last < First) return $"offset {First} on: {Why}";
+        return Last == First ? $"offset {First}: {Why}" : $"offsets {First} to {Last}: {Why}";
+    }
 }
 
 /// <summary>Receives a correct batch, which is valid until the call returns.</summary>

@@ -32,12 +32,19 @@ internal sealed class IntactBytes
     {
         long found;
         Checked known;
-        lock (_lock) (found, known) = (Math.Min(end, _found), _checked);
+        lock (_lock)
+        {
+            found = Math.Min(end, _found);
+            known = _checked;
+        }
+
         if (start >= found) return end;
         if (known.From <= start && found <= known.To) return end;
         bool continues = known.From <= start && start <= known.To;
         long to = continues ? known.To : start;
-        KafkaOffset next = continues ? known.Next : start == 0 ? new KafkaOffset(_segment.BaseOffset) : KafkaOffset.Unknown;
+        KafkaOffset next = KafkaOffset.Unknown;
+        if (continues) next = known.Next;
+        else if (start == 0) next = new KafkaOffset(_segment.BaseOffset);
         StorageException? damage = null;
         while (to < found && damage is null) to += _segment.CheckPiece(_segment.Log, to, found, CheckBytes, ref next, pool, out damage);
         if (damage is not null && to == start) throw damage;

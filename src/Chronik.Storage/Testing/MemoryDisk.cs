@@ -126,7 +126,7 @@ public sealed class MemoryDisk : IDisk
         {
             string normal = Normal(directory);
             if (!_directories.TryGetValue(normal, out MemoryDirectory? found)) return [];
-            List<DiskEntry> entries = [.. found.Names.Select(n => new DiskEntry(n.Key, n.Value.Length, false))];
+            List<DiskEntry> entries = [.. found.Names.Select(n => new DiskEntry(n.Key, n.Value.Length, IsDirectory: false))];
             entries.AddRange(_directories.Keys.Where(d => Parent(d) == normal).Select(d => new DiskEntry(Path.GetFileName(d), 0, true)));
             return entries;
         }
