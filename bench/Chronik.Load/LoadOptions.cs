@@ -10,7 +10,7 @@ internal sealed class LoadOptions
           produce   one batch to every partition in each request, several requests in flight
           fetch     reads the topic from its start to the end it had, checks that offsets follow each other
           e2e       one record at a time, due at fixed times: time to its acknowledgement and to its arrival at a reader
-          connect   opens connections, asks one question on each, holds them
+          connect   opens connections, sends one request on each, holds them
           create    creates topics and waits until every partition has a leader
           gap       small appends to each partition, a command in the middle: longest time without a successful append
           rebalance a member joins a resting consumer group: time until all members have their partitions

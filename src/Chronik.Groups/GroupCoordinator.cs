@@ -127,7 +127,7 @@ public sealed class GroupCoordinator : Coordinator
     });
 
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>
-    /// <param name="id">The order's number.</param>
+    /// <param name="id">The request's id.</param>
     /// <param name="answers">One for each partition.</param>
     public void SharesOrdered(long id, IReadOnlyList<ShareAnswer> answers) => Step(() => _table.Shares.Answered(id, answers));
 

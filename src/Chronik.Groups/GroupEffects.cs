@@ -4,7 +4,7 @@ using Chronik.Protocol;
 namespace Chronik.Groups;
 
 /// <summary>
-/// Asks the caller to pass an order to the leaders of partitions that a share group reads. The caller reports all answers together with
+/// Asks the caller to send a request to the leaders of partitions that a share group reads. The caller reports all answers together with
 /// <see cref="GroupCoordinator.SharesOrdered"/>.
 /// </summary>
 /// <param name="Id">Comes back with the answers.</param>

@@ -1,6 +1,6 @@
 namespace Chronik.Groups;
 
-/// <summary>Mistakes that a coordinator could make. Tests plant them to prove that their simulation notices.</summary>
+/// <summary>Bugs that a coordinator could make. Tests plant them to prove that their simulation notices.</summary>
 internal enum GroupFault
 {
     None,
@@ -29,7 +29,7 @@ internal enum GroupFault
     /// <summary>Members get their answers before the change is committed.</summary>
     AnswerAtOnce,
 
-    /// <summary>A coordinator that reads the log passes over the removal of members.</summary>
+    /// <summary>A coordinator that reads the log ignores the removal of members.</summary>
     SkipTombstones,
 
     /// <summary>A member gets an active task that another member still has.</summary>
@@ -41,6 +41,6 @@ internal enum GroupFault
     /// <summary>Tasks are assigned although internal topics are missing.</summary>
     AssignWithoutTopics,
 
-    /// <summary>A member hears of its tasks only in the answer to the heartbeat that changes them.</summary>
+    /// <summary>A member gets its tasks only in the response to the heartbeat that changes them.</summary>
     NameTasksOnce,
 }

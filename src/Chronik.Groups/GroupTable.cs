@@ -31,12 +31,12 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     public Dictionary<string, Group> Groups { get; } = [];
 
-    /// <summary>The topics of the cluster; null until the coordinator hears of them.</summary>
+    /// <summary>The topics of the cluster; null until the coordinator has received them.</summary>
     public ITopicCatalogue? Topics { get; set; }
 
     public TimerQueue<GroupTimerKey> Timers { get; } = new();
 
-    /// <summary>Orders to the leaders of partitions that share groups read.</summary>
+    /// <summary>Requests to the leaders of partitions that share groups read.</summary>
     public ShareLeaderRequests Shares => _shares ??= new ShareLeaderRequests(this);
 
     /// <summary>When the log had been read. Older commits may come from an earlier coordinator.</summary>

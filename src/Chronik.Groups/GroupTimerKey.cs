@@ -14,7 +14,7 @@ internal enum GroupTimerKind
     /// <summary>How long a member may take to give partitions back.</summary>
     Revocation,
 
-    /// <summary>The next question to leaders of partitions that a share group is to read.</summary>
+    /// <summary>The next request to leaders of partitions that a share group is to read.</summary>
     Begin,
 
     /// <summary>The next search for expired offsets.</summary>

@@ -17,7 +17,7 @@ public enum EntryKind : byte
     /// <summary>The ranges of the partition that are in an object store.</summary>
     Remote = 4,
 
-    /// <summary>What became of the partition's records in a share group. Since level 4.</summary>
+    /// <summary>The delivery state of the partition's records in a share group. Since level 4.</summary>
     Share = 5,
 }
 

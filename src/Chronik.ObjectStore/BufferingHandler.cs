@@ -3,8 +3,8 @@ using Amazon.Runtime;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Gives the SDK only complete answers, on threads of the pool. Otherwise, the SDK would wait for the rest of an answer without a deadline,
-/// and block the thread on which it arrives. In a broker, that thread also reads other sockets.
+/// Gives the SDK only complete responses, on threads of the pool. Otherwise, the SDK would wait for the rest of a response without a
+/// timeout, and block the thread on which it arrives. In a broker, that thread also reads other sockets.
 /// </summary>
 internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
@@ -25,7 +25,7 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
         return answer;
     }
 
-    /// <param name="timeout">For one request and its complete answer.</param>
+    /// <param name="timeout">For one request and its complete response.</param>
     internal sealed class Factory(TimeSpan timeout) : HttpClientFactory
     {
         public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>

@@ -91,7 +91,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     private bool Holds(string path, ReadOnlyMemory<byte> content)
     {
         if (!ReadFile(path).AsSpan().SequenceEqual(content.Span)) return false;
-        SyncNames(path); // Its writer may not have come so far.
+        SyncNames(path); // Its writer may not have synced the names yet.
         return true;
     }
 

@@ -2,7 +2,7 @@ namespace Chronik.ObjectStore;
 
 /// <summary>
 /// Objects outside the cluster; each is written once. Keys are paths with '/'. Thread-safe. A call blocks until the store answers, at most
-/// until its deadline, so it belongs on a thread that may wait.
+/// until its timeout, so it belongs on a thread that may wait.
 /// </summary>
 public interface IObjectStore : IDisposable
 {

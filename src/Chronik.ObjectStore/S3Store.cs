@@ -13,7 +13,7 @@ internal sealed class S3Store : IObjectStore
     private const string ChecksumName = "chronik-crc32c";
     private const int MostDeletedAtOnce = 1000;
 
-    /// <summary>For one request and its answer, without retries. An object has 16 MiB, or more if its batches are larger.</summary>
+    /// <summary>For one request and its response, without retries. An object has 16 MiB, or more if its batches are larger.</summary>
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
 
     private readonly string _bucket;
@@ -45,7 +45,7 @@ internal sealed class S3Store : IObjectStore
         }
         else
         {
-            config.RegionEndpoint ??= Amazon.RegionEndpoint.USEast1; // Amazon's answer names the right region.
+            config.RegionEndpoint ??= Amazon.RegionEndpoint.USEast1; // Amazon's response names the right region.
         }
 
         _client = new AmazonS3Client(config);
@@ -77,7 +77,7 @@ internal sealed class S3Store : IObjectStore
         }
         catch (ObjectStoreException refused) when (StatusOf(refused) == HttpStatusCode.PreconditionFailed)
         {
-            // The object exists. Maybe this call wrote it, and the answer was lost.
+            // The object exists. Maybe this call wrote it, and the response was lost.
             GetObjectMetadataResponse there =
                 Call(() => _client.GetObjectMetadataAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult());
             return there.ContentLength == content.Length && there.Metadata[ChecksumName] == checksum;
@@ -111,7 +111,7 @@ internal sealed class S3Store : IObjectStore
         }
         catch (ObjectStoreException missing) when (StatusOf(missing) == HttpStatusCode.NotFound)
         {
-            return false; // An answer to HEAD has no body, and so no error code. A missing bucket was noticed before.
+            return false; // A response to HEAD has no body, and so no error code. A missing bucket was noticed before.
         }
     }
 

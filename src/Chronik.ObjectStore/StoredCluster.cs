@@ -29,7 +29,7 @@ public sealed record StoredTopic
     public required SortedDictionary<string, string> Configs { get; init; }
 }
 
-/// <summary>A cluster that has taken the store for itself, as JSON. The one with the highest number owns the store.</summary>
+/// <summary>A cluster that has claimed the store, as JSON. The one with the highest number owns the store.</summary>
 public sealed record StoredOwner
 {
     public int Format { get; init; } = StoredJson.Format;

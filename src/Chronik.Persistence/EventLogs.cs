@@ -25,7 +25,7 @@ internal sealed class EventLogs
         static (group, logs) => new EventLog(logs._storage, logs._pool, group, null),
         this);
 
-    /// <summary>Called when the storage wants a group's entries out of the WAL; must only hand over.</summary>
+    /// <summary>Called when the storage wants a group's entries out of the WAL; must not block.</summary>
     public void CheckpointSoon(PartitionId group)
     {
         if (_logs.TryGetValue(group, out EventLog? log)) _ = Task.Run(log.CheckpointAsync);

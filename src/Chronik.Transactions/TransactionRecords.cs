@@ -9,7 +9,7 @@ internal static class TransactionRecords
 {
     private const short Version = 1;
 
-    /// <summary>What the log says of an id; null forgets the id.</summary>
+    /// <summary>The record of a transactional id; a tombstone for null.</summary>
     public static CoordinatorRecord Of(string transactionalId, TransactionImage? image) => new(
         CoordinatorRecords.EncodeKey(new TransactionLogKey { TransactionalId = transactionalId }), image is null ? null : Value(image));
 

@@ -53,7 +53,7 @@ internal sealed class TransactionTable(TransactionLimits limits, Func<long> cloc
     public Transaction? TakeDue() => _timers.TryTakeDue(Now, out Transaction? transaction) ? transaction : null;
 
     /// <summary>
-    /// Changes what the log says of an id; null forgets the id. <paramref name="settled"/> runs once, when the log has answered. Waiting
+    /// Logs the new state of an id; null deletes the id. <paramref name="settled"/> runs once, when the log has answered. Waiting
     /// requests are served after it.
     /// </summary>
     public void Write(Transaction transaction, TransactionImage? next, Action<KafkaError, KafkaOffset> settled)

@@ -77,22 +77,22 @@ internal sealed record ConsumerMember : ImageMember
     /// <summary>Subscribes to all topics that match; null for none.</summary>
     public string? Expression { get; init; }
 
-    /// <summary>The assignor that the member asked for; null for no wish.</summary>
+    /// <summary>The assignor that the member asked for; null for the default.</summary>
     public string? Assignor { get; init; }
 
     /// <summary>Null for a member that uses the consumer protocol.</summary>
     public ClassicClient? Classic { get; init; }
 
-    /// <summary>What the member may read.</summary>
+    /// <summary>The member's current assignment.</summary>
     public PartitionSet Assigned { get; init; } = PartitionSet.Empty;
 
     /// <summary>True when the client has said that it owns exactly <see cref="Assigned"/>. Not in the log.</summary>
     public bool IsAcknowledged { get; init; }
 
-    /// <summary>What the member has to give back first. It still owns these partitions.</summary>
+    /// <summary>Partitions pending revocation. The member still owns them.</summary>
     public PartitionSet Revoked { get; init; } = PartitionSet.Empty;
 
-    /// <summary>What the member is to have in the end.</summary>
+    /// <summary>The member's target assignment.</summary>
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
     public bool IsAway => Epoch == StaticLeaveEpoch;

@@ -13,7 +13,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     private const long SearchAgainAfterMs = 600_000;
     private const long SearchPauseMs = 10_000;
 
-    private HashSet<string>? _topics; // Those that members read; null until they are asked for.
+    private HashSet<string>? _topics; // The topics that members read; null until they are asked for.
     private NameList _expressions = NameList.Empty; // Of all members.
     private TopicSearch? _search; // The last one.
     private long _searchedAtMs;
@@ -46,7 +46,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     /// <summary>
     /// Asks for the topics of the members' expressions: at once for a new expression; after a pause when the topics have changed or a
-    /// result was lost; and from time to time, because rights may have changed.
+    /// result was lost; and from time to time, because ACLs may have changed.
     /// </summary>
     /// <param name="origin">The member that sent a heartbeat. The group gets the topics that this member may see.</param>
     private void SearchTopics(in RequestOrigin origin)

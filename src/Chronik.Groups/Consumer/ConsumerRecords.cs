@@ -17,7 +17,7 @@ internal sealed class ConsumerRecords()
     private const short CurrentType = 8;
     private const short ExpressionType = 16;
 
-    /// <summary>What Kafka reads. This coordinator derives a member's state from its partitions.</summary>
+    /// <summary>Only Kafka reads this. This coordinator derives a member's state from its partitions.</summary>
     private enum MemberState
     {
         Stable = 0,

@@ -5,7 +5,7 @@ namespace Chronik.Groups;
 
 /// <summary>
 /// The state of a consumer, share or streams group, as the log has it. The group epoch rises when members or topics change. The assignment
-/// epoch follows when the work is assigned again, and each member's epoch when that member has its part.
+/// epoch follows when the work is assigned again, and each member's epoch when the member has its target.
 /// </summary>
 internal abstract record GroupImage<TImage, TMember>
     where TImage : GroupImage<TImage, TMember>, new()

@@ -3,11 +3,11 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>An event that may change a group: a client's request, news from outside, or else a timer.</summary>
+/// <summary>An event that may change a group: a client's request, the result of asynchronous work, or a timer.</summary>
 /// <param name="Call">Null for a timer.</param>
 /// <param name="Request">Null for a timer. Stays valid until it is answered.</param>
 /// <param name="TimerKey">Meaningless for a request.</param>
-/// <param name="Result">Something that the group has asked for; null for a request and for a timer.</param>
+/// <param name="Result">A topic search that has ended, or a change that leaders confirmed; null for a request and for a timer.</param>
 internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Request, GroupTimerKey TimerKey, object? Result = null)
 {
     public GroupInput(GroupCall call, IRequestMessage request)
@@ -23,7 +23,7 @@ internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Req
     /// <summary>For a consumer group: what <see cref="Request"/> means if it is the JoinGroup of a classic member.</summary>
     public ClassicJoin? Join { get; init; }
 
-    /// <summary>For a consumer group: what a member says, in either protocol.</summary>
+    /// <summary>For a consumer group: the member's heartbeat, in either protocol.</summary>
     public ConsumerGroupHeartbeatRequest? Heartbeat => Join?.Heartbeat ?? Request as ConsumerGroupHeartbeatRequest;
 
     /// <summary>The member whose heartbeat this is; empty for other inputs.</summary>
@@ -42,7 +42,7 @@ internal readonly record struct GroupInput(GroupCall? Call, IRequestMessage? Req
 /// <param name="Refusal">For the log: the limit that refused the request, and its key.</param>
 internal readonly record struct GroupAnswer(IResponseMessage? Response, string? Refusal = null);
 
-/// <summary>What some inputs lead to.</summary>
+/// <summary>The outcome of a batch of inputs.</summary>
 /// <param name="Image">The group's next image.</param>
 /// <param name="Answers">One for each input.</param>
 internal readonly record struct GroupDecision<TImage>(TImage Image, IReadOnlyList<GroupAnswer> Answers);

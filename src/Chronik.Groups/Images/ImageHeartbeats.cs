@@ -17,7 +17,7 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
         return rackId?.Trim() is "" ? "RackId must not be empty." : null;
     }
 
-    /// <summary>How much larger the group becomes when it takes over what the member says.</summary>
+    /// <summary>How much larger the group becomes when it applies the member's heartbeat.</summary>
     protected abstract long BytesNeeded(Membership membership, GroupCall call, TRequest request);
 
     /// <summary>Changes the group's type if necessary. Returns null, maybe with a reason, when that is not possible.</summary>

@@ -82,7 +82,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
         base.Unload();
     }
 
-    /// <summary>A member is heard of. Does nothing for other ids.</summary>
+    /// <summary>Restarts a member's session. Does nothing for other ids.</summary>
     public void RestartSession(string memberId)
     {
         if (Image.Members.TryGetValue(memberId, out TMember? member))
@@ -209,7 +209,7 @@ internal abstract class ImageMembership<TImage, TMember>(Group group, GroupTable
             }
 
             Answer(inputs, decision.Answers, error);
-            // A timer that was set again is not over: its member was heard of while the timer waited.
+            // A timer that was set again has not expired: its member sent a request while the timer waited.
             List<GroupInput> next = _waiting.FindAll(
                 input => input.Call is not null || input.Result is not null || !Table.Timers.Contains(input.TimerKey));
             _waiting = [];

@@ -5,10 +5,10 @@ namespace Chronik.Groups;
 /// <summary>Kafka's record types for one kind of group.</summary>
 /// <param name="Group">The group's epoch.</param>
 /// <param name="Assignment">The epoch of the assignment.</param>
-/// <param name="Member">What a member says about itself.</param>
-/// <param name="Target">What a member is to have in the end.</param>
-/// <param name="Current">A member's epoch, and what it has now.</param>
-/// <param name="Other">What only this kind of group has.</param>
+/// <param name="Member">A member's metadata.</param>
+/// <param name="Target">A member's target assignment.</param>
+/// <param name="Current">A member's epoch and current assignment.</param>
+/// <param name="Other">The records that only this kind of group has.</param>
 internal sealed record RecordTypes(short Group, short Assignment, short Member, short Target, short Current, short Other)
 {
     public short[] OfMember { get; } = [Member, Target, Current];

@@ -59,7 +59,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
         return new GroupDecision<TImage>(Image, all);
     }
 
-    /// <summary>Takes over what a member says. Returns an answer on errors, and when the member leaves.</summary>
+    /// <summary>Applies a member's heartbeat. Returns an answer on errors, and when the member leaves.</summary>
     protected abstract GroupAnswer? Admit(GroupInput input);
 
     /// <summary>Takes an input that is no request. A timer removes its member, unless the member was in time.</summary>
@@ -93,7 +93,7 @@ internal abstract class ImageStep<TImage, TMember>(TImage before, GroupTable tab
     }
 
     /// <summary>
-    /// A member hears of changes only when it asks, so a member that waits for work asks soon. It asks less often the longer that takes,
+    /// A member learns of changes only when it asks, so a member that waits for work asks soon. It asks less often the longer that takes,
     /// and the members of a group together at most 1,000 times a second.
     /// </summary>
     protected int HeartbeatIntervalMs(bool waits) => waits || Image.Epoch != Image.AssignmentEpoch

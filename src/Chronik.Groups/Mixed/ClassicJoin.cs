@@ -3,7 +3,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>The JoinGroup of a classic member, as a consumer group takes it: a heartbeat that says everything.</summary>
+/// <summary>The JoinGroup of a classic member, as a consumer group takes it: a full heartbeat.</summary>
 internal sealed record ClassicJoin(ConsumerGroupHeartbeatRequest Heartbeat, ClassicClient Client)
 {
     /// <summary>JoinGroup has no epoch. This one says that the group must know the member already.</summary>

@@ -1,7 +1,7 @@
 namespace Chronik.Groups;
 
 /// <summary>
-/// Makes a consumer group classic when only classic members are left. It waits until each has its part. Then generation, leader and
+/// Makes a consumer group classic when only classic members are left. It waits until each has its target. Then generation, leader and
 /// partitions stay as they are, and no client notices.
 /// </summary>
 internal static class Downgrade

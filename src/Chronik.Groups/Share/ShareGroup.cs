@@ -28,7 +28,7 @@ internal sealed record ShareGroupMember : ImageMember
     /// <summary>Subscribed names, sorted and without repetitions.</summary>
     public NameList Topics { get; init; } = NameList.Empty;
 
-    /// <summary>What the member reads.</summary>
+    /// <summary>The member's assignment.</summary>
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
     public override long Bytes => Overhead + Topics.Bytes + (24L * Target.Count) + (sizeof(char) * IdsLength);

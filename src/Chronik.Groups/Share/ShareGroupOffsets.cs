@@ -5,7 +5,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>
-/// What administrators ask and change about a share group's progress. Leaders of partitions know it, so each request waits for their
+/// Admin requests that read or change a share group's progress. Leaders of partitions know it, so each request waits for their
 /// answers.
 /// </summary>
 internal sealed class ShareGroupOffsets(GroupTable table)

@@ -2,7 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Groups;
 
-/// <summary>Orders to the leaders of partitions, and what follows their answers.</summary>
+/// <summary>Requests to the leaders of partitions, each with the callback for its responses.</summary>
 internal sealed class ShareLeaderRequests(GroupTable table)
 {
     private readonly Dictionary<long, Action<IReadOnlyList<ShareAnswer>>> _waiting = [];

@@ -8,9 +8,9 @@ internal sealed class ShareMembership(Group group, GroupTable table)
     : ImageMembership<ShareGroup, ShareGroupMember>(group, table, ShareGroupRecords.Instance)
 {
     private PartitionSet _unconfirmed = PartitionSet.Empty; // Their leaders have answered only an earlier coordinator.
-    private bool _hasAdminRequest; // Leaders carry out an administrator's order.
+    private bool _hasAdminRequest; // Leaders carry out an administrator's request.
 
-    /// <summary>Why the group can take no member and no order of an administrator now; null when it can.</summary>
+    /// <summary>Why the group can take no member and no admin request now; null when it can.</summary>
     public string? WhyBusy
     {
         get
@@ -45,7 +45,7 @@ internal sealed class ShareMembership(Group group, GroupTable table)
         else End(Image.Known, errors => left(errors.FirstOrDefault(error => error != KafkaError.None)));
     }
 
-    /// <summary>Passes an administrator's order to the leaders. No member joins meanwhile: it would lose what the leaders forget.</summary>
+    /// <summary>Sends an admin request to the leaders. No member joins meanwhile: it would lose what the leaders forget.</summary>
     public void SendAdminRequest(ShareOrderKind kind, IReadOnlyList<SharePlace> places, Action<IReadOnlyList<ShareAnswer>> answered)
     {
         _hasAdminRequest = true;

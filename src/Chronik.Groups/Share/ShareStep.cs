@@ -99,7 +99,7 @@ internal sealed class ShareStep(ShareGroup before, GroupTable table, GroupTiming
         for (int i = 0; i < members.Length; i++) Put(members[i] with { Target = targets[i] });
     }
 
-    /// <summary>Names the assignment when the member has not heard of it, or begins.</summary>
+    /// <summary>Names the assignment when the member does not have it yet, or joins.</summary>
     protected override GroupAnswer Answer(GroupInput input)
     {
         ShareGroupHeartbeatRequest heartbeat = (ShareGroupHeartbeatRequest)input.Request!;

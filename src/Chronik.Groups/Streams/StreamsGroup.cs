@@ -18,7 +18,7 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     /// <summary>Changes with what <see cref="StreamsEndpoints"/> says; 0 until it is known. Not in the log.</summary>
     public int EndpointsEpoch { get; init; }
 
-    /// <summary>The member that wants all others to stop, too; null for none. Not in the log.</summary>
+    /// <summary>The member that asked to shut the application down; null for none. Not in the log.</summary>
     public string? ShutdownRequester { get; init; }
 
     public override string StateName
@@ -52,10 +52,10 @@ internal sealed record StreamsMember : ImageMember
     /// <summary>True from a change of <see cref="Assigned"/> until the client says that it has exactly these. Not in the log.</summary>
     public bool MustAcknowledge { get; init; }
 
-    /// <summary>What the member has to give back first. It still owns these tasks.</summary>
+    /// <summary>Tasks pending revocation. The member still owns them.</summary>
     public TaskSets Revoked { get; init; } = TaskSets.None;
 
-    /// <summary>What the member is to have in the end.</summary>
+    /// <summary>The member's target assignment.</summary>
     public TaskSets Target { get; init; } = TaskSets.None;
 
     public override object? Revocation => Revoked.Count > 0 ? Revoked : null;

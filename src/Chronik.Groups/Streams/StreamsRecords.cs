@@ -17,7 +17,7 @@ internal sealed class StreamsRecords()
     private const short CurrentType = 22;
     private const short TopologyType = 23;
 
-    /// <summary>What Kafka reads. This coordinator derives a member's state from its tasks.</summary>
+    /// <summary>Only Kafka reads this. This coordinator derives a member's state from its tasks.</summary>
     private enum MemberState
     {
         Stable = 1,

@@ -65,7 +65,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         static byte[] Bytes(StreamsGroupTopologyValue value) => CoordinatorRecords.EncodeValue(value, 0);
     }
 
-    /// <summary>The member with what it says about itself.</summary>
+    /// <summary>The member with the metadata from its heartbeat.</summary>
     public static StreamsMember Update(StreamsMember member, RequestOrigin origin, StreamsGroupHeartbeatRequest heartbeat) => member with
     {
         ClientId = origin.ClientId,

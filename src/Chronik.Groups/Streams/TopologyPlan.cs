@@ -3,7 +3,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Groups;
 
-/// <summary>What a member is told about its group. The numbers are Kafka's.</summary>
+/// <summary>The status codes in a heartbeat response. The numbers are Kafka's.</summary>
 internal enum StreamsStatus : sbyte
 {
     StaleTopology = 0,

@@ -131,7 +131,7 @@ internal sealed class BalancerSteps(BalancerModel model)
     }
 
     /// <summary>
-    /// Evens out preferred leaders. Finds the shortest way from a broker with too many to one with too few. The way leads over other
+    /// Evens out preferred leaders. Finds the shortest path from a broker with too many to one with too few. The path leads over other
     /// brokers if the two share no partition.
     /// </summary>
     public bool SpreadLeaders()
@@ -141,7 +141,7 @@ internal sealed class BalancerSteps(BalancerModel model)
         {
             if (PathFrom(source) is not { } path) continue;
 
-            // Start at the end of the way, so that no broker on it has one more leader for a while.
+            // Start at the end of the path, so that no broker on it has one more leader for a while.
             for (int i = path.Count - 2; i >= 0; i--) model.Prefer(PartitionToTransfer(path[i], path[i + 1]), path[i + 1], "leaders");
             return true;
         }
@@ -168,7 +168,7 @@ internal sealed class BalancerSteps(BalancerModel model)
         return false;
     }
 
-    /// <summary>The way from a broker to one that is preferred leader of at least 2 partitions fewer; null if there is none.</summary>
+    /// <summary>The path from a broker to one that is preferred leader of at least 2 partitions fewer; null if there is none.</summary>
     private List<int>? PathFrom(BalancerBroker source)
     {
         int[] from = new int[model.Brokers.Length];

@@ -61,7 +61,8 @@ public static class ClientMetricsConfigs
         return [.. Table.Select(Describe)];
 
         ConfigDescription Describe(ConfigKey key) => own.TryGetValue(key.Name, out string? value)
-            ? new(key, value, ConfigSource.DynamicClientMetrics, IsReadOnly: false, [new(key.Name, value, ConfigSource.DynamicClientMetrics)])
+            ? new(key, value, ConfigSource.DynamicClientMetrics, IsReadOnly: false,
+                [new(key.Name, value, ConfigSource.DynamicClientMetrics)])
             : new(key, key.Default, ConfigSource.Default, IsReadOnly: false, []);
     }
 

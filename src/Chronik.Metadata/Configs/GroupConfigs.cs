@@ -19,7 +19,7 @@ public static class GroupConfigs
     internal const string ReadCommitted = "read_committed";
     private const string Earliest = "earliest";
     private const string ByDuration = "by_duration:";
-    private const int HeartbeatsPerSession = 3; // At least. With fewer, one lost heartbeat could end the session.
+    private const int HeartbeatsPerSession = 3; // The minimum. With fewer, one lost heartbeat could end the session.
 
     private static readonly Dictionary<string, ConfigKey> ByName =
         GroupConfigTable.Keys.ToDictionary(key => key.Name, StringComparer.Ordinal);
@@ -28,7 +28,7 @@ public static class GroupConfigs
 
     public static ConfigKey? Find(string name) => ByName.GetValueOrDefault(name);
 
-    /// <summary>What holds for a group. The group need not exist.</summary>
+    /// <summary>A group's effective configs. The group need not exist.</summary>
     public static GroupConfig Parse(MetadataImage image, string group, NodeId node, BrokerSettings settings)
     {
         ImmutableSortedDictionary<string, string> own = image.ConfigsOf(ConfigResource.OfGroup(group));

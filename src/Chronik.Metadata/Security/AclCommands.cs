@@ -2,10 +2,10 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Rules are added and deleted. Errors and texts are Kafka's.</summary>
+/// <summary>Adds and deletes ACLs. Errors and texts are Kafka's.</summary>
 internal static class AclCommands
 {
-    /// <summary>How many rules one request may change: all of them become one batch of the metadata log.</summary>
+    /// <summary>How many ACLs one request may change: all of them become one batch of the metadata log.</summary>
     private const int ChangesMax = 10_000;
 
     public static IEnumerable<ItemResult> Create(Draft draft, CreateAcls create)

@@ -1,6 +1,6 @@
 namespace Chronik.Metadata;
 
-/// <summary>Selects rules, as DescribeAcls and DeleteAcls ask for them. A null matches everything.</summary>
+/// <summary>Selects ACLs, as DescribeAcls and DeleteAcls ask for them. A null matches everything.</summary>
 /// <param name="ResourceType">A type, or <see cref="AclResourceType.Any"/>.</param>
 /// <param name="ResourceName">The name in the rule; with <see cref="AclPatternType.Match"/> the name of a resource.</param>
 /// <param name="PatternType">A pattern type, or <see cref="AclPatternType.Any"/>, or <see cref="AclPatternType.Match"/>.</param>

@@ -74,7 +74,7 @@ public enum AclPermission : byte
     Allow = 3,
 }
 
-/// <summary>One entry of the access control list.</summary>
+/// <summary>An ACL: one entry of the access control list, Kafka's AclBinding. The code also calls it a rule.</summary>
 /// <param name="ResourceType">The type of the resources that it covers.</param>
 /// <param name="ResourceName">Their name, or how it begins; <see cref="AnyName"/> for all of them.</param>
 /// <param name="PatternType">How the name is compared: literal or prefixed.</param>

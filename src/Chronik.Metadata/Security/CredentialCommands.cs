@@ -2,7 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Users get credentials, or lose them. Errors and texts are Kafka's.</summary>
+/// <summary>Sets and deletes the SCRAM credentials of users. Errors and texts are Kafka's.</summary>
 internal static class CredentialCommands
 {
     public static IEnumerable<ItemResult> Alter(Draft draft, AlterCredentials alter)

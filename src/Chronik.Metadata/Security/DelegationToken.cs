@@ -9,8 +9,8 @@ namespace Chronik.Metadata;
 /// <param name="Requester">The principal that asked for the token.</param>
 /// <param name="Renewers">The principals, besides the owner, that may renew it.</param>
 /// <param name="IssuedMs">When it was created.</param>
-/// <param name="MaxMs">When it ends at the latest.</param>
-/// <param name="ExpiresMs">When it ends unless it is renewed.</param>
+/// <param name="MaxMs">When it expires at the latest.</param>
+/// <param name="ExpiresMs">When it expires unless it is renewed.</param>
 public sealed record DelegationToken(
     string Owner, string Requester, ImmutableArray<string> Renewers, long IssuedMs, long MaxMs, long ExpiresMs)
 {

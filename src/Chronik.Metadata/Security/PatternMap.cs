@@ -94,7 +94,7 @@ public sealed class PatternMap<T>
     }
 }
 
-/// <summary>What a pattern consists of. A part of a longer name is looked up without copying it.</summary>
+/// <summary>The key of a pattern. A part of a longer name is looked up without copying it.</summary>
 internal readonly struct PatternKey(AclResourceType type, AclPatternType pattern, ReadOnlyMemory<char> name) : IEquatable<PatternKey>
 {
     public ReadOnlyMemory<char> Name { get; } = name;

@@ -3,7 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Quotas are set and removed. Errors and texts are Kafka's.</summary>
+/// <summary>Sets and removes quotas. Errors and texts are Kafka's.</summary>
 internal static class QuotaCommands
 {
     /// <summary>The characters of an address as text. The metadata cannot look up names, which Kafka would accept here.</summary>

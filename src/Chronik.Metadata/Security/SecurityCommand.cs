@@ -9,18 +9,18 @@ public abstract record SecurityCommand : MetadataCommand
     public override int Since => FeatureLevel.Secured;
 }
 
-/// <summary>Add rules. Answered by one <see cref="ItemResult"/> each; a rule that exists is granted and changes nothing.</summary>
+/// <summary>Adds ACLs. Answered by one <see cref="ItemResult"/> each; an existing ACL succeeds and changes nothing.</summary>
 public sealed record CreateAcls(IReadOnlyList<AclRule> Rules) : SecurityCommand;
 
-/// <summary>Delete the rules that filters select. Answered by one <see cref="AclsDeleted"/> for each filter.</summary>
+/// <summary>Deletes the ACLs that filters select. Answered by one <see cref="AclsDeleted"/> for each filter.</summary>
 public sealed record DeleteAcls(IReadOnlyList<AclFilter> Filters) : SecurityCommand;
 
-/// <summary>The rules that one filter of <see cref="DeleteAcls"/> deleted.</summary>
+/// <summary>The ACLs that one filter of <see cref="DeleteAcls"/> deleted.</summary>
 public sealed record AclsDeleted(KafkaError Error, string? Message, IReadOnlyList<AclRule> Rules) : ItemResult(Error, Message);
 
 /// <summary>
-/// Set or delete credentials of users. Answered by one <see cref="UserResult"/> for each user, in the order in which they are named. A user
-/// that is named twice is refused, as in Kafka.
+/// Sets or deletes credentials of users. Answered by one <see cref="UserResult"/> for each user, in the order in which they are named. A
+/// user that is named twice is refused, as in Kafka.
 /// </summary>
 public sealed record AlterCredentials(IReadOnlyList<CredentialChange> Changes) : SecurityCommand;
 
@@ -30,7 +30,7 @@ public sealed record CredentialChange(ScramUser User, ScramCredential? Credentia
 /// <summary>The result for one user.</summary>
 public sealed record UserResult(KafkaError Error, string? Message, string User) : ItemResult(Error, Message);
 
-/// <summary>Change quotas. Answered by one <see cref="ItemResult"/> for each entry; an entry changes wholly or not at all.</summary>
+/// <summary>Changes quotas. Answered by one <see cref="ItemResult"/> for each entry; an entry changes wholly or not at all.</summary>
 public sealed record AlterQuotas(IReadOnlyList<QuotaAlteration> Entries, bool ValidateOnly = false) : SecurityCommand;
 
 /// <summary>Changes of the limits of one entity, as the client sent them.</summary>
@@ -46,13 +46,13 @@ public sealed record QuotaEntityPart(string Type, string? Name);
 /// <summary>A new limit; null removes it.</summary>
 public sealed record QuotaChange(string Key, double? Value);
 
-/// <summary>Create a delegation token, or replace one. Answered by one <see cref="ItemResult"/>.</summary>
+/// <summary>Creates or replaces a delegation token. Answered by one <see cref="ItemResult"/>.</summary>
 /// <param name="Id">Its id, never used before.</param>
 /// <param name="Token">The token.</param>
 public sealed record CreateToken(string Id, DelegationToken Token) : SecurityCommand;
 
 /// <summary>
-/// Let a token live longer, or let it end. Answered by one <see cref="TokenResult"/>: DELEGATION_TOKEN_NOT_FOUND, DELEGATION_TOKEN_EXPIRED,
+/// Renews or expires a token. Answered by one <see cref="TokenResult"/>: DELEGATION_TOKEN_NOT_FOUND, DELEGATION_TOKEN_EXPIRED,
 /// or DELEGATION_TOKEN_OWNER_MISMATCH when the principal is neither owner nor renewer.
 /// </summary>
 /// <param name="Id">The token.</param>
@@ -61,7 +61,7 @@ public sealed record CreateToken(string Id, DelegationToken Token) : SecurityCom
 /// <param name="ForMs">How long it is to live from now on, at most until its last moment; negative: it is deleted, even if expired.</param>
 public sealed record ExtendToken(string Id, string Principal, long NowMs, long ForMs) : SecurityCommand;
 
-/// <summary>Delete the tokens that have expired. Answered by one <see cref="ItemResult"/>.</summary>
+/// <summary>Deletes the tokens that have expired. Answered by one <see cref="ItemResult"/>.</summary>
 public sealed record RemoveExpiredTokens(long NowMs) : SecurityCommand;
 
 /// <summary>When a token now expires.</summary>

@@ -1,6 +1,6 @@
 namespace Chronik.Metadata;
 
-/// <summary>Answers the commands about rules, users, quotas and tokens, all of which need the same level.</summary>
+/// <summary>Decides on the commands for ACLs, users, quotas and tokens, all of which need the same level.</summary>
 internal static class SecurityCommands
 {
     public static IEnumerable<ItemResult> Decide(Draft draft, SecurityCommand command) => command switch

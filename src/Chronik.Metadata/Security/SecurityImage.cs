@@ -3,10 +3,10 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>The part of the metadata that says who may connect, what they may do, and how much of it.</summary>
+/// <summary>The part of the metadata with users, ACLs, quotas and delegation tokens.</summary>
 public sealed record SecurityImage
 {
-    /// <summary>A cluster without rules, users, quotas and tokens.</summary>
+    /// <summary>A cluster without ACLs, users, quotas and tokens.</summary>
     public static readonly SecurityImage Empty = new();
 
     private SecurityImage()

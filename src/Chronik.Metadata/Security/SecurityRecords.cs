@@ -9,10 +9,10 @@ public abstract record SecurityRecord : MetadataRecord
     public override int Since => FeatureLevel.Secured;
 }
 
-/// <summary>The access control list has another rule.</summary>
+/// <summary>An ACL was added.</summary>
 public sealed record AclAdded(AclRule Rule) : SecurityRecord;
 
-/// <summary>A rule was deleted.</summary>
+/// <summary>An ACL was deleted.</summary>
 public sealed record AclRemoved(AclRule Rule) : SecurityRecord;
 
 /// <summary>A user has a new credential; null: the user's credential was deleted.</summary>

@@ -2,7 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Delegation tokens are created, renewed and deleted.</summary>
+/// <summary>Creates, renews and deletes delegation tokens.</summary>
 internal static class TokenCommands
 {
     public static ItemResult Create(Draft draft, CreateToken create)

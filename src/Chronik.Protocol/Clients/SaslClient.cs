@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Chronik.Protocol.Clients;
 
-/// <summary>What a client logs in with.</summary>
+/// <summary>A client's SASL credentials.</summary>
 /// <param name="Mechanism">The name of the mechanism.</param>
 /// <param name="User">The name of the user, or the id of a delegation token.</param>
 /// <param name="Password">The password.</param>
@@ -26,7 +26,7 @@ public sealed class SaslClient(SaslCredentials credentials, string nonce)
     public const string Sha512 = "SCRAM-SHA-512";
     public const string Plain = "PLAIN";
 
-    /// <summary>More would keep the client busy for long: a false server could ask for it.</summary>
+    /// <summary>More would keep the client busy for long: a malicious server could ask for it.</summary>
     private const int IterationsMax = 1_000_000;
 
     private const int IterationsMin = 4096;

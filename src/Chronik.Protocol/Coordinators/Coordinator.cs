@@ -40,7 +40,7 @@ public abstract class Coordinator
     public void Settle(long through, KafkaError error, KafkaOffset offset) => Step(() => State.Settle(through, error, offset));
 
     /// <summary>
-    /// Writes everything that the log must still say. Once that is committed, everything before it can be deleted. Allowed only while no
+    /// Writes the whole live state to the log again. Once that is committed, everything before it can be deleted. Allowed only while no
     /// write is in flight, or the copy could overtake what it copies.
     /// </summary>
     public void WriteLiveState()

@@ -62,7 +62,7 @@ public abstract class CoordinatorState(Func<long> clock)
         }
     }
 
-    /// <summary>What a client is told when the log refused a write. Errors that pass by themselves become retriable.</summary>
+    /// <summary>The error for a client when the log refused a write. Transient errors become retriable.</summary>
     private static KafkaError ToClientError(KafkaError error) => error switch
     {
         // Such a write is committed all the same. The next coordinator will load it, so this one must count it, too.

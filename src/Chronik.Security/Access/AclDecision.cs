@@ -5,16 +5,16 @@ namespace Chronik.Security;
 /// <summary>What a decision is based on.</summary>
 public enum AclReason : byte
 {
-    /// <summary>No rule allows it.</summary>
+    /// <summary>No ACL allows it.</summary>
     NoRule = 0,
 
-    /// <summary>A rule matched.</summary>
+    /// <summary>An ACL matched.</summary>
     Rule = 1,
 
     /// <summary>The principal is a super user.</summary>
     SuperUser = 2,
 
-    /// <summary>No rule covers the resource, and <c>allow.everyone.if.no.acl.found</c> is on.</summary>
+    /// <summary>No ACL covers the resource, and <c>allow.everyone.if.no.acl.found</c> is on.</summary>
     Unprotected = 3,
 }
 

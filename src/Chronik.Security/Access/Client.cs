@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Chronik.Security;
 
-/// <summary>What rules know of a client.</summary>
+/// <summary>The principal and host of a client, which ACLs are matched against.</summary>
 /// <param name="Principal">Its identity.</param>
 /// <param name="Host">Its address, as <see cref="HostOf"/> writes it.</param>
 public sealed record Client(Principal Principal, string Host)

@@ -12,9 +12,9 @@ public static class CertificateFile
 
     /// <summary>Reads a certificate with its private key, and the certificates of its issuers.</summary>
     /// <param name="content">The file.</param>
-    /// <param name="password">That of a PKCS#12 file.</param>
-    /// <param name="keyPassword">That of the private key in a PEM file.</param>
-    /// <param name="skipped">Told of each block of a PEM file that cannot be used.</param>
+    /// <param name="password">The password of a PKCS#12 file.</param>
+    /// <param name="keyPassword">The password of the private key in a PEM file.</param>
+    /// <param name="skipped">Called for each block of a PEM file that cannot be used.</param>
     /// <remarks>Dispose all of them: until then, Windows keeps their private keys as files in the user's profile.</remarks>
     /// <exception cref="CryptographicException">The file is damaged or incomplete, or the password is wrong.</exception>
     public static (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn(
@@ -35,8 +35,8 @@ public static class CertificateFile
 
     /// <summary>Reads the certificates of trusted authorities. The file may also be a single certificate in DER.</summary>
     /// <param name="content">The file.</param>
-    /// <param name="password">That of a PKCS#12 file.</param>
-    /// <param name="skipped">Told of each block of a PEM file that cannot be used.</param>
+    /// <param name="password">The password of a PKCS#12 file.</param>
+    /// <param name="skipped">Called for each block of a PEM file that cannot be used.</param>
     /// <exception cref="CryptographicException">The file is damaged or empty, or the password is wrong.</exception>
     public static TrustStore ReadTrusted(byte[] content, string? password, Action<SkippedBlock> skipped) =>
         new(ReadCertificates(content, password, skipped));

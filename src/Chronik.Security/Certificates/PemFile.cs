@@ -28,7 +28,7 @@ internal sealed partial class PemFile
 
     /// <summary>Null if the file is not PEM.</summary>
     /// <param name="content">The file.</param>
-    /// <param name="skipped">Told of each block that cannot be used.</param>
+    /// <param name="skipped">Called for each block that cannot be used.</param>
     public static PemFile? Read(byte[] content, Action<SkippedBlock> skipped)
     {
         // PEM is ASCII. This takes out byte order marks and the zeros of UTF-16, also where such files were joined.

@@ -2,7 +2,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Security;
 
-/// <summary>What a listener demands of logins.</summary>
+/// <summary>A listener's SASL settings.</summary>
 public sealed record SaslOptions
 {
     /// <summary>The names of the mechanisms that clients may choose (<c>sasl.enabled.mechanisms</c>).</summary>

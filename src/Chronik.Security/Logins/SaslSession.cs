@@ -27,7 +27,7 @@ public enum RequestVerdict : byte
 ///   any        -- a failure -----------------------> Failed     the connection ends after the answer
 /// </code>
 /// </remarks>
-/// <param name="options">What the listener demands.</param>
+/// <param name="options">The listener's SASL settings.</param>
 /// <param name="newNonce">Makes a nonce that is never used again; see <see cref="Scram.TextOf"/>.</param>
 public sealed class SaslSession(SaslOptions options, Func<string> newNonce)
 {

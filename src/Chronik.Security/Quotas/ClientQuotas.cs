@@ -5,7 +5,7 @@ namespace Chronik.Security;
 
 /// <summary>
 /// Measures what clients use of this node, and says how long each has to pause. The answer leaves at once with that time, and the node then
-/// reads nothing from the connection for as long (KIP-219). Several threads may use it.
+/// reads nothing from the connection for as long (KIP-219). Thread-safe.
 /// </summary>
 public sealed class ClientQuotas
 {

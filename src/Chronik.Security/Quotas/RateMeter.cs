@@ -2,7 +2,7 @@ namespace Chronik.Security;
 
 /// <summary>
 /// The rate of something over the last seconds, as Kafka measures it: sums over windows of a second or more. A window is dropped when its
-/// last amount has left the measured time. Not for several threads at once.
+/// last amount has left the measured time. Not thread-safe.
 /// </summary>
 /// <param name="samples">How many windows are kept; Kafka keeps 11.</param>
 /// <param name="windowMs">The shortest window.</param>

@@ -2,7 +2,7 @@ namespace Chronik.Security;
 
 /// <summary>
 /// Limits the partitions that a client creates and deletes, and its bytes: a full bucket allows a burst, and the next request has to wait
-/// until the bucket is no longer overdrawn. Not for several threads at once.
+/// until the bucket is no longer overdrawn. Not thread-safe.
 /// </summary>
 /// <param name="seconds">How many seconds of the limit the bucket holds.</param>
 public sealed class TokenBucket(int seconds = 11)

@@ -13,11 +13,11 @@ public static class PrivateFolders
     private static readonly string[] Names = [DataDirectory.WalName, DataDirectory.CheckpointsName, DataDirectory.LogsName];
 
     /// <summary>
-    /// Closes the node's folders that every user can enter. The data directory itself stays as it is: it may be a mount point, or have
+    /// Sets mode 0700 on the node's world-readable folders. The data directory itself stays as it is: it may be a mount point, or have
     /// other files.
     /// </summary>
     /// <param name="directory">The data directory.</param>
-    /// <param name="warning">Told what was closed, or stays open.</param>
+    /// <param name="warning">Called for each folder that was or still is world-readable.</param>
     public static void Close(string directory, Action<string> warning)
     {
         if (OperatingSystem.IsWindows() || !IsOpen(directory)) return;

@@ -5,7 +5,7 @@ namespace Chronik.Groups.Tests;
 public class AssignorTests
 {
     [Fact]
-    public void Range_gives_each_member_a_row_and_static_members_come_first()
+    public void Range_gives_each_member_a_range_and_static_members_come_first()
     {
         CataloguedTopic[] topics = [Topic("a", 5), Topic("b", 2)];
         PartitionSet[] assigned = RangeAssignor.Assign(

@@ -82,7 +82,7 @@ public class ConsumerTests
     }
 
     [Fact]
-    public void A_member_that_does_not_give_back_in_time_is_fenced()
+    public void A_member_that_does_not_revoke_in_time_is_fenced()
     {
         ConsumerClient one = Client("one");
         ConsumerClient two = Client("two");

@@ -29,7 +29,7 @@ public class StaticConsumerTests
     }
 
     [Fact]
-    public void An_away_member_loses_its_partitions_after_its_session()
+    public void A_static_member_that_left_loses_its_partitions_after_its_session()
     {
         ConsumerClient one = new(_rig, "one", "i");
         ConsumerClient other = new(_rig, "other");
@@ -45,7 +45,7 @@ public class StaticConsumerTests
     }
 
     [Fact]
-    public void A_late_heartbeat_does_not_bring_an_away_member_back()
+    public void A_late_heartbeat_does_not_bring_back_a_static_member_that_left()
     {
         ConsumerClient one = new(_rig, "one", "i");
         one.Beat();

@@ -230,7 +230,7 @@ public sealed class StreamsTests
     }
 
     [Fact]
-    public void What_a_member_says_later_also_needs_memory()
+    public void Metadata_from_later_heartbeats_also_needs_memory()
     {
         _rig.Limits = new GroupLimits { Memory = new GroupMemory(40_000) };
         _rig.Restart();

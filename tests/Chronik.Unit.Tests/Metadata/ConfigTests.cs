@@ -141,7 +141,7 @@ public sealed class ConfigTests
     [InlineData("False")]
     [InlineData("FALSE")]
     [InlineData(" false ")]
-    public void Booleans_are_taken_in_any_case_and_kept_in_small_letters(string value)
+    public void Booleans_are_taken_in_any_case_and_kept_in_lower_case(string value)
     {
         foreach (ConfigKey key in TopicConfigs.Keys.Where(key => key.Type == ConfigType.Boolean))
         {

@@ -40,7 +40,7 @@ public sealed class LevelTests
         World.Refused(Raise(level), KafkaError.InvalidUpdateVersion, $"{level}", $"The controller speaks {ProtocolVersions.Current}");
 
     [Fact]
-    public void The_level_never_sinks()
+    public void The_level_is_never_lowered()
     {
         World.Granted(Raise(2));
         World.Refused(Raise(1), KafkaError.InvalidUpdateVersion, "The cluster is at 2");

@@ -40,7 +40,7 @@ public sealed class SecurityTests
     }
 
     [Fact]
-    public void A_rule_is_added_once()
+    public void An_ACL_is_added_once()
     {
         Decision decision = _world.Do(new CreateAcls([Rule, Rule, Rule with { Host = "h" }]));
         Assert.All(decision.Results, World.Granted);
@@ -49,7 +49,7 @@ public sealed class SecurityTests
     }
 
     [Fact]
-    public void Rules_that_Kafka_refuses_are_refused_with_its_texts_and_the_others_are_added()
+    public void ACLs_that_Kafka_refuses_are_refused_with_its_texts_and_the_others_are_added()
     {
         (AclRule Rule, string Text)[] wrong =
         [
@@ -69,7 +69,7 @@ public sealed class SecurityTests
     }
 
     [Fact]
-    public void Each_filter_deletes_only_rules_that_earlier_filters_left()
+    public void Each_filter_deletes_only_ACLs_that_earlier_filters_left()
     {
         AclRule prefixed = Rule with { ResourceName = "t", PatternType = AclPatternType.Prefixed };
         AclRule all = Rule with { ResourceName = "*", Permission = AclPermission.Deny };
@@ -91,7 +91,7 @@ public sealed class SecurityTests
     }
 
     [Fact]
-    public void One_request_changes_no_more_than_10000_rules()
+    public void One_request_changes_no_more_than_10000_ACLs()
     {
         AclRule[] many = [.. Enumerable.Range(0, 10_001).Select(i => Rule with { ResourceName = $"t{i}" })];
         Assert.All(

@@ -81,7 +81,7 @@ public sealed class AclTests
     }
 
     [Fact]
-    public void A_rule_holds_for_its_host_and_its_type_of_resource()
+    public void An_ACL_applies_to_its_host_and_its_type_of_resource()
     {
         AclRule rule = Rule("a", Literal, "User:alice", Read, Allow) with { Host = "10.0.0.1" };
         Assert.True(Strict.Decide(Table(rule), Alice, Read, Topic, "a").IsAllowed);
@@ -102,7 +102,7 @@ public sealed class AclTests
     }
 
     [Fact]
-    public void Random_rules_decide_as_a_full_scan_does()
+    public void Random_ACLs_decide_as_a_full_scan_does()
     {
         for (int seed = 0; seed < 300; seed++)
         {
@@ -157,7 +157,7 @@ public sealed class AclTests
         }
     }
 
-    /// <summary>The file holds answers of Kafka 4.3.1's StandardAuthorizer to random questions about random rules.</summary>
+    /// <summary>The file holds answers of Kafka 4.3.1's StandardAuthorizer to random requests under random ACLs.</summary>
     [Fact]
     public void Decisions_equal_those_of_Kafkas_authorizer()
     {
@@ -193,7 +193,7 @@ public sealed class AclTests
 
     /// <summary>With 100 times the rules, a new rule may take 5 times the memory. AccessBenchmarks measures the time.</summary>
     [Fact]
-    public void Ten_thousand_rules_cost_little_more_than_a_hundred()
+    public void Ten_thousand_ACLs_cost_little_more_than_a_hundred()
     {
         AclTable small = Many(100);
         AclTable large = Many(10_000);

@@ -149,7 +149,7 @@ public sealed class ScramTests
     }
 
     [Fact]
-    public void A_user_of_either_mechanism_can_send_the_password_plainly()
+    public void A_user_of_either_mechanism_can_log_in_with_PLAIN()
     {
         Assert.Equal(Principal.OfUser("alice"), Plain("\0alice\0pw").Identity?.Principal); // Alice has only a credential of SHA-256.
         Assert.Equal(Principal.OfUser("bob"), Plain("bob\0bob\0bobs").Identity?.Principal); // Bob has only one of SHA-512.
