@@ -127,7 +127,7 @@ public sealed class GroupCoordinator : Coordinator
     });
 
     /// <summary>The leaders of partitions have answered a <see cref="ShareOrder"/>.</summary>
-    /// <param name="id">The order's number.</param>
+    /// <param name="id">The request's id.</param>
     /// <param name="answers">One for each partition.</param>
     public void SharesOrdered(long id, IReadOnlyList<ShareAnswer> answers) => Step(() => _table.Shares.Answered(id, answers));
 
@@ -213,7 +213,7 @@ public sealed class GroupCoordinator : Coordinator
             if (!_table.Groups.TryGetValue(key.GroupId, out Group? group) || group.IsDead) continue;
             if (group.Membership is ClassicMembership classic) _rebalances.Expire(classic, key);
             else ((IImageMembership)group.Membership).Take(new GroupInput(key));
-            _table.DropIfVestigial(group);
+            _table.DropIfUnused(group);
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     public const string TopicsAreUnknown = "The coordinator does not know the topics yet.";
 
-    private ShareOrders? _shares;
+    private ShareLeaderRequests? _shares;
 
     public override GroupEffects Effects { get; } = new();
 
@@ -31,13 +31,13 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     public Dictionary<string, Group> Groups { get; } = [];
 
-    /// <summary>The topics of the cluster; null until the coordinator hears of them.</summary>
+    /// <summary>The topics of the cluster; null until the coordinator has received them.</summary>
     public ITopicCatalogue? Topics { get; set; }
 
     public TimerQueue<GroupTimerKey> Timers { get; } = new();
 
-    /// <summary>Orders to the leaders of partitions that share groups read.</summary>
-    public ShareOrders Shares => _shares ??= new ShareOrders(this);
+    /// <summary>Requests to the leaders of partitions that share groups read.</summary>
+    public ShareLeaderRequests Shares => _shares ??= new ShareLeaderRequests(this);
 
     /// <summary>When the log had been read. Older commits may come from an earlier coordinator.</summary>
     public long LoadedAt { get; set; }
@@ -59,12 +59,23 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
     public T? Find<T>(string groupId, string typeName, out KafkaError error, out string? message)
         where T : Membership
     {
-        T? membership = null;
-        (error, message) = Topics is null ? (KafkaError.CoordinatorLoadInProgress, TopicsAreUnknown)
-            : TryFind(groupId, out membership) ? (KafkaError.None, null)
-            : Groups.ContainsKey(groupId) ? (KafkaError.GroupIdNotFound, $"Group {groupId} is not a {typeName} group.")
-            : (KafkaError.GroupIdNotFound, $"Group {groupId} not found.");
-        return membership;
+        if (Topics is null)
+        {
+            error = KafkaError.CoordinatorLoadInProgress;
+            message = TopicsAreUnknown;
+            return null;
+        }
+
+        if (TryFind(groupId, out T? membership))
+        {
+            error = KafkaError.None;
+            message = null;
+            return membership;
+        }
+
+        error = KafkaError.GroupIdNotFound;
+        message = Groups.ContainsKey(groupId) ? $"Group {groupId} is not a {typeName} group." : $"Group {groupId} not found.";
+        return null;
     }
 
     /// <summary>Returns null, with the reason, when there are too many groups.</summary>
@@ -82,9 +93,9 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         return group;
     }
 
-    public void DropIfVestigial(Group group)
+    public void DropIfUnused(Group group)
     {
-        if (group.IsVestigial && Groups.TryGetValue(group.Id, out Group? current) && current == group) Groups.Remove(group.Id);
+        if (group.IsUnused && Groups.TryGetValue(group.Id, out Group? current) && current == group) Groups.Remove(group.Id);
     }
 
     /// <summary>Appends records about one group. <paramref name="settled"/> gets the error that a client is to see.</summary>
@@ -96,7 +107,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
         {
             group.WritesInFlight--;
             settled(error);
-            DropIfVestigial(group);
+            DropIfUnused(group);
         }, transaction);
         group.LastWrite = LastWrite;
     }

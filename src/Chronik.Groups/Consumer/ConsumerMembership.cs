@@ -13,7 +13,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     private const long SearchAgainAfterMs = 600_000;
     private const long SearchPauseMs = 10_000;
 
-    private HashSet<string>? _topics; // Those that members read; null until they are asked for.
+    private HashSet<string>? _topics; // The topics that members read; null until they are asked for.
     private NameList _expressions = NameList.Empty; // Of all members.
     private TopicSearch? _search; // The last one.
     private long _searchedAtMs;
@@ -46,7 +46,7 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
 
     /// <summary>
     /// Asks for the topics of the members' expressions: at once for a new expression; after a pause when the topics have changed or a
-    /// result was lost; and from time to time, because rights may have changed.
+    /// result was lost; and from time to time, because ACLs may have changed.
     /// </summary>
     /// <param name="origin">The member that sent a heartbeat. The group gets the topics that this member may see.</param>
     private void SearchTopics(in RequestOrigin origin)
@@ -66,14 +66,15 @@ internal sealed class ConsumerMembership(Group group, GroupTable table)
     protected override ConsumerStep NewStep() => new(Image, Table, Config.Consumer);
 
     /// <summary>The group must keep <see cref="ConsumerMember.IsAcknowledged"/>, because a client acknowledges only once.</summary>
-    protected override bool HasUnwrittenNews(ConsumerGroup before, ConsumerGroup after) => !ReferenceEquals(before.Members, after.Members);
+    protected override bool HasUnloggedChanges(ConsumerGroup before, ConsumerGroup after) =>
+        !ReferenceEquals(before.Members, after.Members);
 
-    protected override void Follow(ConsumerGroup before)
+    protected override void OnImageChanged(ConsumerGroup before)
     {
         _topics = null;
         _mayBeClassic = Downgrade.IsDue(Image);
         _expressions = NameList.From(Image.Members.Values.Select(member => member.Expression).OfType<string>());
-        base.Follow(before);
+        base.OnImageChanged(before);
     }
 
     protected override void Answering(GroupInput input)

@@ -17,7 +17,7 @@ internal sealed class ConsumerRecords()
     private const short CurrentType = 8;
     private const short ExpressionType = 16;
 
-    /// <summary>What Kafka reads. This coordinator derives a member's state from its partitions.</summary>
+    /// <summary>Only Kafka reads this. This coordinator derives a member's state from its partitions.</summary>
     private enum MemberState
     {
         Stable = 0,
@@ -37,7 +37,7 @@ internal sealed class ConsumerRecords()
         foreach (string expression in before.Expressions.Keys)
             if (!after.Expressions.ContainsKey(expression))
                 yield return (key with { Item = expression }).Tombstone();
-        foreach ((string expression, FoundTopics found) in after.Expressions)
+        foreach ((string expression, ResolvedTopics found) in after.Expressions)
         {
             if (before.Expressions.GetValueOrDefault(expression) == found) continue;
             yield return (key with { Item = expression }).With(
@@ -68,7 +68,7 @@ internal sealed class ConsumerRecords()
 
             default:
                 ConsumerGroupRegularExpressionValue found = CoordinatorRecords.DecodeValue<ConsumerGroupRegularExpressionValue>(bytes);
-                FoundTopics topics = new(NameList.From(found.Topics), found.Timestamp);
+                ResolvedTopics topics = new(NameList.From(found.Topics), found.Timestamp);
                 return group with { Expressions = group.Expressions.SetItem(key.Item!, topics) };
         }
     }
@@ -90,8 +90,12 @@ internal sealed class ConsumerRecords()
         _ => key.With(CurrentOf(member)),
     };
 
-    protected override ConsumerMember Read(ConsumerMember member, short type, ReadOnlyMemory<byte> bytes) =>
-        type == MemberType ? ReadDetails(member, bytes) : type == TargetType ? ReadTarget(member, bytes) : ReadCurrent(member, bytes);
+    protected override ConsumerMember Read(ConsumerMember member, short type, ReadOnlyMemory<byte> bytes) => type switch
+    {
+        MemberType => ReadDetails(member, bytes),
+        TargetType => ReadTarget(member, bytes),
+        _ => ReadCurrent(member, bytes),
+    };
 
     private static ConsumerMember WithoutPartitions(ConsumerMember member) => member with
     {
@@ -156,10 +160,16 @@ internal sealed class ConsumerRecords()
     {
         MemberEpoch = member.Epoch,
         PreviousMemberEpoch = member.PreviousEpoch,
-        State = (sbyte)(member.Revoked.Count > 0 ? MemberState.MustRevoke : member.IsReconciled ? MemberState.Stable : MemberState.Waits),
+        State = (sbyte)StateOf(member),
         AssignedPartitions = Write(member.Assigned),
         PartitionsPendingRevocation = Write(member.Revoked),
     };
+
+    private static MemberState StateOf(ConsumerMember member)
+    {
+        if (member.Revoked.Count > 0) return MemberState.MustRevoke;
+        return member.IsReconciled ? MemberState.Stable : MemberState.Waits;
+    }
 
     private static ConsumerMember ReadCurrent(ConsumerMember member, ReadOnlyMemory<byte> value)
     {

@@ -5,7 +5,7 @@ namespace Chronik.Groups;
 
 /// <summary>
 /// The state of a consumer, share or streams group, as the log has it. The group epoch rises when members or topics change. The assignment
-/// epoch follows when the work is assigned again, and each member's epoch when that member has its part.
+/// epoch follows when the work is assigned again, and each member's epoch when the member has its target.
 /// </summary>
 internal abstract record GroupImage<TImage, TMember>
     where TImage : GroupImage<TImage, TMember>, new()
@@ -30,10 +30,17 @@ internal abstract record GroupImage<TImage, TMember>
     /// <summary>The catalogue that <see cref="TopicsHash"/> was last compared with. Not in the log.</summary>
     public ITopicCatalogue? ComparedWith { get; init; }
 
-    public virtual string StateName =>
-        Members.IsEmpty ? "Empty" : Epoch > AssignmentEpoch ? "Assigning" : Members.Values.All(HasItsPart) ? "Stable" : "Reconciling";
+    public virtual string StateName
+    {
+        get
+        {
+            if (Members.IsEmpty) return "Empty";
+            if (Epoch > AssignmentEpoch) return "Assigning";
+            return Members.Values.All(IsAtTarget) ? "Stable" : "Reconciling";
+        }
+    }
 
-    public bool HasItsPart(TMember member) => member.IsReconciled && member.Epoch == AssignmentEpoch;
+    public bool IsAtTarget(TMember member) => member.IsReconciled && member.Epoch == AssignmentEpoch;
 
     public virtual TImage With(TMember member) => (TImage)(this with { Members = Members.SetItem(member.Id, member) });
 

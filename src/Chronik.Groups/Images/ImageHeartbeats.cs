@@ -10,13 +10,14 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
     protected GroupTable Table => table;
 
     /// <summary>Names an id that is empty; null if there is none.</summary>
-    protected static string? FindBlank(string groupId, string memberId, string? rackId) =>
-        string.IsNullOrWhiteSpace(groupId) ? "GroupId must not be empty."
-        : string.IsNullOrWhiteSpace(memberId) ? "MemberId must not be empty."
-        : rackId?.Trim() is "" ? "RackId must not be empty."
-        : null;
+    protected static string? ValidateIds(string groupId, string memberId, string? rackId)
+    {
+        if (string.IsNullOrWhiteSpace(groupId)) return "GroupId must not be empty.";
+        if (string.IsNullOrWhiteSpace(memberId)) return "MemberId must not be empty.";
+        return rackId?.Trim() is "" ? "RackId must not be empty." : null;
+    }
 
-    /// <summary>How much larger the group becomes when it takes over what the member says.</summary>
+    /// <summary>How much larger the group becomes when it applies the member's heartbeat.</summary>
     protected abstract long BytesNeeded(Membership membership, GroupCall call, TRequest request);
 
     /// <summary>Changes the group's type if necessary. Returns null, maybe with a reason, when that is not possible.</summary>
@@ -45,6 +46,6 @@ internal abstract class ImageHeartbeats<TRequest>(GroupTable table)
         if (full != KafkaError.None) Refuse(call, request, full, refusal!, isLimit: true);
         else if (MembershipOf(group, request, ref refusal) is { } membership) membership.Take(new GroupInput(call, request));
         else Refuse(call, request, KafkaError.GroupIdNotFound, refusal ?? $"Group {group.Id} is a {group.Membership.TypeName} group.");
-        table.DropIfVestigial(group);
+        table.DropIfUnused(group);
     }
 }

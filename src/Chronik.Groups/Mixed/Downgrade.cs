@@ -1,19 +1,19 @@
 namespace Chronik.Groups;
 
 /// <summary>
-/// Makes a consumer group classic when only classic members are left. It waits until each has its part. Then generation, leader and
+/// Makes a consumer group classic when only classic members are left. It waits until each has its target. Then generation, leader and
 /// partitions stay as they are, and no client notices.
 /// </summary>
 internal static class Downgrade
 {
     public static bool IsDue(ConsumerGroup group) =>
         !group.Members.IsEmpty && group.Epoch == group.AssignmentEpoch
-        && group.Members.Values.All(member => member.Classic is not null && group.HasItsPart(member));
+        && group.Members.Values.All(member => member.Classic is not null && group.IsAtTarget(member));
 
     public static void Run(ConsumerMembership consumers, GroupTable table)
     {
         ConsumerGroup image = consumers.Image;
-        ClassicPart part = new(image);
+        ClassicSubgroup part = new(image);
         ClassicMembership classic = consumers.Group.Become(new ClassicMembership(consumers.Group, table)
         {
             Generation = image.Epoch,

@@ -9,13 +9,13 @@ internal sealed record ShareGroup : GroupImage<ShareGroup, ShareGroupMember>
     /// Partitions whose leaders have not confirmed yet that they deliver records. Those with epoch <see cref="FromStart"/> belong to a
     /// topic that the group read before: it must not miss their first records.
     /// </summary>
-    public PartitionSet Beginning { get; init; } = PartitionSet.Empty;
+    public PartitionSet Initializing { get; init; } = PartitionSet.Empty;
 
     /// <summary>Partitions whose leaders know the group. Only these are assigned.</summary>
-    public PartitionSet Begun { get; init; } = PartitionSet.Empty;
+    public PartitionSet Initialized { get; init; } = PartitionSet.Empty;
 
     /// <summary>All partitions whose leaders may have state of the group.</summary>
-    public PartitionSet Known => Begun.Union(Beginning);
+    public PartitionSet Known => Initialized.Union(Initializing);
 
     public override string StateName => Members.IsEmpty ? "Empty" : "Stable";
 }
@@ -28,7 +28,7 @@ internal sealed record ShareGroupMember : ImageMember
     /// <summary>Subscribed names, sorted and without repetitions.</summary>
     public NameList Topics { get; init; } = NameList.Empty;
 
-    /// <summary>What the member reads.</summary>
+    /// <summary>The member's assignment.</summary>
     public PartitionSet Target { get; init; } = PartitionSet.Empty;
 
     public override long Bytes => Overhead + Topics.Bytes + (24L * Target.Count) + (sizeof(char) * IdsLength);

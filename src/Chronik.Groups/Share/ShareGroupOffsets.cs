@@ -5,7 +5,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Groups;
 
 /// <summary>
-/// What administrators ask and change about a share group's progress. Leaders of partitions know it, so each request waits for their
+/// Admin requests that read or change a share group's progress. Leaders of partitions know it, so each request waits for their
 /// answers.
 /// </summary>
 internal sealed class ShareGroupOffsets(GroupTable table)
@@ -55,7 +55,7 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             }
         }
 
-        membership.Administer(ShareOrderKind.Reset, places, answers =>
+        membership.SendAdminRequest(ShareOrderKind.Reset, places, answers =>
         {
             for (int i = 0; i < answers.Count; i++) answered[i].ErrorCode = (short)answers[i].Error;
             PartitionSet begun =
@@ -102,12 +102,15 @@ internal sealed class ShareGroupOffsets(GroupTable table)
     {
         if (table.Topics is not { } topics)
         {
-            (group.ErrorCode, group.ErrorMessage) = ((short)KafkaError.CoordinatorLoadInProgress, GroupTable.TopicsAreUnknown);
+            group.ErrorCode = (short)KafkaError.CoordinatorLoadInProgress;
+            group.ErrorMessage = GroupTable.TopicsAreUnknown;
             done();
             return;
         }
 
-        PartitionSet begun = table.TryFind(asked.GroupId, out ShareMembership? membership) ? membership.Image.Begun : PartitionSet.Empty;
+        PartitionSet begun = table.TryFind(asked.GroupId, out ShareMembership? membership)
+            ? membership.Image.Initialized
+            : PartitionSet.Empty;
         IEnumerable<(string Name, IEnumerable<int> Partitions)> wanted = asked.Topics is { } named
             ? named.Select(topic => (topic.TopicName, topic.Partitions.AsEnumerable()))
             : begun.ByTopic()
@@ -134,7 +137,9 @@ internal sealed class ShareGroupOffsets(GroupTable table)
             for (int i = 0; i < answers.Count; i++)
             {
                 answered[i].ErrorCode = (short)answers[i].Error;
-                (answered[i].StartOffset, answered[i].LeaderEpoch, answered[i].Lag) = (answers[i].Start, answers[i].Epoch, answers[i].Open);
+                answered[i].StartOffset = answers[i].Start;
+                answered[i].LeaderEpoch = answers[i].Epoch;
+                answered[i].Lag = answers[i].Open;
             }
 
             done();

@@ -28,7 +28,7 @@ internal sealed partial class PemFile
 
     /// <summary>Null if the file is not PEM.</summary>
     /// <param name="content">The file.</param>
-    /// <param name="skipped">Told of each block that cannot be used.</param>
+    /// <param name="skipped">Called for each block that cannot be used.</param>
     public static PemFile? Read(byte[] content, Action<SkippedBlock> skipped)
     {
         // PEM is ASCII. This takes out byte order marks and the zeros of UTF-16, also where such files were joined.
@@ -82,7 +82,8 @@ internal sealed partial class PemFile
     private SkippedBlock? Add(Match block)
     {
         if (!block.Groups["label"].Success) return Damaged("is incomplete");
-        (string label, string body) = (block.Groups["label"].Value, block.Groups["body"].Value);
+        string label = block.Groups["label"].Value;
+        string body = block.Groups["body"].Value;
         if (body.Contains("Proc-Type:", StringComparison.Ordinal))
             return Intact("is a key in OpenSSL's old encryption; convert it: openssl pkcs8 -topk8 -in FILE");
         if (!Base64.IsValid(body)) return Damaged("is damaged");

@@ -32,19 +32,26 @@ internal sealed class IntactBytes
     {
         long found;
         Checked known;
-        lock (_lock) (found, known) = (Math.Min(end, _found), _checked);
+        lock (_lock)
+        {
+            found = Math.Min(end, _found);
+            known = _checked;
+        }
+
         if (start >= found) return end;
         if (known.From <= start && found <= known.To) return end;
-        bool goesOn = known.From <= start && start <= known.To;
-        long to = goesOn ? known.To : start;
-        KafkaOffset next = goesOn ? known.Next : start == 0 ? new KafkaOffset(_segment.BaseOffset) : KafkaOffset.Unknown;
+        bool continues = known.From <= start && start <= known.To;
+        long to = continues ? known.To : start;
+        KafkaOffset next = KafkaOffset.Unknown;
+        if (continues) next = known.Next;
+        else if (start == 0) next = new KafkaOffset(_segment.BaseOffset);
         StorageException? damage = null;
         while (to < found && damage is null) to += _segment.CheckPiece(_segment.Log, to, found, CheckBytes, ref next, pool, out damage);
         if (damage is not null && to == start) throw damage;
         lock (_lock)
         {
-            bool stillGoesOn = _checked.From <= start && start <= _checked.To;
-            if (!stillGoesOn) _checked = new Checked(start, to, next);
+            bool stillContinues = _checked.From <= start && start <= _checked.To;
+            if (!stillContinues) _checked = new Checked(start, to, next);
             else if (to > _checked.To) _checked = new Checked(_checked.From, to, next);
         }
 

@@ -4,7 +4,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Transactions;
 
 /// <summary>Handles InitProducerId: a producer takes over a transactional id, and the previous producer is fenced.</summary>
-internal sealed class ProducerTakeovers(TransactionTable table, ProducerIds producerIds, TransactionEnds ends)
+internal sealed class ProducerInitialization(TransactionTable table, ProducerIds producerIds, TransactionEnds ends)
 {
     public void Initialize(Transaction transaction, TransactionCall call, InitProducerIdRequest request)
     {
@@ -37,11 +37,12 @@ internal sealed class ProducerTakeovers(TransactionTable table, ProducerIds prod
         }
 
         bool isKnown = request.ProducerId != TransactionImage.NoProducer;
+        long previousProducerId = TransactionImage.NoProducer;
+        if (image is not null) previousProducerId = needsId ? image.ProducerId : image.PreviousProducerId;
         TransactionImage next = new()
         {
             ProducerId = producerId,
-            PreviousProducerId = image is null ? TransactionImage.NoProducer
-                : needsId ? image.ProducerId : image.PreviousProducerId,
+            PreviousProducerId = previousProducerId,
             Epoch = needsId ? (short)0 : (short)(image!.Epoch + 1),
             RetriedEpoch = isKnown && image is not null ? image.Epoch : TransactionImage.NoEpoch,
             TimeoutMs = request.TransactionTimeoutMs,
