@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
 
 namespace Chronik.Gateway;
@@ -33,8 +34,9 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case KafkaConnection connection:
-                IActorRef actor = Context.ActorOf(Akka.Actor.Props.Create(typeof(ConnectionActor), connection), connection.Id.ToString());
+            case Accepted(KafkaConnection connection, ApiTable apis):
+                Props props = Akka.Actor.Props.Create(typeof(ConnectionActor), connection, apis);
+                IActorRef actor = Context.ActorOf(props, connection.Id.ToString());
                 _open.Add(Context.Watch(actor), connection);
                 break;
             case Terminated ended:
@@ -63,6 +65,9 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
             open.Abort("the request arrived too slowly while memory was short");
         }
     }
+
+    /// <summary>A new connection needs its actor.</summary>
+    internal sealed record Accepted(KafkaConnection Connection, ApiTable Apis);
 
     private sealed class Sweep
     {

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
 using Microsoft.AspNetCore.Connections;
 
@@ -15,7 +16,8 @@ public sealed class KafkaConnectionHandler(
     GatewayServices services, IActorRef connections, Func<int>? files = null, int openFiles = int.MaxValue) : ConnectionHandler
 {
     private readonly ConnectionLimits _limits = new(services, files, openFiles);
-    private long _lastId;
+
+    internal ApiTable Apis { get; } = new(services);
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
@@ -35,15 +37,15 @@ public sealed class KafkaConnectionHandler(
                 return;
             }
 
-            KafkaConnection kafka = new(Interlocked.Increment(ref _lastId), connection, services);
+            KafkaConnection kafka = new(services.NextConnectionId(), connection, services);
             if (kafka.Refusal is { } refusal)
             {
                 services.Logins.Failed(kafka.Client, refusal);
                 return;
             }
 
-            if (kafka.Login is { } login && !await login.RunAsync(kafka.Stopping).ConfigureAwait(false)) return;
-            connections.Tell(kafka, ActorRefs.NoSender);
+            if (kafka.Login is { } login && !await login.RunAsync(Apis.Versions.Answer, kafka.Stopping).ConfigureAwait(false)) return;
+            connections.Tell(new ConnectionsActor.Accepted(kafka, Apis), ActorRefs.NoSender);
             await kafka.RunAsync().ConfigureAwait(false);
         }
         finally

@@ -23,7 +23,7 @@ public sealed class ApiVersionsTests
         ApiVersionsResponse response = await client.CallAsync(Ask, version);
         Assert.Equal(0, response.ErrorCode);
         Assert.Equal(
-            host.Services.Apis.All.Select(api => ((short)api.Key, api.MinAdvertisedVersion, api.MaxVersion)),
+            host.Apis.All.Select(api => ((short)api.Key, api.MinAdvertisedVersion, api.MaxVersion)),
             response.ApiKeys.Select(api => (api.ApiKey, api.MinVersion, api.MaxVersion)));
         Assert.DoesNotContain(response.ApiKeys, api => api.ApiKey == (short)ApiKey.AlterReplicaLogDirs);
         Assert.Equal((0, 13), Range(response, ApiKey.Produce));
@@ -84,7 +84,7 @@ public sealed class ApiVersionsTests
     public async Task Every_served_API_answers_an_empty_request_in_every_version()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
-        foreach (ApiHandler api in host.Services.Apis.All)
+        foreach (ApiHandler api in host.Apis.All)
         {
             for (short version = api.MinVersion; version <= api.MaxVersion; version++)
             {
@@ -102,7 +102,7 @@ public sealed class ApiVersionsTests
     public async Task Every_served_API_ignores_bytes_after_the_last_field()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
-        foreach (ApiHandler api in host.Services.Apis.All)
+        foreach (ApiHandler api in host.Apis.All)
         {
             for (short version = api.MinVersion; version <= api.MaxVersion; version++)
             {

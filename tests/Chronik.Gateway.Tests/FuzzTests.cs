@@ -42,7 +42,7 @@ public sealed class FuzzTests
 
     private static async Task AttackAsync(GatewayHost host, Random random, DateTime end)
     {
-        List<ApiHandler> apis = [.. host.Services.Apis.All];
+        List<ApiHandler> apis = [.. host.Apis.All];
         while (DateTime.UtcNow < end)
         {
             using KafkaClient client = await host.ConnectAsync();

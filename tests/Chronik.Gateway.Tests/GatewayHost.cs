@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Akka.Actor;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Handlers;
 using Chronik.Model;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
@@ -45,6 +46,8 @@ internal sealed class GatewayHost : IAsyncDisposable
     public IDisk Disk { get; }
 
     public GatewayServices Services { get; }
+
+    public ApiTable Apis => _application.Services.GetRequiredService<KafkaConnectionHandler>().Apis;
 
     public BufferPool Buffers { get; }
 

@@ -40,7 +40,7 @@ public sealed class RightsTests
         host.Node.CreateTopic("t", partitions: 2);
         host.Node.CreateTopic(Secret, RequestSamples.TopicId);
         Random random = new(1);
-        foreach (ApiHandler api in host.Services.Apis.All)
+        foreach (ApiHandler api in host.Apis.All)
         {
             Assert.True(RightsTable.Rows.TryGetValue(api.Key, out (AclOperation, AclResourceType)[]? rights), $"{api.Key} has no row");
             access.Asked.Clear();
@@ -65,7 +65,7 @@ public sealed class RightsTests
         MetadataImage before = host.Node.Metadata;
         Random random = new(2);
         byte[] secret = Encoding.UTF8.GetBytes(Secret);
-        foreach (ApiHandler api in host.Services.Apis.All)
+        foreach (ApiHandler api in host.Apis.All)
         {
             for (int i = 0; i < Samples; i++)
             {

@@ -21,7 +21,7 @@ public sealed class TelemetryTests
     public async Task Clients_are_asked_for_metrics_only_when_there_is_a_collector()
     {
         await using GatewayHost without = await GatewayHost.StartAsync();
-        Assert.Null(without.Services.Apis.Find((short)ApiKey.GetTelemetrySubscriptions));
+        Assert.Null(without.Apis.Find((short)ApiKey.GetTelemetrySubscriptions));
         await using FakeCollector collector = await FakeCollector.StartAsync();
         await using GatewayHost host = await StartAsync(collector);
         using KafkaClient client = await host.ConnectAsync();

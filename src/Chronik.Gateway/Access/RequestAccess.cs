@@ -1,4 +1,3 @@
-using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -10,16 +9,16 @@ namespace Chronik.Gateway.Access;
 /// What one request may do. Before a handler serves a request, it says here which rights the request needs. Exists only while rights are
 /// checked.
 /// </summary>
-internal sealed class RequestAccess<TResponse>(GatewayServices services, Request request)
+internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataImage metadata, Client client, short version)
     where TResponse : class, IResponseMessage
 {
     private List<Action<TResponse>>? _changes;
     private List<object>? _denied;
 
-    public short Version => request.Version;
+    public short Version => version;
 
     /// <summary>The metadata at the time of the request.</summary>
-    public MetadataImage Metadata { get; } = services.Node.Metadata;
+    public MetadataImage Metadata => metadata;
 
     /// <summary>False when the handler has not said which rights the request needs, which is a mistake.</summary>
     public bool IsDecided { get; private set; }
@@ -32,8 +31,6 @@ internal sealed class RequestAccess<TResponse>(GatewayServices services, Request
 
     /// <summary>True when the client may do nothing of what the request asks for.</summary>
     public bool IsEmpty { get; private set; }
-
-    private Client Client => request.Connection.Client;
 
     /// <summary>Every client may make this request.</summary>
     public void None() => IsDecided = true;
@@ -68,11 +65,11 @@ internal sealed class RequestAccess<TResponse>(GatewayServices services, Request
     public bool Allows(AclOperation operation, in AclResource resource, bool isAudited = true)
     {
         IsDecided = true;
-        return services.Access.Allows(Client, operation, resource.Type, resource.Name, isAudited);
+        return control.Allows(client, operation, resource.Type, resource.Name, isAudited);
     }
 
     /// <summary>Whether the client may do something with at least one resource of a type that may exist.</summary>
-    public bool AllowsAny(AclOperation operation, AclResourceType type) => services.Access.AllowsAny(Client, operation, type);
+    public bool AllowsAny(AclOperation operation, AclResourceType type) => control.AllowsAny(client, operation, type);
 
     /// <summary>
     /// Takes the items out of a request that the client may not use, so that the handler never sees them, and adds them to the answer.

@@ -1,11 +1,6 @@
 using System.Text.Json;
 using Chronik.Broker;
-using Chronik.Gateway.Handlers;
-using Chronik.Gateway.Network;
-using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Protocol;
-using Chronik.Protocol.Messages;
 using Microsoft.Extensions.Logging;
 
 namespace Chronik.Gateway.FatalAnswers;
@@ -24,34 +19,14 @@ internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, Time
     private readonly FatalAnswerLimit _limit = new(time);
     private readonly FatalAnswerState _state = new(node);
 
-    public void Note(Request request, IRequestMessage body, IResponseMessage response)
+    public void Note(FatalAnswer answer, ApiKey api, short version, string clientId, string clientHost)
     {
-        if (FatalAnswer.Of(body, response) is { } answer) Note(request, answer);
-    }
-
-    /// <summary>Notes the answer for one batch.</summary>
-    public void Note(Request request, ProduceRequest body, ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
-    {
-        if (!FatalAnswer.IsFatal(slot.Result.Error)) return;
-        TopicPartition partition = new(
-            node.Metadata.TopicsById.TryGetValue(new TopicId(topic.TopicId), out TopicImage? image) ? image.Name : topic.Name, index);
-        string producer = slot.Producer is var (id, epoch, sequence) ? $"producer {id}, epoch {epoch}, sequence {sequence}, " : "";
-        Note(request, new FatalAnswer(slot.Result.Error, $"{producer}partition {partition}")
-        {
-            TransactionalId = slot.Producer is null ? null : body.TransactionalId, // A client without rights must not reach a coordinator.
-            Message = slot.Result.Message,
-            Batch = slot.Producer is { } known ? (partition, known.Id) : null,
-        });
+        string client = Short($"client '{clientId}' at {clientHost}");
+        if (_limit.Allows(answer.Error, Short(answer.TransactionalId ?? answer.GroupId ?? client), out long omitted))
+            _ = WriteAsync(api, version, client, answer, omitted);
     }
 
     private static string Short(string text) => text.Length > TextMax ? $"{text[..TextMax]}..." : text;
-
-    private void Note(Request request, FatalAnswer answer)
-    {
-        string client = Short($"client '{request.ClientId}' at {request.Connection.ClientHost}");
-        if (_limit.Allows(answer.Error, Short(answer.TransactionalId ?? answer.GroupId ?? client), out long omitted))
-            _ = WriteAsync(request.Api, request.Version, client, answer, omitted);
-    }
 
     private async Task WriteAsync(ApiKey api, short version, string client, FatalAnswer answer, long omitted)
     {

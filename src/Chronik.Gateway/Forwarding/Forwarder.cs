@@ -1,4 +1,4 @@
-using Chronik.Gateway.Network;
+using Chronik.Gateway.Lookups;
 using Chronik.Model;
 
 namespace Chronik.Gateway.Forwarding;
@@ -11,7 +11,8 @@ namespace Chronik.Gateway.Forwarding;
 /// The connections between nodes are not suitable: they drop messages that do not fit, because Raft sends again. Client batches need
 /// back-pressure, order and answers.
 /// </remarks>
-internal sealed class Forwarder(GatewayServices services, KafkaConnection connection) : IDisposable
+/// <param name="abort">Ends the client's connection, with a reason.</param>
+internal sealed class Forwarder(GatewayServices services, Action<string> abort) : IDisposable
 {
     private const string ClientIdPrefix = "chronik-forwarded-by-";
 
@@ -52,9 +53,10 @@ internal sealed class Forwarder(GatewayServices services, KafkaConnection connec
     /// <summary>Null when the node is this one, or unknown, or has no known address.</summary>
     public ForwardLink? LinkTo(NodeId leader)
     {
-        if (leader == services.Node.Id || services.FindForForwarding(leader) is not { } address) return null;
+        if (leader == services.Node.Id) return null;
+        if (BrokerLookup.FindPeer(services.Node, leader, services.Settings.InterBrokerListener) is not { } address) return null;
         if (_links.TryGetValue(leader, out ForwardLink? link) && !link.IsOver) return link;
-        link = new ForwardLink(services, address, () => connection.Abort("batches with acks=0 were forwarded to a leader that was lost"));
+        link = new ForwardLink(services, address, () => abort("batches with acks=0 were forwarded to a leader that was lost"));
         _links[leader] = link;
         return link;
     }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -60,7 +61,7 @@ internal abstract class CheckedHandler<TRequest, TResponse>(GatewayServices serv
         RequestAccess<TResponse>? access = null;
         if (Services.Access.IsUsed)
         {
-            access = new RequestAccess<TResponse>(Services, request);
+            access = new RequestAccess<TResponse>(Services.Access, Services.Node.Metadata, request.Connection.Client, request.Version);
             Authorize(body, access);
             if (!access.IsDecided) throw new InvalidOperationException($"{Key} does not say which rights a request needs");
         }
@@ -111,7 +112,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         }
 
         TResponse response = answer.Result;
-        Services.FatalAnswers.Note(request, body, response);
+        if (FatalAnswer.Of(body, response) is { } fatal) request.LogFatal(fatal);
         Finish(response, request, access);
     }
 
@@ -142,7 +143,7 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         try
         {
             response = await answer.ConfigureAwait(false);
-            Services.FatalAnswers.Note(request, body, response);
+            if (FatalAnswer.Of(body, response) is { } fatal) request.LogFatal(fatal);
             access?.Complete(response);
         }
         catch (Exception e)

@@ -1,3 +1,5 @@
+using Chronik.Gateway.Telemetry;
+
 namespace Chronik.Gateway.Handlers;
 
 /// <summary>The list of all served APIs. ApiVersions advertises exactly these.</summary>
@@ -66,9 +68,7 @@ internal sealed class ApiTable
             new ListTransactionsHandler(services),
             new ConsumerGroupHeartbeatHandler(services),
             new ConsumerGroupDescribeHandler(services),
-            .. services.Telemetry is { } telemetry
-                ? (ApiHandler[])[new GetTelemetrySubscriptionsHandler(services, telemetry), new PushTelemetryHandler(services, telemetry)]
-                : [],
+            .. TelemetryHandlers(services),
             new ListConfigResourcesHandler(services),
             new DescribeTopicPartitionsHandler(services),
             new ShareGroupHeartbeatHandler(services),
@@ -93,4 +93,12 @@ internal sealed class ApiTable
 
     /// <summary>Null when the API is not served.</summary>
     public ApiHandler? Find(short key) => (uint)key < (uint)_byKey.Length ? _byKey[key] : null;
+
+    // Without a collector, clients are not asked for metrics.
+    private static ApiHandler[] TelemetryHandlers(GatewayServices services)
+    {
+        if (services.Settings.ClientMetrics is not { } settings) return [];
+        ClientTelemetry telemetry = new(new MetricsCollector(settings, services.Log, services.Time), services.Time);
+        return [new GetTelemetrySubscriptionsHandler(services, telemetry), new PushTelemetryHandler(services, telemetry)];
+    }
 }

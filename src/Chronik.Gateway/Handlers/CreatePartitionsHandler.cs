@@ -20,7 +20,7 @@ internal sealed class CreatePartitionsHandler(GatewayServices services)
     protected override async ValueTask<CreatePartitionsResponse> HandleAsync(CreatePartitionsRequest body, Request request)
     {
         (IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> topics,
-            IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> throttled) = Services.Quotas.CountChanges(
+            IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> throttled) = request.Connection.Quota.CountChanges(
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
         CreatePartitions command = new([.. topics.Select(Read)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results =

@@ -34,7 +34,7 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
     protected override async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest body, Request request)
     {
         (IReadOnlyList<CreateTopicsRequest.CreatableTopic> topics, IReadOnlyList<CreateTopicsRequest.CreatableTopic> throttled) =
-            Services.Quotas.CountChanges(
+            request.Connection.Quota.CountChanges(
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
         CreateTopics command = new([.. topics.Select(Read)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results =

@@ -43,7 +43,7 @@ internal sealed class DeleteTopicsHandler(GatewayServices services)
     protected override async ValueTask<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest body, Request request)
     {
         (IReadOnlyList<TopicReference> topics, IReadOnlyList<TopicReference> throttled) =
-            Services.Quotas.CountChanges(request, References(body, request.Version), PartitionsOf, FirstVersionWithQuota);
+            request.Connection.Quota.CountChanges(request, References(body, request.Version), PartitionsOf, FirstVersionWithQuota);
         IReadOnlyList<ItemResult> results =
             await Services.Node.SubmitAsync(new DeleteTopics([.. topics]), Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
         DeleteTopicsResponse response = new();

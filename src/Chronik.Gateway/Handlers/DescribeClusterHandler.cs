@@ -1,4 +1,5 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -29,13 +30,13 @@ internal sealed class DescribeClusterHandler(GatewayServices services)
         DescribeClusterResponse response = new()
         {
             ClusterId = Services.Node.ClusterId,
-            ControllerId = Services.ControllerFor(request.Connection).Value,
+            ControllerId = request.Connection.Brokers.Controller.Value,
             EndpointType = Brokers,
             ClusterAuthorizedOperations = body.IncludeClusterAuthorizedOperations
                 ? ClusterOperationsOf(request)
                 : NotAsked,
         };
-        foreach (BrokerAddress broker in Services.BrokersFor(request.Connection, body.IncludeFencedBrokers))
+        foreach (BrokerAddress broker in request.Connection.Brokers.All(body.IncludeFencedBrokers))
         {
             response.Brokers.Add(new()
             {

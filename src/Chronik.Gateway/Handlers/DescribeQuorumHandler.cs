@@ -77,7 +77,7 @@ internal sealed class DescribeQuorumHandler(GatewayServices services)
     {
         foreach (QuorumReplica voter in state.Voters)
         {
-            if (Services.Find(voter.Node, connection) is not { } broker) continue;
+            if (connection.Brokers.Find(voter.Node) is not { } broker) continue;
             response.Nodes.Add(new()
             {
                 NodeId = broker.Id.Value,

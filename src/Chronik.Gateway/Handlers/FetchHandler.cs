@@ -20,7 +20,7 @@ internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<Fe
 
     protected override void Serve(FetchRequest body, Request request, RequestAccess<FetchResponse>? access)
     {
-        Services.Quotas.Bound(body, request);
+        ApplyQuota(body, request);
 
         // A long poll must not hold request memory. The body does not point into the frame.
         request.ReleaseFrame();
@@ -92,6 +92,14 @@ internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<Fe
         }
 
         new FetchOperation(Services, body, request, items, session, isIncremental: session is not null, access).Start();
+    }
+
+    private static void ApplyQuota(FetchRequest body, Request request)
+    {
+        int maxBytes = request.Connection.Quota.LimitFetch(request, body.MaxBytes);
+        if (maxBytes == body.MaxBytes) return;
+        body.MaxBytes = maxBytes;
+        body.MinBytes = Math.Min(body.MinBytes, maxBytes);
     }
 
     private static void Update(FetchSession session, FetchRequest body)

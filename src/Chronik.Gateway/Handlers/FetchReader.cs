@@ -267,7 +267,7 @@ internal sealed class FetchReader(FetchOperation operation)
         MustAnswer = true;
         data.ErrorCode = (short)error;
         FetchReading reading = new(item, data, null, KafkaOffset.Unknown);
-        if (location is null || Services.Find(location.Leader, Request.Connection) is not { } broker) return reading;
+        if (location is null || Request.Connection.Brokers.Find(location.Leader) is not { } broker) return reading;
         data.CurrentLeader = new() { LeaderId = broker.Id.Value, LeaderEpoch = location.Epoch.Value };
         return reading with { Leader = broker };
     }

@@ -1,4 +1,5 @@
 using Chronik.Broker.Partitions;
+using Chronik.Gateway.Lookups;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 

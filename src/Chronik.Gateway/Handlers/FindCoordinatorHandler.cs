@@ -88,7 +88,7 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
             ? await Services.Node.FindGroupCoordinatorAsync(key).ConfigureAwait(false)
             : await Services.Node.FindTransactionCoordinatorAsync(key).ConfigureAwait(false);
         if (error != KafkaError.None) return Refused(key, error, null);
-        if (Services.Find(node, request.Connection) is not { } broker) return Refused(key, KafkaError.CoordinatorNotAvailable, null);
+        if (request.Connection.Brokers.Find(node) is not { } broker) return Refused(key, KafkaError.CoordinatorNotAvailable, null);
         return new() { Key = key, NodeId = node.Value, Host = broker.Host, Port = broker.Port };
     }
 

@@ -27,7 +27,7 @@ internal sealed class ListConfigResourcesHandler(GatewayServices services)
         if (request.Version == 0) return new(response);
         Add(ConfigResourceKind.Group, image.GroupConfigs.Keys);
         Add(ConfigResourceKind.Topic, image.Topics.Keys);
-        Add(ConfigResourceKind.Broker, Services.BrokersFor(request.Connection).Select(broker => broker.Id.ToString()));
+        Add(ConfigResourceKind.Broker, request.Connection.Brokers.All().Select(broker => broker.Id.ToString()));
         return new(response);
 
         void Add(ConfigResourceKind kind, IEnumerable<string> names)

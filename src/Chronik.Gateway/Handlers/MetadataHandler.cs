@@ -1,4 +1,5 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -72,7 +73,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         MetadataImage image = Services.Node.Metadata;
         MetadataResponse response = Shell(body, request);
         bool operations = body.IncludeTopicAuthorizedOperations;
-        PartitionStates states = new(Services, request.Connection.Listener, request.Version >= FirstVersionWithListenerNotFound);
+        PartitionStates states = new(Services.Node, request.Connection.Brokers, request.Version >= FirstVersionWithListenerNotFound);
         if (body.Topics is null || (request.Version == 0 && body.Topics.Count == 0))
         {
             response.Topics = new List<MetadataResponse.MetadataResponseTopic>(image.Topics.Count);
@@ -107,12 +108,12 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         MetadataResponse response = new()
         {
             ClusterId = Services.Node.ClusterId,
-            ControllerId = Services.ControllerFor(request.Connection).Value,
+            ControllerId = request.Connection.Brokers.Controller.Value,
             ClusterAuthorizedOperations = body.IncludeClusterAuthorizedOperations
                 ? ClusterOperationsOf(request)
                 : NotAsked,
         };
-        foreach (BrokerAddress broker in Services.BrokersFor(request.Connection))
+        foreach (BrokerAddress broker in request.Connection.Brokers.All())
             response.Brokers.Add(new() { NodeId = broker.Id.Value, Host = broker.Host, Port = broker.Port, Rack = broker.Rack });
         return response;
     }

@@ -32,7 +32,7 @@ internal sealed class MissingTopics(GatewayServices services)
             for (int i = 0; i < allowed.Count; i++)
                 if (results[i].Error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) refused[allowed[i].Name] = results[i];
             TopicResult[] created = [.. results.OfType<TopicResult>().Where(result => result.Error == KafkaError.None)];
-            services.Quotas.CountChanges(request, created, topic => topic.PartitionCount, strictSince: short.MaxValue);
+            request.Connection.Quota.CountChanges(request, created, topic => topic.PartitionCount, strictSince: short.MaxValue);
         }
         catch (Exception failure) when (failure is TimeoutException or AskTimeoutException or MetadataAppendException)
         {

@@ -1,3 +1,5 @@
+using Chronik.Broker;
+using Chronik.Gateway.Lookups;
 using Chronik.Metadata;
 using Chronik.Model;
 
@@ -10,21 +12,20 @@ internal readonly record struct PartitionState(
     KafkaError Error, NodeId Leader, LeaderEpoch Epoch, List<int> Replicas, List<int> Isr, List<int> Offline);
 
 /// <summary>Partitions as one client should see them.</summary>
-/// <param name="services">Knows the cluster.</param>
-/// <param name="listener">The client's listener. While a cluster gets a new one, some brokers lack it.</param>
+/// <param name="brokers">The client's view. While a cluster gets a new listener, some brokers lack it.</param>
 /// <param name="tellsOfListeners">Whether the client knows LISTENER_NOT_FOUND; otherwise it is told LEADER_NOT_AVAILABLE.</param>
-internal readonly struct PartitionStates(GatewayServices services, ListenerInfo listener, bool tellsOfListeners)
+internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers, bool tellsOfListeners)
 {
-    private readonly HashSet<NodeId>? _without = services.BrokersWithout(listener);
+    private readonly HashSet<NodeId>? _without = brokers.WithoutListener();
 
     public PartitionState Of(TopicImage topic, int index)
     {
-        if (services.Node.Locate(topic.Id, index) is not { } location)
+        if (node.Locate(topic.Id, index) is not { } location)
             return new(
                 KafkaError.LeaderNotAvailable, NodeId.None, LeaderEpoch.Unknown, Values(topic.Partitions[index].Replicas), [], []);
 
         // Do not name a leader whose broker is missing from the response: the client could not connect to it.
-        bool isLed = location.Leader.IsSome && services.IsServing(location.Leader);
+        bool isLed = location.Leader.IsSome && brokers.IsAvailable(location.Leader);
         bool isReached = isLed && _without?.Contains(location.Leader) != true;
         KafkaError error = isReached ? KafkaError.None
             : isLed && tellsOfListeners ? KafkaError.ListenerNotFound
@@ -38,7 +39,7 @@ internal readonly struct PartitionStates(GatewayServices services, ListenerInfo 
                 if (_without.Contains(replica) && !state.Offline.Contains(replica.Value)) state.Offline.Add(replica.Value);
         }
 
-        foreach (NodeId standby in services.Node.Metadata.Standbys) Add(standby, state);
+        foreach (NodeId standby in node.Metadata.Standbys) Add(standby, state);
         return state;
     }
 
@@ -47,14 +48,14 @@ internal readonly struct PartitionStates(GatewayServices services, ListenerInfo 
     {
         if (state.Replicas.Contains(standby.Value)) return;
         state.Replicas.Add(standby.Value);
-        bool isReached = services.IsServing(standby) && _without?.Contains(standby) != true;
+        bool isReached = brokers.IsAvailable(standby) && _without?.Contains(standby) != true;
         (isReached ? state.Isr : state.Offline).Add(standby.Value);
     }
 
     private static List<int> Values(IReadOnlyList<NodeId> nodes)
     {
         List<int> values = new(nodes.Count);
-        foreach (NodeId node in nodes) values.Add(node.Value);
+        foreach (NodeId id in nodes) values.Add(id.Value);
         return values;
     }
 }

@@ -1,5 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Forwarding;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
@@ -22,7 +23,7 @@ namespace Chronik.Gateway.Handlers;
 /// </remarks>
 internal sealed class ProduceOperation(
     GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
-    : IAppendSink, IResponseSource, IDeadline, IDisposable
+    : IAppendSink, IConnectionWork, IResponseSource, IDeadline, IDisposable
 {
     public const short FirstVersionWithTopicIds = 13;
 
@@ -97,6 +98,8 @@ internal sealed class ProduceOperation(
         // For the initial 1 of _pending, which keeps the request open until all batches were passed on.
         Arrived();
     }
+
+    void IConnectionWork.Run() => Start();
 
     public void Appended(int slot, in AppendResult result)
     {
@@ -245,7 +248,7 @@ internal sealed class ProduceOperation(
         AppendResult result = slot.Result;
         services.Metrics.Produced((short)result.Error);
         bool isAudited = access is { Refusal: not KafkaError.None };
-        if (result.Error != KafkaError.None && !isAudited) services.FatalAnswers.Note(request, body, topic, index, slot);
+        if (result.Error != KafkaError.None && !isAudited) LogIfFatal(topic, index, slot);
         ProduceResponse.PartitionProduceResponse described = new()
         {
             Index = index,
@@ -261,6 +264,27 @@ internal sealed class ProduceOperation(
         return described;
     }
 
+    private void LogIfFatal(ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
+    {
+        if (!FatalAnswer.IsFatal(slot.Result.Error)) return;
+        TopicImage? byId = services.Node.Metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId));
+        TopicPartition partition = new(byId?.Name ?? topic.Name, index);
+        FatalAnswer answer = new(slot.Result.Error, $"partition {partition}") { Message = slot.Result.Message };
+
+        // Only an authorized batch has a producer. A client without permission must not reach a coordinator.
+        if (slot.Producer is { } producer)
+        {
+            answer = answer with
+            {
+                Asked = $"producer {producer.Id}, epoch {producer.Epoch}, sequence {producer.Sequence}, {answer.Asked}",
+                TransactionalId = body.TransactionalId,
+                Batch = (partition, producer.Id),
+            };
+        }
+
+        request.LogFatal(answer);
+    }
+
     // KIP-951: tells a client that asked the wrong node which node leads.
     private void AddLeader(
         ProduceResponse response, ProduceRequest.TopicProduceData topic, ProduceResponse.PartitionProduceResponse described)
@@ -268,7 +292,7 @@ internal sealed class ProduceOperation(
         PartitionLocation? location = request.Version >= FirstVersionWithTopicIds
             ? services.Node.Locate(new TopicId(topic.TopicId), described.Index)
             : services.Node.Locate(topic.Name, described.Index);
-        if (location is null || services.Find(location.Leader, request.Connection) is not { } broker) return;
+        if (location is null || request.Connection.Brokers.Find(location.Leader) is not { } broker) return;
         described.CurrentLeader = new() { LeaderId = broker.Id.Value, LeaderEpoch = location.Epoch.Value };
         if (response.NodeEndpoints.Exists(known => known.NodeId == broker.Id.Value)) return;
         response.NodeEndpoints.Add(new() { NodeId = broker.Id.Value, Host = broker.Host, Port = broker.Port, Rack = broker.Rack });

@@ -1,4 +1,5 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Shares;
 using Chronik.Metadata;
@@ -21,9 +22,9 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         if (string.IsNullOrEmpty(body.GroupId)) return Refused(KafkaError.InvalidGroupId);
         if (string.IsNullOrEmpty(body.MemberId)) return Refused(KafkaError.InvalidRequest);
         (ShareSession? session, KafkaError error) =
-            Services.ShareSessions.Use(request.Connection, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: false);
+            Services.ShareSessions.Use(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: false);
         if (session is null) return Refused(error);
-        ShareTerms terms = Services.ShareTermsOf(session.GroupId);
+        ShareTerms terms = SharePartitions.ConfigOf(Services.Node, session.GroupId);
         SharePartitions partitions = new(Services, request, session);
         List<(PartitionId At, Task<KafkaError> Answer, string? Message)> answers = [];
         foreach (ShareAcknowledgeRequest.AcknowledgeTopic topic in body.Topics)
@@ -41,7 +42,7 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         ShareAcknowledgeResponse response = new() { AcquisitionLockTimeoutMs = terms.LockMs };
         foreach ((PartitionId at, Task<KafkaError> answer, string? message) in answers)
             Add(response, at, await answer.ConfigureAwait(false), message, partitions);
-        if (body.ShareSessionEpoch == ShareSessions.FinalEpoch) Services.ShareSessions.Close(request.Connection);
+        if (body.ShareSessionEpoch == ShareSessions.FinalEpoch) Services.ShareSessions.Close(request.Connection.Id);
         foreach (BrokerAddress leader in partitions.Leaders)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
         return response;

@@ -1,4 +1,5 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Gateway.Shares;
 using Chronik.Metadata;
@@ -21,18 +22,18 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         request.ReleaseFrame(); // A long poll must not hold request memory. The body does not point into the frame.
         if (string.IsNullOrEmpty(body.GroupId)) return new(Refused(KafkaError.InvalidGroupId));
         if (string.IsNullOrEmpty(body.MemberId)) return new(Refused(KafkaError.InvalidRequest));
-        ShareTerms terms = Services.ShareTermsOf(body.GroupId);
+        ShareTerms terms = SharePartitions.ConfigOf(Services.Node, body.GroupId);
         Dictionary<PartitionId, AcknowledgementReader> acknowledged = Read(body, terms);
         if (body.ShareSessionEpoch == ShareSessions.InitialEpoch && acknowledged.Count > 0)
             return new(Refused(KafkaError.InvalidRequest, "A request that opens a session cannot acknowledge records."));
         (ShareSession? session, KafkaError error) =
-            Services.ShareSessions.Use(request.Connection, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: true);
+            Services.ShareSessions.Use(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: true);
         if (error == KafkaError.ShareSessionLimitReached) return RefuseAtLimitAsync(body, request);
         if (session is null) return new(Refused(error));
         Update(session, body);
         if (session.Partitions.Count > Services.Limits.FetchSessionPartitions)
         {
-            Services.ShareSessions.Close(request.Connection); // Or the session would keep them, and grow with each request.
+            Services.ShareSessions.Close(request.Connection.Id); // Or the session would keep them, and grow with each request.
             string limit = $"A session may have {Services.Limits.FetchSessionPartitions} partitions, not {session.Partitions.Count}.";
             return new(Refused(KafkaError.InvalidRequest, limit));
         }
@@ -108,7 +109,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             AnswerFor(at).AcknowledgeErrorMessage = acknowledged[at].Message;
         }
 
-        if (isFinal) Services.ShareSessions.Close(request.Connection);
+        if (isFinal) Services.ShareSessions.Close(request.Connection.Id);
         foreach ((PartitionId at, ShareFetchResponse.PartitionData data) in answers)
         {
             KafkaError error = (KafkaError)(data.ErrorCode != 0 ? data.ErrorCode : data.AcknowledgeErrorCode);

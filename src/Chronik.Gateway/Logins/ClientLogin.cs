@@ -11,6 +11,9 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Chronik.Gateway.Logins;
 
+/// <summary>Answers ApiVersions of a version. Returns the response, and the version in which it is written.</summary>
+internal delegate (ApiVersionsResponse Response, short Version) ApiVersionsResponder(short version);
+
 /// <summary>The login of one connection. A listener without logins has none.</summary>
 /// <remarks>
 /// The first login comes before the connection has an actor, so a client without one costs little: requests are small, are answered one
@@ -59,8 +62,9 @@ internal sealed class ClientLogin
     public RequestVerdict Check(short apiKey) => _session.Check(apiKey, NowMs);
 
     /// <summary>Serves the connection until the client has logged in. Returns false when the connection has to be closed.</summary>
+    /// <param name="apiVersions">Clients ask for the API versions before they log in.</param>
     /// <param name="stopping">The server stops.</param>
-    public async Task<bool> RunAsync(CancellationToken stopping)
+    public async Task<bool> RunAsync(ApiVersionsResponder apiVersions, CancellationToken stopping)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(Limit);
@@ -71,7 +75,7 @@ internal sealed class ClientLogin
                 if (await ReadFrameAsync(limit.Token).ConfigureAwait(false) is not { } frame) return false;
 
                 // The socket's thread reads for other connections, too, and checking a password takes milliseconds.
-                byte[]? answer = await Task.Run(() => Answer(frame), CancellationToken.None).ConfigureAwait(false);
+                byte[]? answer = await Task.Run(() => Answer(frame, apiVersions), CancellationToken.None).ConfigureAwait(false);
                 if (_session.HasFailed) await Task.Delay(FailureDelay, stopping).ConfigureAwait(false);
                 if (answer is not null) await SendAsync(answer, limit.Token).ConfigureAwait(false);
                 if (answer is null || _session.HasFailed) return false;
@@ -132,7 +136,7 @@ internal sealed class ClientLogin
     };
 
     /// <summary>The answer to a request before the login, as a frame; null: the connection has to be closed without one.</summary>
-    private byte[]? Answer(byte[] frame)
+    private byte[]? Answer(byte[] frame, ApiVersionsResponder apiVersions)
     {
         using KafkaWriter writer = new();
         if (_session.ExpectsBareToken)
@@ -156,7 +160,7 @@ internal sealed class ClientLogin
 
         KafkaReader reader = new(frame, Services.Limits.MaxRequestElements);
         RequestHeader header = RequestDecoder.ReadHeader(ref reader);
-        (IResponseMessage? response, short responseVersion) = Answer((ApiKey)key, version, ref reader);
+        (IResponseMessage? response, short responseVersion) = Answer((ApiKey)key, version, ref reader, apiVersions);
         if (response is null) return null;
         int begin = writer.BeginFrame();
         new ResponseHeader { CorrelationId = header.CorrelationId }
@@ -166,11 +170,12 @@ internal sealed class ClientLogin
         return writer.ToArray();
     }
 
-    private (IResponseMessage? Response, short Version) Answer(ApiKey key, short version, ref KafkaReader reader)
+    private (IResponseMessage? Response, short Version) Answer(
+        ApiKey key, short version, ref KafkaReader reader, ApiVersionsResponder apiVersions)
     {
         if (key == ApiKey.ApiVersions)
         {
-            (ApiVersionsResponse versions, short answered) = Services.Apis.Versions.Answer(version);
+            (ApiVersionsResponse versions, short answered) = apiVersions(version);
             if (versions.ErrorCode != (short)KafkaError.None) return (versions, answered);
             ApiVersionsRequest request = (ApiVersionsRequest)RequestDecoder.Decode(key, version, ref reader);
             _connection.Software = (request.ClientSoftwareName, request.ClientSoftwareVersion);

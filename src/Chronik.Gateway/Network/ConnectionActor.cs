@@ -6,12 +6,6 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Network;
 
-/// <summary>A message that the connection actor runs.</summary>
-internal interface IConnectionWork
-{
-    void Run();
-}
-
 /// <summary>One per connection: starts requests in order and sends their responses in order.</summary>
 /// <remarks>
 /// <code>
@@ -27,6 +21,7 @@ internal interface IConnectionWork
 internal sealed class ConnectionActor : UntypedActor
 {
     private readonly KafkaConnection _connection;
+    private readonly ApiTable _apis;
     private readonly ResponseSender _sender;
     private readonly Queue<Request> _waiting = new();
     private readonly Queue<Request> _running = new();
@@ -38,9 +33,10 @@ internal sealed class ConnectionActor : UntypedActor
     private bool _inputEnded;
     private bool _closing;
 
-    public ConnectionActor(KafkaConnection connection)
+    public ConnectionActor(KafkaConnection connection, ApiTable apis)
     {
         _connection = connection;
+        _apis = apis;
         _sender = ResponseSender.For(connection, () => connection.Post(SendProgress.Instance));
     }
 
@@ -140,7 +136,7 @@ internal sealed class ConnectionActor : UntypedActor
 
     private void Start(Request request)
     {
-        ApiHandler? handler = _connection.Services.Apis.Find(request.Key);
+        ApiHandler? handler = _apis.Find(request.Key);
         try
         {
             if (_connection.Login is { } login && login.Check(request.Key) == RequestVerdict.Close)

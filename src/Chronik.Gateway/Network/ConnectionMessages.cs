@@ -2,6 +2,12 @@ using Akka.Event;
 
 namespace Chronik.Gateway.Network;
 
+/// <summary>A message that the connection actor runs.</summary>
+internal interface IConnectionWork
+{
+    void Run();
+}
+
 /// <summary>The connection was aborted: stop at once.</summary>
 internal sealed class ConnectionAborted : IDeadLetterSuppression
 {

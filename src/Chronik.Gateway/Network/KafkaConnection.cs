@@ -6,10 +6,9 @@ using System.Net;
 using Akka.Actor;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Forwarding;
-using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Logins;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Quotas;
-using Chronik.Gateway.Shares;
 using Chronik.Gateway.Tls;
 using Chronik.Model;
 using Chronik.Security;
@@ -43,7 +42,7 @@ internal sealed class KafkaConnection
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _closing = new();
     private Forwarder? _forwarder;
-    private TransactionalProduces? _transactionalProduces;
+    private OrderedWork? _transactionalProduces;
     private PooledBuffer? _body;
     private MemoryLease _lease;
     private volatile bool _waitsForRoom;
@@ -69,7 +68,7 @@ internal sealed class KafkaConnection
         Quota = new ConnectionQuota(this);
     }
 
-    /// <summary>Unique in this process.</summary>
+    /// <summary>Unique on this node.</summary>
     public long Id { get; }
 
     public GatewayServices Services { get; }
@@ -118,23 +117,23 @@ internal sealed class KafkaConnection
 
     public InFlightGate Gate { get; }
 
+    /// <summary>The brokers as this client sees them.</summary>
+    public BrokerLookup Brokers => new(Services.Node, Services.Settings, Listener, Local);
+
     /// <summary>For the connection actor's thread.</summary>
     public ConnectionQuota Quota { get; }
 
     /// <summary>Created on first use. For the connection actor's thread.</summary>
-    public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, this);
+    public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);
 
-    /// <summary>Created on first use. For the connection actor's thread.</summary>
-    public TransactionalProduces TransactionalProduces => _transactionalProduces ??= new TransactionalProduces(this);
+    /// <summary>Produce requests that wait for a transaction coordinator. Created on first use, on the connection actor's thread.</summary>
+    public OrderedWork TransactionalProduces => _transactionalProduces ??= new OrderedWork(this);
 
     /// <summary>
     /// Partitions that the latest fetch left out because their leaders did not confirm in time how far they may be read; null for none. The
     /// next fetch waits for them. For the connection actor's thread.
     /// </summary>
     public HashSet<FetchKey>? LeftUnsettled { get; set; }
-
-    /// <summary>What the client reads as a member of a share group; null if it is none. For the connection actor's thread.</summary>
-    public ShareSession? ShareSession { get; set; }
 
     public EndPoint? Remote => _context.RemoteEndPoint;
 
@@ -175,7 +174,7 @@ internal sealed class KafkaConnection
     public void Finish()
     {
         _forwarder?.Dispose();
-        Services.ShareSessions.Close(this);
+        Services.ShareSessions.Close(Id);
         _finished.TrySetResult();
     }
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Event;
+using Chronik.Gateway.FatalAnswers;
 using Chronik.Model;
 using Chronik.Protocol;
 
@@ -220,6 +221,10 @@ internal sealed class Request : IDeadLetterSuppression
     /// the connection actor only.
     /// </summary>
     public void GiveBackAnswerMemory() => _memory.GiveBack();
+
+    /// <summary>Call before the answer is sent, from any thread.</summary>
+    public void LogFatal(FatalAnswer answer) =>
+        Connection.Services.FatalAnswers.Note(answer, Api, Version, ClientId, Connection.ClientHost);
 
     /// <summary>Adds the answered request to the metrics.</summary>
     public void Measure()

@@ -1,4 +1,7 @@
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Forwarding;
 using Chronik.Gateway.Network;
+using Chronik.Metadata;
 using Chronik.Protocol;
 
 namespace Chronik.Gateway.Quotas;
@@ -13,6 +16,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     private readonly TimeProvider _time = connection.Services.Time;
     private long _workingSince; // 0 while the thread does not work for this connection, or is not measured.
     private TimeSpan _work;
+
+    private string User => connection.Principal.Name;
 
     /// <summary>The thread begins to work for the connection.</summary>
     public void Begin()
@@ -32,8 +37,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     /// <returns>False when the client has to pause, and gets an answer without records.</returns>
     public bool MaySend(Request request, long bytes)
     {
-        if (!_keeper.IsUsed) return true;
-        (long pause, bool isSent) = _keeper.CountFetch(request, bytes);
+        if (!_keeper.IsUsed || IsExempt(request)) return true;
+        (long pause, bool isSent) = _keeper.CountFetch(User, request.ClientId, bytes);
         request.PauseMs = pause;
         return isSent;
     }
@@ -48,12 +53,59 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
             Begin();
         }
 
-        long pause = Math.Max(request.PauseMs, _keeper.CountWork(request, _work));
+        long pause = Math.Max(request.PauseMs, Count(request, QuotaKeys.RequestPercentage, 100 * _work.TotalSeconds));
         _work = TimeSpan.Zero;
-        if (request.Api == ApiKey.Produce) pause = Math.Max(pause, _keeper.CountProduce(request));
+        if (request.Api == ApiKey.Produce) pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, request.Size));
         if (pause == 0) return;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));
         connection.Services.Metrics.Throttled("quota");
+    }
+
+    /// <summary>Lowers the number of bytes that a fetch may get to what its quota allows.</summary>
+    public int LimitFetch(Request request, int maxBytes) =>
+        !_keeper.IsUsed || IsExempt(request) ? maxBytes : _keeper.LimitFetch(User, request.ClientId, maxBytes);
+
+    /// <summary>
+    /// Counts partitions that a client wants to create or delete. The client has to pause if the quota is exceeded. Any thread.
+    /// </summary>
+    /// <param name="request">The request.</param>
+    /// <param name="topics">The topics of the request.</param>
+    /// <param name="partitionsOf">How many partitions of a topic would change; 0 if the change fails for another reason.</param>
+    /// <param name="strictSince">The first version with THROTTLING_QUOTA_EXCEEDED. Older ones are carried out.</param>
+    /// <returns>The topics that may change now, and those that get THROTTLING_QUOTA_EXCEEDED.</returns>
+    public (IReadOnlyList<T> Allowed, IReadOnlyList<T> Refused) CountChanges<T>(
+        Request request, IReadOnlyList<T> topics, Func<T, int> partitionsOf, short strictSince)
+    {
+        if (!_keeper.IsUsed || IsExempt(request)) return (topics, []);
+        bool isStrict = request.Version >= strictSince;
+        List<T> allowed = [];
+        List<T> refused = [];
+        foreach (T topic in topics)
+        {
+            int partitions = partitionsOf(topic);
+            long pause = partitions <= 0 ? 0 : _keeper.CountMutations(User, request.ClientId, partitions, isStrict);
+            request.PauseMs = Math.Max(request.PauseMs, pause);
+            (isStrict && pause > 0 ? refused : allowed).Add(topic);
+        }
+
+        return (allowed, refused);
+    }
+
+    private long Count(Request request, string key, double amount) =>
+        IsExempt(request) ? 0 : _keeper.Count(key, User, request.ClientId, amount);
+
+    /// <summary>
+    /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only
+    /// where brokers forward and rights are not checked.
+    /// </summary>
+    private bool IsExempt(Request request)
+    {
+        GatewayServices services = connection.Services;
+        if (connection.Principal == InProcess.Principal) return true;
+        if (!services.Settings.Forward) return false;
+        return Forwarder.IsForwarded(request.ClientId) && connection.Listener.Name == services.Settings.InterBrokerListener
+            && services.Access.Allows(
+                connection.Client, AclOperation.ClusterAction, AclResourceType.Cluster, AclRule.ClusterName, isAudited: false);
     }
 }

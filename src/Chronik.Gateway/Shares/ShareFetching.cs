@@ -44,7 +44,7 @@ internal sealed class ShareFetching : IDisposable
         _session = session;
         _terms = terms;
         _answerFor = answerFor;
-        _bytesLeft = services.Quotas.Bound(Math.Min(body.MaxBytes, services.Limits.MaxFetchBytes), request);
+        _bytesLeft = request.Connection.Quota.LimitFetch(request, Math.Min(body.MaxBytes, services.Limits.MaxFetchBytes));
         _recordsLeft = body.MaxRecords;
     }
 

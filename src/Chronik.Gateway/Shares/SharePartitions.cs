@@ -1,5 +1,7 @@
+using Chronik.Broker;
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Handlers;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -15,6 +17,20 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
 
     /// <summary>The addresses of leaders on other nodes (<see cref="LeaderOf"/>).</summary>
     public IEnumerable<BrokerAddress> Leaders => _leaders?.Values ?? Enumerable.Empty<BrokerAddress>();
+
+    /// <summary>The present configuration of a share group.</summary>
+    public static ShareTerms ConfigOf(IBrokerNode node, string groupId)
+    {
+        GroupConfig config = GroupConfigs.Parse(node.Metadata, groupId, node.Id, node.Settings);
+        return new ShareTerms
+        {
+            LockMs = config.ShareLockDurationMs,
+            MaxDeliveries = config.ShareDeliveryCountLimit,
+            MaxInFlight = config.SharePartitionMaxLocks,
+            MayRenew = config.ShareAllowsRenewal,
+            ReadsCommitted = config.ShareReadsCommitted,
+        };
+    }
 
     /// <summary>Finds a partition that this node leads.</summary>
     public (Partition? Partition, KafkaError Error) Find(PartitionId at)
@@ -39,7 +55,7 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     public (int Id, int Epoch) LeaderOf(PartitionId at, KafkaError error)
     {
         if (!PartitionLookup.HintsAtLeader(error) || services.Node.Locate(at.Topic, at.Partition) is not { } location
-            || services.Find(location.Leader, request.Connection) is not { } broker) return (-1, -1);
+            || request.Connection.Brokers.Find(location.Leader) is not { } broker) return (-1, -1);
         (_leaders ??= [])[broker.Id] = broker;
         return (broker.Id.Value, location.Epoch.Value);
     }

@@ -59,15 +59,13 @@ internal sealed class ShareSession(string groupId, ShareMember member)
         }
     }
 
-    /// <summary>Gives all records of the member back. False if the session had ended before. Thread-safe.</summary>
-    public bool End()
+    /// <summary>Gives all records of the member back. Call once, from any thread.</summary>
+    public void End()
     {
         lock (_holding)
         {
-            if (_hasEnded) return false;
             _hasEnded = true;
             foreach (Partition partition in _holding) Release(partition);
-            return true;
         }
     }
 

@@ -1,4 +1,4 @@
-using Chronik.Gateway.Network;
+using System.Collections.Concurrent;
 using Chronik.Model;
 using Chronik.Replication;
 
@@ -10,16 +10,16 @@ internal sealed class ShareSessions(GatewayLimits limits)
     public const int FinalEpoch = -1;
     public const int InitialEpoch = 0;
 
+    private readonly ConcurrentDictionary<long, ShareSession> _byConnection = new();
     private int _count;
 
     /// <summary>Finds the session of a request, or opens one. Call on the connection's thread.</summary>
     /// <param name="mayOpen">False for a request that only acknowledges.</param>
-    public (ShareSession? Session, KafkaError Error) Use(
-        KafkaConnection connection, string groupId, string memberId, int epoch, bool mayOpen)
+    public (ShareSession? Session, KafkaError Error) Use(long connectionId, string groupId, string memberId, int epoch, bool mayOpen)
     {
-        ShareSession? known = connection.ShareSession;
+        ShareSession? known = _byConnection.GetValueOrDefault(connectionId);
         bool isSame = known is not null && known.GroupId == groupId && known.Member.Id == memberId;
-        if (epoch == InitialEpoch && mayOpen) return Open(connection, groupId, memberId, isSame);
+        if (epoch == InitialEpoch && mayOpen) return Open(connectionId, groupId, memberId, isSame);
         if (epoch == InitialEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
         if (!isSame) return (null, KafkaError.ShareSessionNotFound);
         if (epoch == FinalEpoch) return (known, KafkaError.None);
@@ -29,18 +29,18 @@ internal sealed class ShareSessions(GatewayLimits limits)
     }
 
     /// <summary>Ends the session of a connection, if it has one. The connection may end at the same time.</summary>
-    public void Close(KafkaConnection connection)
+    public void Close(long connectionId)
     {
-        if (connection.ShareSession is not { } session) return;
-        connection.ShareSession = null;
-        if (session.End()) Interlocked.Decrement(ref _count);
+        if (!_byConnection.TryRemove(connectionId, out ShareSession? session)) return;
+        session.End();
+        Interlocked.Decrement(ref _count);
     }
 
     /// <summary>A member that begins again on its connection keeps the records that it has.</summary>
-    private (ShareSession?, KafkaError) Open(KafkaConnection connection, string groupId, string memberId, bool isSame)
+    private (ShareSession?, KafkaError) Open(long connectionId, string groupId, string memberId, bool isSame)
     {
-        if (!isSame) Close(connection);
-        if (connection.ShareSession is null)
+        if (!isSame) Close(connectionId);
+        if (!_byConnection.TryGetValue(connectionId, out ShareSession? session))
         {
             if (Interlocked.Increment(ref _count) > limits.ShareSessions)
             {
@@ -48,10 +48,11 @@ internal sealed class ShareSessions(GatewayLimits limits)
                 return (null, KafkaError.ShareSessionLimitReached);
             }
 
-            connection.ShareSession = new ShareSession(groupId, new ShareMember(memberId, connection.Id));
+            session = new ShareSession(groupId, new ShareMember(memberId, connectionId));
+            _byConnection[connectionId] = session;
         }
 
-        connection.ShareSession.Restart();
-        return (connection.ShareSession, KafkaError.None);
+        session.Restart();
+        return (session, KafkaError.None);
     }
 }
