@@ -1,5 +1,6 @@
 using System.Net;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Security;
 using Microsoft.AspNetCore.Connections;
 

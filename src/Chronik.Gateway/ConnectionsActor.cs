@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
 

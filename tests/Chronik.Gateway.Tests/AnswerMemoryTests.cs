@@ -1,4 +1,4 @@
-using Chronik.Gateway.Network;
+using Chronik.Gateway.Memory;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Gateway.Tests;

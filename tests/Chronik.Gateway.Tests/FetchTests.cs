@@ -1,5 +1,5 @@
 using Chronik.Broker.Partitions;
-using Chronik.Gateway.Handlers;
+using Chronik.Gateway.Lookups;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;

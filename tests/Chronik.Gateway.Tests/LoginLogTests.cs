@@ -1,4 +1,4 @@
-using Chronik.Gateway.Logins;
+using Chronik.Gateway.Access;
 using Chronik.Security;
 using Microsoft.Extensions.Time.Testing;
 

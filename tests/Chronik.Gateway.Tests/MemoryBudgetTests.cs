@@ -1,4 +1,4 @@
-using Chronik.Gateway.Network;
+using Chronik.Gateway.Memory;
 
 namespace Chronik.Gateway.Tests;
 

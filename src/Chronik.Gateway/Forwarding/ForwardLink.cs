@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Chronik.Clients;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Lookups;
 using Chronik.Protocol;
 using Chronik.Protocol.Clients;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;

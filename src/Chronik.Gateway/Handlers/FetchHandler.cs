@@ -1,5 +1,7 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Fetch;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;

@@ -1,5 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;

@@ -1,5 +1,6 @@
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Produce;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;

@@ -1,5 +1,5 @@
 using Chronik.Gateway.Access;
-using Chronik.Gateway.Logins;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Network;
 using Chronik.Model;
 using Chronik.Protocol;

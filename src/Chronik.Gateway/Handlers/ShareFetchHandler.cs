@@ -1,6 +1,7 @@
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
 using Chronik.Gateway.Shares;
 using Chronik.Metadata;
 using Chronik.Model;

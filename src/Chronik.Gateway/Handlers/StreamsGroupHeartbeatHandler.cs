@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Topics;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;

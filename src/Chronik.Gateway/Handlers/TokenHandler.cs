@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;

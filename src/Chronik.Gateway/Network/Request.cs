@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Event;
 using Chronik.Gateway.FatalAnswers;
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 using Chronik.Protocol;
 

@@ -1,3 +1,4 @@
+using Chronik.Gateway.Memory;
 using Chronik.Model;
 
 namespace Chronik.Gateway.Network;

@@ -1,6 +1,8 @@
 using System.Threading.Channels;
 using Chronik.Broker.Partitions;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;

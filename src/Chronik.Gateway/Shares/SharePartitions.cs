@@ -1,8 +1,8 @@
 using Chronik.Broker;
 using Chronik.Broker.Partitions;
-using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Chronik.Broker.Partitions;
+using Chronik.Gateway.Sessions;
 using Chronik.Model;
 using Chronik.Replication;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Protocol.Compression;
 using Microsoft.Extensions.Logging;
 

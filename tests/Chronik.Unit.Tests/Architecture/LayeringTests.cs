@@ -64,6 +64,13 @@ public sealed partial class LayeringTests
     private static readonly string[] BrokerFolders =
         ["Tls", "Transport", "Partitions", "Leadership", "Controller", "Coordinators", "Remote", "Operations", "Bootstrap"];
 
+    /// <summary>The folders of Chronik.Gateway, by the same rule.</summary>
+    private static readonly string[] GatewayFolders =
+    [
+        "Settings", "Access", "Diagnostics", "Transport", "Memory", "Lookups", "Sessions", "FatalAnswers", "Services", "Forwarding",
+        "Network", "Produce", "Fetch", "Shares", "Topics", "Telemetry", "Handlers",
+    ];
+
     [Fact]
     public void Projects_reference_only_what_their_layer_may()
     {
@@ -85,11 +92,17 @@ public sealed partial class LayeringTests
     }
 
     [Fact]
-    public void Folders_of_the_broker_reference_only_those_above()
+    public void Folders_of_the_broker_reference_only_those_above() => AssertOrder("src/Chronik.Broker/", BrokerFolders);
+
+    [Fact]
+    public void Folders_of_the_gateway_reference_only_those_above() => AssertOrder("src/Chronik.Gateway/", GatewayFolders);
+
+    [Fact]
+    public void The_folder_of_the_handlers_has_only_handlers_and_their_table()
     {
-        const string Project = "src/Chronik.Broker/";
-        IEnumerable<(string, string)> files = Repository.Files(Project, ".cs").Select(f => (f[Project.Length..], Repository.Read(f)));
-        Repository.Empty(FolderOrder.Violations(BrokerFolders, files), "References to a folder below:");
+        IEnumerable<string> others = Repository.Files("src/Chronik.Gateway/Handlers", ".cs")
+            .Where(file => !file.EndsWith("Handler.cs", StringComparison.Ordinal) && Path.GetFileName(file) != "ApiTable.cs");
+        Repository.Empty(others, "Files that belong in the folder of their subject:");
     }
 
     [Fact]
@@ -134,6 +147,12 @@ public sealed partial class LayeringTests
         }
 
         Repository.Empty(wrong, "A pure layer is handed what it needs; it does not reach out for:");
+    }
+
+    private static void AssertOrder(string project, string[] folders)
+    {
+        IEnumerable<(string, string)> files = Repository.Files(project, ".cs").Select(f => (f[project.Length..], Repository.Read(f)));
+        Repository.Empty(FolderOrder.Violations(folders, files), "References to a folder below:");
     }
 
     [GeneratedRegex("""//[^\n]*|/\*.*?\*/|@?"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)+'""", RegexOptions.Singleline)]

@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using Chronik.Security;
+using Microsoft.Extensions.Logging;
+
+namespace Chronik.Gateway.Access;
+
+/// <summary>Says who logged in and who could not, and why. Never passwords or tokens. Thread-safe.</summary>
+/// <remarks>
+/// Clients reconnect many times a second after a failure, so the same line is logged once a minute. They also choose the names in it, so
+/// failures from one address that differ only in names and numbers are the same line.
+/// </remarks>
+internal sealed partial class LoginLog(ILogger log, TimeProvider time)
+{
+    private const int LinesMax = 10_000;
+
+    private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<(string Who, string What), long> _logged = new();
+
+    public void Succeeded(Client client, string mechanism)
+    {
+        if (!IsRepeated(($"{client.Principal} {client.Host}", mechanism))) LogSucceeded(log, client.Principal, client.Host, mechanism);
+    }
+
+    /// <param name="client">The client, as far as it is known.</param>
+    /// <param name="reason">On one line, and without secrets.</param>
+    public void Failed(Client client, string reason)
+    {
+        if (!IsRepeated((client.Host, NameOrNumber().Replace(reason, "")))) LogFailed(log, client.Host, reason);
+    }
+
+    /// <summary>A name may contain quotes itself. The digits of SCRAM-SHA-256 tell mechanisms apart.</summary>
+    [GeneratedRegex(@"'.*'|(?<= )-?[0-9]+")]
+    private static partial Regex NameOrNumber();
+
+    private bool IsRepeated((string Who, string What) line)
+    {
+        long now = time.GetTimestamp();
+        if (_logged.TryGetValue(line, out long at) && time.GetElapsedTime(at, now) < RepeatInterval) return true;
+        if (_logged.Count >= LinesMax) _logged.Clear();
+        _logged[line] = now;
+        return false;
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Principal} logged in from {Host} with {Mechanism}")]
+    private static partial void LogSucceeded(ILogger log, Principal principal, string host, string mechanism);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "a client at {Host} could not log in: {Reason}")]
+    private static partial void LogFailed(ILogger log, string host, string reason);
+}

@@ -1,0 +1,297 @@
+using Chronik.Broker.Partitions;
+using Chronik.Gateway.Diagnostics;
+using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Gateway.Fetch;
+
+/// <summary>Reads the partitions of a fetch: from local leaders or followers, from other nodes, or from the object store.</summary>
+internal sealed class FetchReader(FetchOperation operation)
+{
+    private const short FirstVersionWithRacks = 11; // Older consumers cannot be sent to a follower.
+
+    private Confirmation?[]? _confirmations; // By index in Items. Created for the first partition that is not led here.
+    private ForwardedFetch? _forwarded;
+    private RemoteFetch? _remote;
+
+    /// <summary>Bytes of records that were found.</summary>
+    public int Bytes { get; set; }
+
+    /// <summary>True when the client must get an answer now, even if it allows a longer wait.</summary>
+    public bool MustAnswer { get; set; }
+
+    /// <summary>True when another node leads one of the partitions.</summary>
+    public bool Follows { get; set; }
+
+    /// <summary>Partitions whose follower reads are not confirmed yet.</summary>
+    public HashSet<FetchKey>? Unsettled { get; private set; }
+
+    /// <summary>Reads from other leaders.</summary>
+    public ForwardedFetch Forwarded => _forwarded ??= new ForwardedFetch(this, operation);
+
+    private RemoteFetch Remote => _remote ??= new RemoteFetch(this, operation);
+
+    /// <summary>True while other leaders have not answered.</summary>
+    public bool IsForwarding => _forwarded is { Pending: > 0 };
+
+    private GatewayServices Services => operation.Services;
+
+    private FetchRequest Body => operation.Body;
+
+    private Request Request => operation.Request;
+
+    private List<FetchItem> Items => operation.Items;
+
+    // Kafka's replicas fetch only from leaders, and so do older consumers, which do not know follower reads.
+    private bool MayFollow =>
+        Services.Settings.FollowerReads != FollowerReadPolicy.None && Request.Version >= FirstVersionWithRacks
+        && Body.ReplicaId < 0 && Body.ReplicaState.ReplicaId < 0;
+
+    public void ReadAll(List<FetchReading> readings)
+    {
+        Bytes = 0;
+        Unsettled = null;
+        Follows = false;
+        MustAnswer = Items.Count == 0;
+        _forwarded?.Begin();
+        for (int i = 0; i < Items.Count; i++) readings.Add(ReadOrRefuse(i, Items[i]));
+        _forwarded?.Send();
+    }
+
+    // An error in one partition, such as an unreadable file, does not affect the others.
+    private FetchReading ReadOrRefuse(int place, FetchItem item)
+    {
+        FetchResponse.PartitionData data = new()
+        {
+            PartitionIndex = item.Key.Partition,
+            HighWatermark = KafkaOffset.Unknown.Value,
+            Records = Records.Empty,
+            AbortedTransactions = Body.IsolationLevel == FetchOperation.ReadCommitted ? [] : null,
+        };
+        try
+        {
+            return Read(place, item, data);
+        }
+        catch (Exception e)
+        {
+            Log.HandlerFailed(Services.Log, e, ApiKey.Fetch, Request.Version);
+            Services.Metrics.Error("handler");
+            return Refuse(place, item, data, e is IOException ? KafkaError.KafkaStorageError : KafkaError.UnknownServerError);
+        }
+    }
+
+    private FetchReading Read(int place, FetchItem item, FetchResponse.PartitionData data)
+    {
+        if (operation.IsDenied(place)) return Refuse(place, item, data, KafkaError.TopicAuthorizationFailed);
+        (Partition? partition, KafkaError error) = Request.Version >= FetchOperation.FirstVersionWithTopicIds
+            ? Services.Node.FindHere(item.Key.Id, item.Key.Partition)
+            : Services.Node.FindHere(item.Key.Name, item.Key.Partition);
+        if (partition is null) return Refuse(place, item, data, error);
+        bool? isConfirmed = IsConfirmed(place, partition); // Before reading the view, so that the view includes the confirmed records.
+        PartitionView view = partition.View;
+        error = MayFollow ? view.CheckEpoch(item.CurrentLeaderEpoch) : view.CheckLeader(item.CurrentLeaderEpoch);
+        if (error != KafkaError.None) return Refuse(place, item, data, error);
+        if (view.IsLeader)
+        {
+            NodeId preferred = PreferredReplica(item, partition, view);
+            if (preferred.IsSome) return SendTo(preferred, item, data, partition, view);
+        }
+        else
+        {
+            Follows = true;
+            if (Services.Settings.FollowerReads == FollowerReadPolicy.Safe && isConfirmed != true)
+                return AwaitConfirmation(place, item, data, partition, isConfirmed);
+        }
+
+        Describe(view, data);
+        bool diverges = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0
+            && Diverges(item, view, data, out error);
+        if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
+        if (error != KafkaError.None) return Refuse(place, item, data, error);
+        if (diverges) MustAnswer = true;
+        else ReadRecords(place, item, partition, view, data);
+        return new FetchReading(item, data, partition, view.HighWatermark)
+        {
+            Diverges = diverges,
+            FollowsBy = view.IsLeader ? null : Services.Settings.FollowerReads,
+        };
+    }
+
+    private static void Describe(PartitionView view, FetchResponse.PartitionData data)
+    {
+        data.HighWatermark = view.HighWatermark.Value;
+        data.LastStableOffset = view.LastStableOffset.Value;
+        data.LogStartOffset = view.LogStartOffset.Value;
+    }
+
+    // An offset beyond this follower's log may exist on the leader. OFFSET_NOT_AVAILABLE makes the client ask again instead of resetting
+    // its position. The same is true for old records on a replica that is being restored and does not know yet what the object store has.
+    private static KafkaError CheckRange(KafkaOffset offset, PartitionView view)
+    {
+        if (offset >= view.LogStartOffset && offset <= view.LogEndOffset) return KafkaError.None;
+        return view.IsLeader || (offset < view.LogStartOffset && !view.Config.IsRemote)
+            ? KafkaError.OffsetOutOfRange : KafkaError.OffsetNotAvailable;
+    }
+
+    // KIP-595: the client sends the epoch of its last record. If that epoch ended earlier in this log, the logs have diverged.
+    private static bool Diverges(FetchItem item, PartitionView view, FetchResponse.PartitionData data, out KafkaError error)
+    {
+        (LeaderEpoch epoch, KafkaOffset end) =
+            view.Epochs.EndOffsetFor(new LeaderEpoch(item.LastFetchedEpoch), view.Epoch, view.LogEndOffset);
+        error = epoch == LeaderEpoch.Unknown ? KafkaError.OffsetOutOfRange : KafkaError.None;
+        if (error != KafkaError.None || (epoch.Value >= item.LastFetchedEpoch && end >= item.Offset)) return false;
+        data.DivergingEpoch = new() { Epoch = epoch.Value, EndOffset = end.Value };
+        return true;
+    }
+
+    // The first partition with records returns at least one whole batch, even above the limits, so that the client makes progress.
+    private void ReadRecords(int place, FetchItem item, Partition partition, PartitionView view, FetchResponse.PartitionData data)
+    {
+        KafkaOffset limit = Body.IsolationLevel == FetchOperation.ReadCommitted ? view.LastStableOffset : view.HighWatermark;
+        bool isFirst = Bytes == 0;
+        int room = Math.Max(0, Math.Min(item.MaxBytes, Math.Min(Body.MaxBytes, Services.Limits.MaxFetchBytes) - Bytes));
+        if (item.Offset >= limit || (room == 0 && !isFirst)) return;
+        try
+        {
+            if (view.Log.Read(item.Offset, limit, room, atLeastOneBatch: isFirst) is not { } records)
+            {
+                if (item.Offset < view.Log.LogStartOffset) Remote.Read(place, item, partition, room, data);
+                return;
+            }
+
+            if (Body.IsolationLevel == FetchOperation.ReadCommitted && IsOutdated(view))
+            {
+                PartitionView newer = partition.View;
+                if (!ReferenceEquals(newer.Transactions, view.Transactions))
+                {
+                    records.Dispose();
+                    ReadRecords(place, item, partition, newer, data);
+                    return;
+                }
+            }
+
+            data.Records = new SegmentRecords(records);
+            if (Body.IsolationLevel == FetchOperation.ReadCommitted) AddAborted(item.Offset, limit, records, view, data);
+            Bytes += records.Length;
+            MustAnswer |= records.HasMore; // More records do not fit, so do not wait for them.
+        }
+        catch (StorageException damage) when (damage.IsDamage)
+        {
+            partition.ReportDamage(damage.Message); // Other replicas have these records.
+            throw;
+        }
+    }
+
+    // Compaction may have removed markers since the view was made. A reader that is told of an aborted transaction without a marker would
+    // also skip later records of its producer.
+    private static bool IsOutdated(PartitionView view) =>
+        view.Transactions.Aborted is [var first, ..] && first.LastOffset < view.Log.Cleaning.TombstonesTo;
+
+    // The aborted transactions must come from the same view as the batches. The next fetch reports those after these batches.
+    private static void AddAborted(
+        KafkaOffset from, KafkaOffset limit, FileRecords records, PartitionView view, FetchResponse.PartitionData data)
+    {
+        if (!view.Transactions.AbortedBetween(from, limit).Any()) return;
+        KafkaOffset end = records.FindEnd();
+        foreach (AbortedTransaction aborted in view.Transactions.AbortedBetween(from, end == KafkaOffset.Unknown ? limit : end))
+            data.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.FirstOffset.Value });
+    }
+
+    // Null when no confirmation was requested for this replica.
+    private bool? IsConfirmed(int place, Partition partition) =>
+        _confirmations?[place] is { } confirmation && ReferenceEquals(confirmation.Partition, partition) ? confirmation.IsCurrent : null;
+
+    // Without a confirmation in time, the partition returns no records: the local high watermark may be outdated.
+    private FetchReading AwaitConfirmation(
+        int place, FetchItem item, FetchResponse.PartitionData data, Partition partition, bool? isConfirmed)
+    {
+        if (isConfirmed is null)
+        {
+            _confirmations ??= new Confirmation?[Items.Count];
+            if (_confirmations[place] is not { } asked || !ReferenceEquals(asked.Partition, partition))
+            {
+                _confirmations[place] = new Confirmation(operation, partition);
+                partition.ConfirmRead(_confirmations[place]!);
+            }
+
+            (Unsettled ??= []).Add(item.Key);
+        }
+        else
+        {
+            MustAnswer = true;
+        }
+
+        return new FetchReading(item, data, null, KafkaOffset.Unknown) { IsUnsettled = true };
+    }
+
+    // KIP-392: sends a consumer to a replica in its own rack or data centre, if that replica is in sync, can serve
+    // reads, and has the offset.
+    private NodeId PreferredReplica(FetchItem item, Partition partition, PartitionView view)
+    {
+        string rack = Body.RackId;
+        if (!MayFollow || rack.Length == 0 || rack == Services.Settings.Rack || rack == Services.Settings.DataCenter) return NodeId.None;
+        NodeId best = NodeId.None;
+        KafkaOffset bestEnd = KafkaOffset.Unknown;
+        foreach (NodeId replica in view.Isr.Concat(Services.Node.Metadata.Standbys))
+        {
+            if (replica == Services.Node.Id || !Services.Node.CanServeReads(replica)) continue;
+            if (!Services.Node.Metadata.Brokers.TryGetValue(replica, out BrokerImage? broker) || !broker.IsIn(rack)
+                || broker.EndpointOf(Request.Connection.Listener.Name) is null) continue;
+            KafkaOffset end = partition.EndOf(replica);
+            if (end < item.Offset || (best.IsSome && end <= bestEnd)) continue;
+            (best, bestEnd) = (replica, end);
+        }
+
+        return item.Offset >= view.LogStartOffset ? best : NodeId.None;
+    }
+
+    private FetchReading SendTo(NodeId replica, FetchItem item, FetchResponse.PartitionData data, Partition partition, PartitionView view)
+    {
+        MustAnswer = true;
+        Describe(view, data);
+        data.PreferredReadReplica = replica.Value;
+        return new FetchReading(item, data, partition, view.HighWatermark);
+    }
+
+    private FetchReading Refuse(int place, FetchItem item, FetchResponse.PartitionData data, KafkaError error)
+    {
+        PartitionLocation? location = !PartitionLookup.HintsAtLeader(error) ? null
+            : Request.Version >= FetchOperation.FirstVersionWithTopicIds ? Services.Node.Locate(item.Key.Id, item.Key.Partition)
+            : Services.Node.Locate(item.Key.Name, item.Key.Partition);
+        if (error == KafkaError.NotLeaderOrFollower && location is not null
+            && Forwarded.Read(place, item, data, location.Leader) is { } remote) return remote;
+        MustAnswer = true;
+        data.ErrorCode = (short)error;
+        FetchReading reading = new(item, data, null, KafkaOffset.Unknown);
+        if (location is null || Request.Connection.Brokers.Find(location.Leader) is not { } broker) return reading;
+        data.CurrentLeader = new() { LeaderId = broker.Id.Value, LeaderEpoch = location.Epoch.Value };
+        return reading with { Leader = broker };
+    }
+
+    private sealed class Confirmation(FetchOperation operation, Partition partition) : IReadSink
+    {
+        private const int Open = 0;
+        private const int Granted = 1;
+        private const int Refused = 2;
+
+        private int _state;
+
+        public Partition Partition => partition;
+
+        /// <summary>Null while the leader has not answered.</summary>
+        public bool? IsCurrent => Volatile.Read(ref _state) switch { Granted => true, Refused => false, _ => null };
+
+        public void Confirmed(bool isCurrent)
+        {
+            Interlocked.CompareExchange(ref _state, isCurrent ? Granted : Refused, Open);
+            operation.Wake();
+        }
+    }
+}

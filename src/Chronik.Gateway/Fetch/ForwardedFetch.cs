@@ -1,0 +1,164 @@
+using Chronik.Gateway.Forwarding;
+using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Gateway.Fetch;
+
+/// <summary>Forwards a fetch to the leaders of its partitions, once.</summary>
+/// <remarks>
+/// When one leader has all partitions, it waits as long as the client allows. Otherwise each leader answers at once, so that none delays
+/// the others. Only the client's next fetch sees records that arrive there later.
+/// </remarks>
+internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operation)
+{
+    private const int MaxForwardedBytes = 1 << 20; // For each leader, because its whole answer is held in memory.
+
+    private readonly bool _forwards = operation.Services.Settings.Forward && !Forwarder.IsForwarded(operation.Request.ClientId);
+    private Dictionary<NodeId, List<int>>? _toForward; // Indexes in Items, by leader, for the current read.
+    private Remote?[]? _remotes; // By index in Items.
+    private int _answered;
+
+    /// <summary>Partitions without an answer.</summary>
+    public int Pending { get; private set; }
+
+    private GatewayServices Services => operation.Services;
+
+    private FetchRequest Body => operation.Body;
+
+    private Request Request => operation.Request;
+
+    private List<FetchItem> Items => operation.Items;
+
+    /// <summary>Starts another read. Counts the memory of received answers for this request. On the connection's thread.</summary>
+    public void Begin()
+    {
+        Pending = 0;
+        _answered = 0;
+        CountRemotes();
+    }
+
+    // Null when no other leader can be asked, or when that leader was lost.
+    public FetchReading? Read(int place, FetchItem item, FetchResponse.PartitionData data, NodeId leader)
+    {
+        if (!_forwards || !leader.IsSome || leader == Services.Node.Id) return null;
+        Remote? remote = _remotes?[place];
+        if (remote is null)
+        {
+            _toForward ??= [];
+            if (!_toForward.TryGetValue(leader, out List<int>? places)) _toForward.Add(leader, places = []);
+            places.Add(place);
+        }
+
+        if (remote is null or { IsOver: false })
+        {
+            Pending++;
+            return new FetchReading(item, data, null, KafkaOffset.Unknown) { IsUnsettled = true };
+        }
+
+        if (remote.Data is not { } answered) return null;
+        if (answered.ErrorCode != 0 || answered.PreferredReadReplica >= 0 || answered.DivergingEpoch.Epoch >= 0) reader.MustAnswer = true;
+        _answered++;
+        reader.Follows = true;
+        reader.Bytes += answered.Records?.Length ?? 0;
+        return new FetchReading(item, answered, null, KafkaOffset.Unknown) { Diverges = answered.DivergingEpoch.Epoch >= 0 };
+    }
+
+    /// <summary>Sends requests to the leaders that were not asked yet.</summary>
+    public void Send()
+    {
+        if (_answered == Items.Count) reader.MustAnswer = true; // All leaders have answered, so waiting brings no more.
+        if (_toForward is not { } byLeader) return;
+        _toForward = null;
+        _remotes ??= new Remote?[Items.Count];
+        TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(0, Body.MaxWaitMs)) - Services.Time.GetElapsedTime(operation.StartedAt);
+        if (left > Services.Limits.FollowerFetchWait) left = Services.Limits.FollowerFetchWait;
+        bool isWhole = byLeader.Count == 1 && byLeader.First().Value.Count == Items.Count;
+        foreach ((NodeId leader, List<int> places) in byLeader)
+        {
+            Remote[] remotes = [.. places.Select(place => _remotes[place] = new Remote())];
+            TimeSpan wait = isWhole && left > TimeSpan.Zero ? left : TimeSpan.Zero;
+            Services.Metrics.Forwarded(ApiKey.Fetch);
+            FetchRequest passedOn = RequestFor(places, wait);
+            ForwardedCall call = new(passedOn, Request.Version, ExpectsAnswer: true, wait, answer =>
+            {
+                Settle(remotes, answer);
+                operation.Wake();
+            });
+            if (Request.Connection.Forwarder.LinkTo(leader) is { } link) link.Send(call);
+            else call.Answered(null);
+        }
+    }
+
+    private FetchRequest RequestFor(List<int> places, TimeSpan wait)
+    {
+        int maxBytes = Math.Min(MaxForwardedBytes, Math.Min(Body.MaxBytes, Services.Limits.MaxFetchBytes));
+        FetchRequest passedOn = new()
+        {
+            MaxWaitMs = (int)wait.TotalMilliseconds,
+            MinBytes = Math.Min(Body.MinBytes, maxBytes),
+            MaxBytes = maxBytes,
+            IsolationLevel = Body.IsolationLevel,
+            RackId = Body.RackId,
+        };
+        foreach (int place in places)
+        {
+            FetchItem item = Items[place];
+            List<FetchRequest.FetchTopic> topics = passedOn.Topics;
+            if (topics.Count == 0 || topics[^1].TopicId != item.Key.Id.Value || topics[^1].Topic != item.Key.Name)
+                topics.Add(new() { Topic = item.Key.Name, TopicId = item.Key.Id.Value });
+            topics[^1].Partitions.Add(new()
+            {
+                Partition = item.Key.Partition,
+                FetchOffset = item.Offset.Value,
+                PartitionMaxBytes = item.MaxBytes,
+                CurrentLeaderEpoch = item.CurrentLeaderEpoch,
+                LastFetchedEpoch = item.LastFetchedEpoch,
+            });
+        }
+
+        return passedOn;
+    }
+
+    // The leader answers in the order of the request. An answer of another length counts as no answer.
+    private static void Settle(Remote[] remotes, ForwardedAnswer? answer)
+    {
+        List<FetchResponse.PartitionData> all = answer?.Response is FetchResponse { ErrorCode: 0 } response
+            ? [.. response.Responses.SelectMany(topic => topic.Partitions)] : [];
+        for (int i = 0; i < remotes.Length; i++)
+            remotes[i].Settle(all.Count == remotes.Length ? all[i] : null, i == 0 && answer is not null ? answer.Bytes : 0);
+    }
+
+    private void CountRemotes()
+    {
+        if (_remotes is null) return;
+        foreach (Remote? remote in _remotes)
+        {
+            if (remote is not { IsOver: true, Bytes: > 0 }) continue;
+            Request.CountAnswer(remote.Bytes);
+            remote.Bytes = 0;
+        }
+    }
+
+    private sealed class Remote
+    {
+        private bool _isOver;
+
+        public bool IsOver => Volatile.Read(ref _isOver);
+
+        /// <summary>Null when the leader did not answer, or no longer leads the partition.</summary>
+        public FetchResponse.PartitionData? Data { get; private set; }
+
+        public int Bytes { get; set; }
+
+        public void Settle(FetchResponse.PartitionData? data, int bytes)
+        {
+            Data = data is null || PartitionLookup.HintsAtLeader((KafkaError)data.ErrorCode) ? null : data;
+            Bytes = bytes;
+            Volatile.Write(ref _isOver, true);
+        }
+    }
+}

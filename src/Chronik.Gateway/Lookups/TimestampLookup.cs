@@ -1,0 +1,82 @@
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Gateway.Lookups;
+
+/// <summary>Finds records by timestamp in the whole partition: in the local log and in the object store.</summary>
+internal sealed class TimestampLookup(Partition partition, RemoteReader? store, KafkaOffset limit)
+{
+    /// <summary>The first record, in offset order, with at least this timestamp; null when there is none.</summary>
+    /// <exception cref="ObjectStoreException">The object store cannot answer.</exception>
+    /// <exception cref="StorageException">The log is damaged.</exception>
+    public async Task<TimestampedOffset?> FindAsync(long timestampMs)
+    {
+        while (true)
+        {
+            PartitionView view = partition.View;
+            KafkaOffset local = view.Log.LogStartOffset;
+            foreach (RemoteRange range in RemoteOnly(view, local))
+            {
+                if (range.MaxTimestamp < timestampMs) continue;
+                if (Pick(await ReadAsync(range).ConfigureAwait(false), timestampMs, view.LogStartOffset) is { } stored) return stored;
+            }
+
+            TimestampedOffset? found = view.Log.FindByTimestamp(timestampMs, limit);
+            if (view.Log.LogStartOffset == local) return found; // Otherwise records have left the log meanwhile: search again.
+        }
+    }
+
+    /// <summary>The first record with the largest timestamp; null when there are no records.</summary>
+    /// <exception cref="ObjectStoreException">The object store cannot answer.</exception>
+    /// <exception cref="StorageException">The log is damaged.</exception>
+    public async Task<TimestampedOffset?> FindLargestAsync()
+    {
+        while (true)
+        {
+            PartitionView view = partition.View;
+            KafkaOffset local = view.Log.LogStartOffset;
+            TimestampedOffset? best = view.Log.MaxTimestamp(limit);
+            foreach (RemoteRange range in RemoteOnly(view, local).OrderByDescending(range => range.MaxTimestamp))
+            {
+                if (range.MaxTimestamp < best?.TimestampMs) break;
+                TimestampedOffset? found = Pick(await ReadAsync(range).ConfigureAwait(false), null, view.LogStartOffset);
+                bool isBetter = found?.TimestampMs > (best?.TimestampMs ?? -1)
+                    || (found?.TimestampMs == best?.TimestampMs && found?.Offset < best?.Offset);
+                if (isBetter) best = found;
+            }
+
+            if (view.Log.LogStartOffset == local) return best;
+        }
+    }
+
+    private static IEnumerable<RemoteRange> RemoteOnly(PartitionView view, KafkaOffset local) =>
+        view.Remote.Ranges.TakeWhile(range => range.First < local);
+
+    private async Task<RangeContent> ReadAsync(RemoteRange range)
+    {
+        if (store is null) throw new ObjectStoreException("this node has no object store");
+        RangeRead read = await store.ReadAsync(partition, range).ConfigureAwait(false);
+        return read.Content ?? throw new ObjectStoreException(read.Trouble ?? "the records have just been deleted") { IsTransient = true };
+    }
+
+    private TimestampedOffset? Pick(RangeContent content, long? atLeast, KafkaOffset start)
+    {
+        TimestampedOffset? best = null;
+        for (int at = content.PositionOf(start); at < content.Batches.Length;)
+        {
+            RecordBatchView batch = new(content.Batches.Span[at..]);
+            at += (int)batch.Size;
+            if (batch.RecordCount == 0 || batch.MaxTimestamp < (atLeast ?? (best?.TimestampMs + 1) ?? 0)) continue;
+            TimestampedOffset? found = TimestampSearch.Pick(batch, atLeast, start, limit);
+            if (found is not null && atLeast is not null) return found;
+            if (found?.TimestampMs > (best?.TimestampMs ?? -1)) best = found;
+        }
+
+        return best;
+    }
+}

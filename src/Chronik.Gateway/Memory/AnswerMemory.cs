@@ -1,0 +1,120 @@
+namespace Chronik.Gateway.Memory;
+
+/// <summary>Memory that a large decoded request or a large answer holds until <see cref="AnswerMemory.Give"/>.</summary>
+internal sealed class AnswerLease(Action close, bool waitsForClient, long bytes, long since)
+{
+    public long Bytes => bytes;
+
+    /// <summary>True when this node waits for the client, not the client for this node.</summary>
+    public bool WaitsForClient => waitsForClient;
+
+    public long Since => since;
+
+    /// <summary>Closes the connection that holds the memory.</summary>
+    public Action Close => close;
+
+    /// <summary>The place in the list of held leases; null once the memory was given back, or its connection is being closed.</summary>
+    public LinkedListNode<AnswerLease>? Node { get; set; }
+}
+
+/// <summary>
+/// Memory for large decoded requests, and for large answers until they are sent. Taking never blocks. When memory is short, the connections
+/// that have held some for longest without reading are closed, so that clients that read their answers find room. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Invariant: held memory, and memory of connections that are being closed, together never exceed the limit. The last quarter is for new
+/// requests and answers while those connections close.
+/// </remarks>
+/// <param name="grace">How long each client may always take to read.</param>
+/// <param name="patience">How long a client may take while more than half of the memory is in use.</param>
+internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan patience, TimeProvider time)
+{
+    private readonly Lock _lock = new();
+    private readonly LinkedList<AnswerLease> _held = new();
+    private long _heldBytes;
+    private long _leavingBytes;
+
+    public long InUse
+    {
+        get
+        {
+            lock (_lock) return _heldBytes + _leavingBytes;
+        }
+    }
+
+    /// <summary>Returns null when there is no room.</summary>
+    /// <param name="waitsForClient">True when only the client can end the lease: by reading, or by ending its long poll.</param>
+    /// <param name="close">Closes the connection that holds the memory. Called on any thread.</param>
+    public AnswerLease? TryTake(long bytes, bool waitsForClient, Action close)
+    {
+        List<AnswerLease>? leaving = null;
+        AnswerLease? lease = null;
+        lock (_lock)
+        {
+            for (LinkedListNode<AnswerLease>? at = _held.First; at is not null && _heldBytes + bytes > limit - (limit / 4);)
+            {
+                LinkedListNode<AnswerLease>? next = at.Next;
+                if (time.GetElapsedTime(at.Value.Since) < grace) break;
+                if (at.Value.WaitsForClient) MakeLeave(at.Value, ref leaving);
+                at = next;
+            }
+
+            if (_heldBytes + _leavingBytes + bytes <= limit)
+            {
+                lease = new AnswerLease(close, waitsForClient, bytes, time.GetTimestamp());
+                lease.Node = _held.AddLast(lease);
+                _heldBytes += bytes;
+            }
+        }
+
+        Close(leaving);
+        return lease;
+    }
+
+    /// <summary>Call once for each lease.</summary>
+    public void Give(AnswerLease lease)
+    {
+        lock (_lock)
+        {
+            if (lease.Node is { } node)
+            {
+                _held.Remove(node);
+                lease.Node = null;
+                _heldBytes -= lease.Bytes;
+            }
+            else
+            {
+                _leavingBytes -= lease.Bytes;
+            }
+
+            Model.Invariant.Require(_heldBytes >= 0 && _leavingBytes >= 0);
+        }
+    }
+
+    /// <summary>While more than half is in use, closes the connections that have held memory for longer than the patience.</summary>
+    public void Sweep()
+    {
+        List<AnswerLease>? leaving = null;
+        lock (_lock)
+        {
+            while (_heldBytes > limit / 2 && _held.First is { } oldest && time.GetElapsedTime(oldest.Value.Since) > patience)
+                MakeLeave(oldest.Value, ref leaving);
+        }
+
+        Close(leaving);
+    }
+
+    private void MakeLeave(AnswerLease lease, ref List<AnswerLease>? leaving)
+    {
+        _held.Remove(lease.Node!);
+        lease.Node = null;
+        _heldBytes -= lease.Bytes;
+        _leavingBytes += lease.Bytes;
+        (leaving ??= []).Add(lease);
+    }
+
+    private static void Close(List<AnswerLease>? leaving)
+    {
+        foreach (AnswerLease lease in leaving ?? []) lease.Close();
+    }
+}

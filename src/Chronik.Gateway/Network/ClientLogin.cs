@@ -1,0 +1,237 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using Chronik.Gateway.Transport;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+using Chronik.Security;
+using Microsoft.AspNetCore.Connections;
+
+namespace Chronik.Gateway.Network;
+
+/// <summary>Answers ApiVersions of a version. Returns the response, and the version in which it is written.</summary>
+internal delegate (ApiVersionsResponse Response, short Version) ApiVersionsResponder(short version);
+
+/// <summary>The login of one connection. A listener without logins has none.</summary>
+/// <remarks>
+/// The first login comes before the connection has an actor, so a client without one costs little: requests are small, are answered one
+/// after the other, and the time is limited. A client that logs in again does so between other requests, through the handlers of the
+/// two APIs.
+/// </remarks>
+internal sealed class ClientLogin
+{
+    private const int SizeBytes = sizeof(int);
+    private const int HeaderBytesMin = 8; // Key, version and correlation id.
+    private const int FirstBytes = 1 << 10;
+
+    /// <summary>Kafka's sasl.server.max.receive.size.</summary>
+    private const int FrameBytesMax = 512 << 10;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+
+    /// <summary>Slows down clients that guess passwords, and those that reconnect at once. It is Kafka's delay.</summary>
+    private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly KafkaConnection _connection;
+    private readonly SaslOptions _options;
+    private readonly SaslSession _session;
+
+    public ClientLogin(KafkaConnection connection, SaslOptions options)
+    {
+        _connection = connection;
+        _options = options;
+        _session = new SaslSession(options, () => Scram.TextOf(RandomNumberGenerator.GetBytes(32)));
+    }
+
+    /// <summary>Whether the connection has to be closed after the last answer.</summary>
+    public bool HasFailed => _session.HasFailed;
+
+    /// <summary>Whether the client used a delegation token. Such a client cannot create tokens.</summary>
+    public bool IsByToken => _session.Identity?.IsByToken == true;
+
+    /// <summary>The mechanism that the client has logged in with.</summary>
+    public string? Mechanism => _session.Mechanism;
+
+    private GatewayServices Services => _connection.Services;
+
+    private long NowMs => Services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>What to do with a request of a client that has logged in before.</summary>
+    public RequestVerdict Check(short apiKey) => _session.Check(apiKey, NowMs);
+
+    /// <summary>Serves the connection until the client has logged in. Returns false when the connection has to be closed.</summary>
+    /// <param name="apiVersions">Clients ask for the API versions before they log in.</param>
+    /// <param name="stopping">The server stops.</param>
+    public async Task<bool> RunAsync(ApiVersionsResponder apiVersions, CancellationToken stopping)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        limit.CancelAfter(Limit);
+        try
+        {
+            while (!_session.IsLoggedIn)
+            {
+                if (await ReadFrameAsync(limit.Token).ConfigureAwait(false) is not { } frame) return false;
+
+                // The socket's thread reads for other connections, too, and checking a password takes milliseconds.
+                byte[]? answer = await Task.Run(() => Answer(frame, apiVersions), CancellationToken.None).ConfigureAwait(false);
+                if (_session.HasFailed) await Task.Delay(FailureDelay, stopping).ConfigureAwait(false);
+                if (answer is not null) await SendAsync(answer, limit.Token).ConfigureAwait(false);
+                if (answer is null || _session.HasFailed) return false;
+            }
+
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            if (!stopping.IsCancellationRequested) Fail($"no login within {Limit.TotalSeconds} s");
+        }
+        catch (ProtocolException e)
+        {
+            Fail($"malformed request: {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or ConnectionAbortedException or SocketException)
+        {
+            // The client is gone.
+        }
+
+        return false;
+    }
+
+    /// <summary>Answers a handshake.</summary>
+    public SaslHandshakeResponse Handshake(string mechanism, short version)
+    {
+        KafkaError error = _session.Handshake(mechanism, version, NowMs);
+        if (error != KafkaError.None)
+            Fail($"it wants {SaslStep.Shown(mechanism)}, but sasl.enabled.mechanisms is {string.Join(',', _options.Mechanisms)}");
+        return new SaslHandshakeResponse { ErrorCode = (short)error, Mechanisms = [.. _options.Mechanisms] };
+    }
+
+    /// <summary>Answers a token of a client that logs in again; null: the connection has to be closed without an answer.</summary>
+    public async Task<SaslAuthenticateResponse?> AuthenticateAgainAsync(ReadOnlyMemory<byte> token)
+    {
+        SaslAnswer answer = await Task.Run(() => Authenticate(token.Span)).ConfigureAwait(false);
+        if (answer.Failure is not null) await Task.Delay(FailureDelay).ConfigureAwait(false);
+        return ResponseOf(answer);
+    }
+
+    private SaslAnswer Authenticate(ReadOnlySpan<byte> token)
+    {
+        bool isFirst = _session.Identity is null;
+        SaslAnswer answer = _session.Authenticate(token, Services.UsersAt(NowMs));
+        if (answer.Failure is { } reason) Fail($"{_session.Mechanism}: {reason}");
+        if (!isFirst || _session.Identity is not { } identity) return answer;
+        _connection.Principal = identity.Principal;
+        Services.Logins.Succeeded(_connection.Client, _session.Mechanism!);
+        return answer;
+    }
+
+    private static SaslAuthenticateResponse? ResponseOf(SaslAnswer answer) => answer.IsUndecided ? null : new()
+    {
+        ErrorCode = (short)answer.Error,
+        ErrorMessage = answer.Message,
+        AuthBytes = answer.Bytes,
+        SessionLifetimeMs = answer.LifetimeMs,
+    };
+
+    /// <summary>The answer to a request before the login, as a frame; null: the connection has to be closed without one.</summary>
+    private byte[]? Answer(byte[] frame, ApiVersionsResponder apiVersions)
+    {
+        using KafkaWriter writer = new();
+        if (_session.ExpectsBareToken)
+        {
+            SaslAnswer answer = Authenticate(frame);
+            if (answer.Failure is not null) return null;
+            int start = writer.BeginFrame();
+            writer.WriteRaw(answer.Bytes);
+            writer.EndFrame(start);
+            return writer.ToArray();
+        }
+
+        if (frame.Length < HeaderBytesMin) throw new ProtocolException($"{frame.Length} bytes are too few");
+        short key = BinaryPrimitives.ReadInt16BigEndian(frame);
+        short version = BinaryPrimitives.ReadInt16BigEndian(frame.AsSpan(sizeof(short)));
+        if (_session.Check(key, NowMs) != RequestVerdict.Serve)
+        {
+            Fail($"it sent {(ApiKey)key} without a login (set security.protocol and sasl.mechanism in the client)");
+            return null;
+        }
+
+        KafkaReader reader = new(frame, Services.Limits.MaxRequestElements);
+        RequestHeader header = RequestDecoder.ReadHeader(ref reader);
+        (IResponseMessage? response, short responseVersion) = Answer((ApiKey)key, version, ref reader, apiVersions);
+        if (response is null) return null;
+        int begin = writer.BeginFrame();
+        new ResponseHeader { CorrelationId = header.CorrelationId }
+            .Write(writer, ApiCatalog.Get((ApiKey)key).ResponseHeaderVersion(version));
+        response.Write(writer, responseVersion);
+        writer.EndFrame(begin);
+        return writer.ToArray();
+    }
+
+    private (IResponseMessage? Response, short Version) Answer(
+        ApiKey key, short version, ref KafkaReader reader, ApiVersionsResponder apiVersions)
+    {
+        if (key == ApiKey.ApiVersions)
+        {
+            (ApiVersionsResponse versions, short answered) = apiVersions(version);
+            if (versions.ErrorCode != (short)KafkaError.None) return (versions, answered);
+            ApiVersionsRequest request = (ApiVersionsRequest)RequestDecoder.Decode(key, version, ref reader);
+            _connection.Software = (request.ClientSoftwareName, request.ClientSoftwareVersion);
+            _session.VersionsAnswered();
+            return (versions, answered);
+        }
+
+        return RequestDecoder.Decode(key, version, ref reader) switch
+        {
+            SaslHandshakeRequest handshake => (Handshake(handshake.Mechanism, version), version),
+            SaslAuthenticateRequest token => (ResponseOf(Authenticate(token.AuthBytes.Span)), version),
+            _ => throw new ProtocolException($"{key} is not part of a login"),
+        };
+    }
+
+    /// <summary>The next request without its size; null when the client has closed the connection, or speaks another protocol.</summary>
+    private async Task<byte[]?> ReadFrameAsync(CancellationToken cancellation)
+    {
+        if (await ReadAsync(SizeBytes, cancellation).ConfigureAwait(false) is not { } bytes) return null;
+        int size = BinaryPrimitives.ReadInt32BigEndian(bytes);
+        if (size is >= 0 and <= FrameBytesMax) return await ReadAsync(size, cancellation).ConfigureAwait(false);
+        Services.Metrics.Error("framing");
+        Fail(ForeignProtocol.Describe(bytes, hasLogin: true) ?? $"{size} bytes are too many before a login: at most {FrameBytesMax}");
+        return null;
+    }
+
+    /// <summary>Memory grows with the bytes that arrive, not with the announced size.</summary>
+    private async Task<byte[]?> ReadAsync(int count, CancellationToken cancellation)
+    {
+        byte[] bytes = new byte[Math.Min(count, FirstBytes)];
+        for (int have = 0; have < count;)
+        {
+            System.IO.Pipelines.ReadResult result = await _connection.Input.ReadAsync(cancellation).ConfigureAwait(false);
+            int more = (int)Math.Min(result.Buffer.Length, count - have);
+            if (have + more > bytes.Length) Array.Resize(ref bytes, Math.Min(count, Math.Max(2 * bytes.Length, have + more)));
+            ReadOnlySequence<byte> taken = result.Buffer.Slice(0, more);
+            taken.CopyTo(bytes.AsSpan(have));
+            have += more;
+            _connection.Input.AdvanceTo(taken.End);
+            if (have < count && (result.IsCompleted || result.IsCanceled)) return null;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Takes the way that later responses take, so that none overtakes this one.</summary>
+    private async Task SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        if (ResponseSender.SocketOf(_connection) is { } socket)
+        {
+            while (!bytes.IsEmpty) bytes = bytes[await socket.SendAsync(bytes, cancellation).ConfigureAwait(false)..];
+            return;
+        }
+
+        await _connection.Output.WriteAsync(bytes, cancellation).ConfigureAwait(false);
+    }
+
+    private void Fail(string reason) => Services.Logins.Failed(_connection.Client, reason);
+}

@@ -1,0 +1,110 @@
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Forwarding;
+using Chronik.Metadata;
+using Chronik.Protocol;
+
+namespace Chronik.Gateway.Network;
+
+/// <summary>
+/// Holds one connection to its client's quotas: the answer names a pause and leaves at once, and then nothing is read from the connection
+/// for as long (KIP-219). For the connection actor's thread. Does nothing while no quota is set.
+/// </summary>
+internal sealed class ConnectionQuota(KafkaConnection connection)
+{
+    private readonly QuotaKeeper _keeper = connection.Services.Quotas;
+    private readonly TimeProvider _time = connection.Services.Time;
+    private long _workingSince; // 0 while the thread does not work for this connection, or is not measured.
+    private TimeSpan _work;
+
+    private string User => connection.Principal.Name;
+
+    /// <summary>The thread begins to work for the connection.</summary>
+    public void Begin()
+    {
+        if (_keeper.IsUsed) _workingSince = _time.GetTimestamp();
+    }
+
+    /// <summary>The thread ends its work for the connection.</summary>
+    public void End()
+    {
+        if (_workingSince == 0) return;
+        _work += _time.GetElapsedTime(_workingSince);
+        _workingSince = 0;
+    }
+
+    /// <summary>Counts the records that a fetch has found.</summary>
+    /// <returns>False when the client has to pause, and gets an answer without records.</returns>
+    public bool MaySend(Request request, long bytes)
+    {
+        if (!_keeper.IsUsed || IsExempt(request)) return true;
+        (long pause, bool isSent) = _keeper.CountFetch(User, request.ClientId, bytes);
+        request.PauseMs = pause;
+        return isSent;
+    }
+
+    /// <summary>Counts an answered request, writes the longest of its pauses into the answer, and pauses the connection.</summary>
+    public void Charge(Request request)
+    {
+        if (!_keeper.IsUsed) return;
+        if (_workingSince != 0)
+        {
+            End();
+            Begin();
+        }
+
+        long pause = Math.Max(request.PauseMs, Count(request, QuotaKeys.RequestPercentage, 100 * _work.TotalSeconds));
+        _work = TimeSpan.Zero;
+        if (request.Api == ApiKey.Produce) pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, request.Size));
+        if (pause == 0) return;
+        if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
+        connection.Pause(TimeSpan.FromMilliseconds(pause));
+        connection.Services.Metrics.Throttled("quota");
+    }
+
+    /// <summary>Lowers the number of bytes that a fetch may get to what its quota allows.</summary>
+    public int LimitFetch(Request request, int maxBytes) =>
+        !_keeper.IsUsed || IsExempt(request) ? maxBytes : _keeper.LimitFetch(User, request.ClientId, maxBytes);
+
+    /// <summary>
+    /// Counts partitions that a client wants to create or delete. The client has to pause if the quota is exceeded. Any thread.
+    /// </summary>
+    /// <param name="request">The request.</param>
+    /// <param name="topics">The topics of the request.</param>
+    /// <param name="partitionsOf">How many partitions of a topic would change; 0 if the change fails for another reason.</param>
+    /// <param name="strictSince">The first version with THROTTLING_QUOTA_EXCEEDED. Older ones are carried out.</param>
+    /// <returns>The topics that may change now, and those that get THROTTLING_QUOTA_EXCEEDED.</returns>
+    public (IReadOnlyList<T> Allowed, IReadOnlyList<T> Refused) CountChanges<T>(
+        Request request, IReadOnlyList<T> topics, Func<T, int> partitionsOf, short strictSince)
+    {
+        if (!_keeper.IsUsed || IsExempt(request)) return (topics, []);
+        bool isStrict = request.Version >= strictSince;
+        List<T> allowed = [];
+        List<T> refused = [];
+        foreach (T topic in topics)
+        {
+            int partitions = partitionsOf(topic);
+            long pause = partitions <= 0 ? 0 : _keeper.CountMutations(User, request.ClientId, partitions, isStrict);
+            request.PauseMs = Math.Max(request.PauseMs, pause);
+            (isStrict && pause > 0 ? refused : allowed).Add(topic);
+        }
+
+        return (allowed, refused);
+    }
+
+    private long Count(Request request, string key, double amount) =>
+        IsExempt(request) ? 0 : _keeper.Count(key, User, request.ClientId, amount);
+
+    /// <summary>
+    /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only
+    /// where brokers forward and rights are not checked.
+    /// </summary>
+    private bool IsExempt(Request request)
+    {
+        GatewayServices services = connection.Services;
+        if (connection.Principal == InProcess.Principal) return true;
+        if (!services.Settings.Forward) return false;
+        return Forwarder.IsForwarded(request.ClientId) && connection.Listener.Name == services.Settings.InterBrokerListener
+            && services.Access.Allows(
+                connection.Client, AclOperation.ClusterAction, AclResourceType.Cluster, AclRule.ClusterName, isAudited: false);
+    }
+}

@@ -1,0 +1,127 @@
+using Chronik.Broker.Partitions;
+using Chronik.Gateway.Forwarding;
+using Chronik.Gateway.Network;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+using Chronik.Replication;
+
+namespace Chronik.Gateway.Produce;
+
+/// <summary>
+/// Forwards batches unchanged to the nodes that lead their partitions. The leader validates, appends and answers;
+/// this node returns its answer.
+/// </summary>
+/// <param name="slots">The answers, in the order of the request.</param>
+/// <param name="arrived">Called once for each leader, after its answer or its loss. Any thread.</param>
+internal sealed class ForwardedProduce(
+    GatewayServices services, ProduceRequest body, Request request, List<ProduceSlot> slots, Action arrived)
+{
+    private readonly Dictionary<ForwardLink, Forwarded> _byLeader = [];
+    private long _taken; // Bytes taken from GatewayServices.Forwarding.
+
+    /// <summary>The number of leaders that get a request.</summary>
+    public int Count => _byLeader.Count;
+
+    /// <summary>The link to the partition's leader; null when the batch must be appended or refused here.</summary>
+    public static ForwardLink? FindRoute(
+        GatewayServices services, Request request, ProduceRequest.TopicProduceData topic, int index, Partition? partition,
+        out PartitionId group)
+    {
+        group = default;
+        Forwarder forwarder = request.Connection.Forwarder;
+        bool isLedHere = partition is { View.IsLeader: true };
+        if (isLedHere && !forwarder.HasRoutes) return null;
+        TopicId id = request.Version >= ProduceOperation.FirstVersionWithTopicIds ? new TopicId(topic.TopicId)
+            : services.Node.Metadata.Topics.TryGetValue(topic.Name, out Metadata.TopicImage? image) ? image.Id : default;
+        group = new PartitionId(id, index);
+        return services.Node.Locate(id, index) is { } location ? forwarder.RouteOf(group, isLedHere, location.Leader) : null;
+    }
+
+    /// <summary>Adds a batch to the request for its leader.</summary>
+    public void Add(
+        int slot, PartitionId group, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, ForwardLink link)
+    {
+        if (!HasMemory())
+        {
+            slots[slot].Refuse(
+                KafkaError.NotLeaderOrFollower,
+                "the memory for forwarded requests is full (half of chronik.gateway.max-request-memory)");
+            return;
+        }
+
+        if (!_byLeader.TryGetValue(link, out Forwarded? forwarded))
+        {
+            forwarded = new Forwarded(new ProduceRequest
+            {
+                TransactionalId = body.TransactionalId,
+                Acks = body.Acks,
+                TimeoutMs = body.TimeoutMs,
+            });
+            _byLeader.Add(link, forwarded);
+        }
+
+        forwarded.Add(slot, group, topic, data);
+    }
+
+    public void Send()
+    {
+        foreach ((ForwardLink link, Forwarded forwarded) in _byLeader)
+        {
+            services.Metrics.Forwarded(ApiKey.Produce);
+            foreach ((_, PartitionId group) in forwarded.Slots) request.Connection.Forwarder.Sent(group, link);
+            link.Send(new ForwardedCall(
+                forwarded.Request, request.Version, body.Acks != (short)RequiredAcks.None, services.Limits.Bound(body.TimeoutMs),
+                answer => TakeAnswer(forwarded, answer)));
+        }
+    }
+
+    /// <summary>Call when the request has ended.</summary>
+    public void GiveBack()
+    {
+        if (_taken > 0) services.Forwarding.Give(_taken);
+    }
+
+    private bool HasMemory()
+    {
+        if (_taken > 0) return true;
+        if (!services.Forwarding.TryTake(request.HeldBytes)) return false;
+        _taken = request.HeldBytes;
+        return true;
+    }
+
+    // On the link's thread. The leader answers in the order of the request. An answer of another length counts as no answer.
+    private void TakeAnswer(Forwarded forwarded, ForwardedAnswer? answer)
+    {
+        List<ProduceResponse.PartitionProduceResponse> all = answer?.Response is ProduceResponse response
+            ? [.. response.Responses.SelectMany(topic => topic.PartitionResponses)] : [];
+        for (int i = 0; i < forwarded.Slots.Count; i++)
+        {
+            (int slot, PartitionId group) = forwarded.Slots[i];
+            if (answer == ForwardedCall.NoAnswer) slots[slot].Accept();
+            else if (all.Count != forwarded.Slots.Count) slots[slot].Refuse(KafkaError.NotLeaderOrFollower, "the leader was lost");
+            else slots[slot].Repeat(all[i]);
+            request.Connection.Forwarder.Answered(group);
+        }
+
+        arrived();
+    }
+
+    /// <summary>The request to one leader.</summary>
+    private sealed class Forwarded(ProduceRequest request)
+    {
+        public ProduceRequest Request => request;
+
+        /// <summary>In the order of the request.</summary>
+        public List<(int Slot, PartitionId Group)> Slots { get; } = [];
+
+        public void Add(int slot, PartitionId group, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
+        {
+            List<ProduceRequest.TopicProduceData> topics = request.TopicData;
+            if (topics.Count == 0 || topics[^1].Name != topic.Name || topics[^1].TopicId != topic.TopicId)
+                topics.Add(new() { Name = topic.Name, TopicId = topic.TopicId });
+            topics[^1].PartitionData.Add(data);
+            Slots.Add((slot, group));
+        }
+    }
+}

@@ -1,0 +1,302 @@
+using Chronik.Broker.Partitions;
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Diagnostics;
+using Chronik.Gateway.FatalAnswers;
+using Chronik.Gateway.Forwarding;
+using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Network;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Gateway.Produce;
+
+/// <summary>
+/// One produce request, from decoding to the response: validates each batch, appends it to its partition, and answers once all
+/// partitions have answered.
+/// </summary>
+/// <remarks>
+/// Partitions call <see cref="Appended"/> on their own threads, which only stores the result. The response is made on the connection's
+/// thread. The frame contains the batches, so it stays in request memory until the last partition has answered, even if the request timed
+/// out before (acks=all), as in Kafka. Such a batch may still be committed; the producer's retry is then a duplicate.
+/// </remarks>
+internal sealed class ProduceOperation(
+    GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
+    : IAppendSink, IConnectionWork, IResponseSource, IDeadline, IDisposable
+{
+    public const short FirstVersionWithTopicIds = 13;
+
+    // All answers wait until a majority has the batch on disk, which Kafka does not wait for. So shorter timeouts are raised to this.
+    private const int ShortestTimeoutMs = 500;
+
+    private readonly List<ProduceSlot> _slots = [.. body.TopicData.SelectMany(topic => topic.PartitionData).Select(_ => new ProduceSlot())];
+    private readonly bool _isForwarded = Forwarder.IsForwarded(request.ClientId);
+    private TransactionConfirmation? _transaction; // For a request with a transactional id.
+    private ForwardedProduce? _toForward; // For batches of other leaders.
+    private int _pending = 1;
+    private int _answered;
+    private bool _isGone; // The client disconnected before Start.
+    private RequestRemains? _remains; // Set when the request timed out.
+
+    // Only acks=all has a deadline, so other requests save reading the clock.
+    public long DueAt { get; } = body.Acks == (short)RequiredAcks.All ? DueAfter(services.Time, body.TimeoutMs) : long.MaxValue;
+
+    /// <summary>True when the request has a transactional id.</summary>
+    public bool IsTransactional => body.TransactionalId is not null;
+
+    /// <summary>
+    /// Asks the transaction's coordinator where necessary. Does not touch the batches between its return and <see cref="Start"/>.
+    /// </summary>
+    public Task ConfirmAsync()
+    {
+        request.Operation = this;
+        if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
+        if (access is { Refusal: not KafkaError.None }) return Task.CompletedTask;
+        _transaction = new TransactionConfirmation(services, body, request, access);
+        return _transaction.ConfirmAsync();
+    }
+
+    /// <summary>The client disconnected before <see cref="Start"/>.</summary>
+    public void Dispose()
+    {
+        _isGone = true;
+        Arrived();
+    }
+
+    public void Start()
+    {
+        request.Operation = null;
+        if (_isGone) return;
+        if (Volatile.Read(ref _answered) != 0)
+        {
+            Arrived(); // The request timed out before its turn: append nothing.
+            return;
+        }
+
+        KafkaError refused = CheckRequest();
+        int slot = 0;
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+        {
+            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
+            {
+                if (refused != KafkaError.None) _slots[slot].Refuse(refused, null);
+                else if (access?.IsDenied(topic) == true) _slots[slot].Refuse(KafkaError.TopicAuthorizationFailed, null);
+                else AppendOrRefuse(slot, topic, partition);
+                slot++;
+            }
+        }
+
+        if (_toForward is not null)
+        {
+            Interlocked.Add(ref _pending, _toForward.Count);
+            _toForward.Send();
+        }
+
+        if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
+
+        // For the initial 1 of _pending, which keeps the request open until all batches were passed on.
+        Arrived();
+    }
+
+    void IConnectionWork.Run() => Start();
+
+    public void Appended(int slot, in AppendResult result)
+    {
+        _slots[slot].Answer(result with { Error = TransactionConfirmation.ForClient(result.Error, request.Version) });
+        Arrived();
+    }
+
+    public void Expire()
+    {
+        request.Operation = null;
+        RequestRemains remains = request.Detach();
+        _remains = remains;
+        if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
+        else remains.GiveBack(); // The last partition has answered just now.
+    }
+
+    public (IResponseMessage? Response, string? CloseReason) MakeResponse()
+    {
+        if (body.Acks == (short)RequiredAcks.None)
+        {
+            // With acks=0 the client reads no answer, so only a closed connection can report a lost batch.
+            ProduceSlot? failed = _slots.Find(slot => slot.Result.Error != KafkaError.None);
+            return (null, failed is null ? null : $"a produce request with acks=0 failed: {failed.Result.Error} {failed.Result.Message}");
+        }
+
+        ProduceResponse response = new() { Responses = new List<ProduceResponse.TopicProduceResponse>(body.TopicData.Count) };
+        int slot = 0;
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+        {
+            ProduceResponse.TopicProduceResponse answered = new()
+            {
+                Name = topic.Name,
+                TopicId = topic.TopicId,
+                PartitionResponses = new List<ProduceResponse.PartitionProduceResponse>(topic.PartitionData.Count),
+            };
+            foreach (ProduceRequest.PartitionProduceData partition in topic.PartitionData)
+                answered.PartitionResponses.Add(Describe(response, topic, partition.Index, _slots[slot++]));
+            response.Responses.Add(answered);
+        }
+
+        return (response, null);
+    }
+
+    private static long DueAfter(TimeProvider time, int timeoutMs) =>
+        time.GetTimestamp() + (Math.Max(timeoutMs, ShortestTimeoutMs) * time.TimestampFrequency / 1000);
+
+    private KafkaError CheckRequest()
+    {
+        if (access is { Refusal: not KafkaError.None and var refusal }) return refusal;
+        if (IsTransactional && services.Node.Metadata.Level < FeatureLevel.Compacting) return KafkaError.InvalidTxnState;
+        return body.Acks is >= (short)RequiredAcks.All and <= (short)RequiredAcks.Leader ? KafkaError.None : KafkaError.InvalidRequiredAcks;
+    }
+
+    // An error with one batch does not affect the others.
+    private void AppendOrRefuse(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
+    {
+        try
+        {
+            Append(slot, topic, data);
+        }
+        catch (Exception e)
+        {
+            Log.HandlerFailed(services.Log, e, ApiKey.Produce, request.Version);
+            services.Metrics.Error("handler");
+            _slots[slot].Refuse(KafkaError.UnknownServerError, null);
+        }
+    }
+
+    private void Append(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
+    {
+        ProduceSlot state = _slots[slot];
+        (Partition? partition, KafkaError error) = request.Version >= FirstVersionWithTopicIds
+            ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
+            : services.Node.FindHere(topic.Name, data.Index);
+        bool mayForward = services.Settings.Forward && !_isForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
+        if (mayForward && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId group) is { } link)
+        {
+            _toForward ??= new ForwardedProduce(services, body, request, _slots, Arrived);
+            _toForward.Add(slot, group, topic, data, link);
+            return;
+        }
+
+        if (partition is null)
+        {
+            state.Refuse(error, null);
+            return;
+        }
+
+        if (TopicNames.IsInternal(partition.Name.Topic))
+        {
+            state.Refuse(KafkaError.InvalidTopicException, "clients cannot write to an internal topic");
+            return;
+        }
+
+        BufferSlice batch = request.SliceOf(data.Records);
+        TopicConfig config = partition.View.Config;
+        error = ProducedBatch.Validate(services, request.Version, batch, config, state);
+        if (error != KafkaError.None) return;
+        RecordBatchView header = new(batch.Span);
+        state.Producer = (header.ProducerId, header.ProducerEpoch, header.BaseSequence);
+        (error, string? refusal) = CheckTransaction(slot, header);
+        if (error is not (KafkaError.None or KafkaError.NotEnoughReplicas))
+        {
+            state.Refuse(error, refusal);
+            return;
+        }
+
+        PooledBuffer? compressed = null;
+        if (RecordBatchCompressor.CodecOf(config.CompressionType) is { } codec && codec != header.Compression)
+        {
+            compressed = ProducedBatch.Compress(services, batch, codec, config, state);
+            if (compressed is null) return;
+            batch = compressed.Slice(0, compressed.Length);
+        }
+
+        AppendRequest append = new(batch, (RequiredAcks)body.Acks, this, slot)
+        {
+            IsForwarded = _isForwarded,
+            ConfirmedAt = _transaction?.ConfirmedAt(slot),
+            Unconfirmed = refusal,
+        };
+        Interlocked.Increment(ref _pending);
+        partition.Append(append);
+        compressed?.Release();
+    }
+
+    /// <summary>The reason why a batch cannot belong to its transaction; no error when it can be tried.</summary>
+    private (KafkaError Error, string? Message) CheckTransaction(int slot, in RecordBatchView batch)
+    {
+        if (!batch.IsTransactional) return default;
+        if (!IsTransactional) return (KafkaError.InvalidTxnState, "the request of a transaction needs a transactional id");
+        return _transaction?.Check(slot) ?? default;
+    }
+
+    private void Arrived()
+    {
+        if (Interlocked.Decrement(ref _pending) > 0) return;
+        _toForward?.GiveBack();
+        if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
+        else _remains!.GiveBack();
+    }
+
+    private ProduceResponse.PartitionProduceResponse Describe(
+        ProduceResponse response, ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
+    {
+        AppendResult result = slot.Result;
+        services.Metrics.Produced((short)result.Error);
+        bool isAudited = access is { Refusal: not KafkaError.None };
+        if (result.Error != KafkaError.None && !isAudited) LogIfFatal(topic, index, slot);
+        ProduceResponse.PartitionProduceResponse described = new()
+        {
+            Index = index,
+            ErrorCode = (short)result.Error,
+            BaseOffset = (result.Error == KafkaError.None ? result.BaseOffset : KafkaOffset.Unknown).Value,
+            LogAppendTimeMs = result.LogAppendTimeMs,
+            LogStartOffset = result.LogStartOffset.Value,
+            ErrorMessage = result.Message,
+        };
+        foreach (int record in slot.BadRecords)
+            described.RecordErrors.Add(new() { BatchIndex = record, BatchIndexErrorMessage = result.Message });
+        if (PartitionLookup.HintsAtLeader(result.Error)) AddLeader(response, topic, described);
+        return described;
+    }
+
+    private void LogIfFatal(ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
+    {
+        if (!FatalAnswer.IsFatal(slot.Result.Error)) return;
+        TopicImage? byId = services.Node.Metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId));
+        TopicPartition partition = new(byId?.Name ?? topic.Name, index);
+        FatalAnswer answer = new(slot.Result.Error, $"partition {partition}") { Message = slot.Result.Message };
+
+        // Only an authorized batch has a producer. A client without permission must not reach a coordinator.
+        if (slot.Producer is { } producer)
+        {
+            answer = answer with
+            {
+                Asked = $"producer {producer.Id}, epoch {producer.Epoch}, sequence {producer.Sequence}, {answer.Asked}",
+                TransactionalId = body.TransactionalId,
+                Batch = (partition, producer.Id),
+            };
+        }
+
+        request.LogFatal(answer);
+    }
+
+    // KIP-951: tells a client that asked the wrong node which node leads.
+    private void AddLeader(
+        ProduceResponse response, ProduceRequest.TopicProduceData topic, ProduceResponse.PartitionProduceResponse described)
+    {
+        PartitionLocation? location = request.Version >= FirstVersionWithTopicIds
+            ? services.Node.Locate(new TopicId(topic.TopicId), described.Index)
+            : services.Node.Locate(topic.Name, described.Index);
+        if (location is null || request.Connection.Brokers.Find(location.Leader) is not { } broker) return;
+        described.CurrentLeader = new() { LeaderId = broker.Id.Value, LeaderEpoch = location.Epoch.Value };
+        if (response.NodeEndpoints.Exists(known => known.NodeId == broker.Id.Value)) return;
+        response.NodeEndpoints.Add(new() { NodeId = broker.Id.Value, Host = broker.Host, Port = broker.Port, Rack = broker.Rack });
+    }
+}

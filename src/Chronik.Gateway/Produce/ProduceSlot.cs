@@ -1,0 +1,51 @@
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Replication;
+
+namespace Chronik.Gateway.Produce;
+
+/// <summary>The result for one batch of a produce request.</summary>
+internal sealed class ProduceSlot
+{
+    private static readonly AppendResult TimedOut = new(
+        KafkaError.RequestTimedOut, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown,
+        "the batch was not committed within the request's timeout");
+
+    private AppendResult _result;
+    private bool _isAnswered;
+
+    /// <summary>A timeout until the partition has answered.</summary>
+    public AppendResult Result => Volatile.Read(ref _isAnswered) ? _result : TimedOut;
+
+    /// <summary>Indexes in the batch.</summary>
+    public IReadOnlyList<int> BadRecords { get; private set; } = [];
+
+    /// <summary>From the header of a valid batch, for the log: the batch is gone when the answer is made.</summary>
+    public (long Id, short Epoch, int Sequence)? Producer { get; set; }
+
+    /// <summary>Call once, from any thread.</summary>
+    public void Answer(in AppendResult result)
+    {
+        _result = result;
+        Volatile.Write(ref _isAnswered, true);
+    }
+
+    /// <summary>For acks=0: the batch was sent to the leader, which does not answer.</summary>
+    public void Accept() =>
+        Answer(new AppendResult(KafkaError.None, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, null));
+
+    /// <summary>Copies the leader's answer.</summary>
+    public void Repeat(ProduceResponse.PartitionProduceResponse said)
+    {
+        BadRecords = [.. said.RecordErrors.Select(bad => bad.BatchIndex)];
+        Answer(new AppendResult(
+            (KafkaError)said.ErrorCode, new KafkaOffset(said.BaseOffset), said.LogAppendTimeMs, new KafkaOffset(said.LogStartOffset),
+            said.ErrorMessage));
+    }
+
+    public void Refuse(KafkaError error, string? message, params IReadOnlyList<int> badRecords)
+    {
+        BadRecords = badRecords;
+        Answer(new AppendResult(error, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, message));
+    }
+}

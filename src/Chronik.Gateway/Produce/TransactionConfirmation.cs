@@ -1,0 +1,96 @@
+using Chronik.Broker.Coordinators;
+using Chronik.Broker.Partitions;
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Network;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Gateway.Produce;
+
+/// <summary>
+/// Before the first batch of a transaction is appended to a partition, the coordinator must confirm that the transaction is open and
+/// contains that partition. From version 12 on, producing adds the partition (KIP-890).
+/// </summary>
+internal sealed class TransactionConfirmation(
+    GatewayServices services, ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
+{
+    private const short AddsSince = 12;
+    private const short AbortableSince = 11;
+
+    private Confirmation?[]? _confirmations; // By slot; null where no confirmation was needed.
+
+    /// <summary>Asks the coordinator about all partitions that need it.</summary>
+    public Task ConfirmAsync()
+    {
+        List<Task>? asked = null;
+        int slot = 0;
+        foreach (IGrouping<(long ProducerId, short Epoch), Unconfirmed> producer in Unknown().GroupBy(one => one.Producer))
+        {
+            _confirmations ??= new Confirmation?[body.TopicData.Sum(topic => topic.PartitionData.Count)];
+            (asked ??= []).Add(ConfirmAsync(producer.Key, [.. producer], _confirmations));
+        }
+
+        return asked is null ? Task.CompletedTask : Task.WhenAll(asked);
+
+        IEnumerable<Unconfirmed> Unknown()
+        {
+            foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+                foreach (ProduceRequest.PartitionProduceData data in topic.PartitionData)
+                    if (FindUnconfirmed(slot++, topic, data) is { } one && access?.IsDenied(topic) != true)
+                        yield return one;
+        }
+    }
+
+    /// <summary>The reason why a batch cannot belong to its transaction; no error when it can be tried.</summary>
+    public (KafkaError Error, string? Message) Check(int slot)
+    {
+        KafkaError error = _confirmations?[slot]?.Error ?? KafkaError.None;
+        return error switch
+        {
+            KafkaError.None => default,
+            KafkaError.ProducerFenced => (KafkaError.InvalidProducerEpoch, "the transaction has ended, or a newer producer uses its id"),
+            KafkaError.ConcurrentTransactions or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator
+                or KafkaError.CoordinatorLoadInProgress =>
+                (KafkaError.NotEnoughReplicas, $"the coordinator cannot confirm yet that the transaction is open: {error}"),
+            _ => (ForClient(error, request.Version), "the transaction is not open, or does not contain this partition"),
+        };
+    }
+
+    /// <inheritdoc cref="Replication.BatchAppend.ConfirmedAt"/>
+    public KafkaOffset? ConfirmedAt(int slot) => _confirmations?[slot]?.At;
+
+    /// <summary>From version 11 on, clients know the error for transactions that can only be aborted.</summary>
+    public static KafkaError ForClient(KafkaError error, short version) =>
+        error == KafkaError.InvalidTxnState && version >= AbortableSince ? KafkaError.TransactionAbortable : error;
+
+    private Unconfirmed? FindUnconfirmed(int slot, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
+    {
+        (Partition? partition, _) = request.Version >= ProduceOperation.FirstVersionWithTopicIds
+            ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
+            : services.Node.FindHere(topic.Name, data.Index);
+        BufferSlice records = request.SliceOf(data.Records);
+        if (partition is not { View: { IsLeader: true } view } || records.Length < RecordBatchView.HeaderSize
+            || TopicNames.IsInternal(partition.Name.Topic)) return null;
+        RecordBatchView batch = new(records.Span);
+        if (!batch.IsTransactional || view.Transactions.IsOpen(batch.ProducerId, batch.ProducerEpoch)) return null;
+
+        KafkaOffset at = view.ConfirmedNow(isRaised: request.Version >= AddsSince);
+        return new Unconfirmed(slot, partition.Name, (batch.ProducerId, batch.ProducerEpoch), at);
+    }
+
+    private async Task ConfirmAsync((long ProducerId, short Epoch) producer, List<Unconfirmed> partitions, Confirmation?[] confirmations)
+    {
+        JoinTransaction join = new(
+            body.TransactionalId!, producer.ProducerId, producer.Epoch, request.Version >= AddsSince,
+            partitions.ConvertAll(one => one.Partition));
+        IReadOnlyList<KafkaError> errors = await services.Node.JoinTransactionAsync(join).ConfigureAwait(false);
+        for (int i = 0; i < partitions.Count; i++) confirmations[partitions[i].Slot] = new Confirmation(partitions[i].At, errors[i]);
+    }
+
+    private readonly record struct Unconfirmed(int Slot, TopicPartition Partition, (long ProducerId, short Epoch) Producer, KafkaOffset At);
+
+    private readonly record struct Confirmation(KafkaOffset At, KafkaError Error);
+}

@@ -1,0 +1,114 @@
+using Akka.Actor;
+using Chronik.Broker;
+using Chronik.Gateway.Access;
+using Chronik.Gateway.FatalAnswers;
+using Chronik.Gateway.Memory;
+using Chronik.Gateway.Sessions;
+using Chronik.Gateway.Tls;
+using Chronik.Model;
+using Chronik.Security;
+using Microsoft.Extensions.Logging;
+
+namespace Chronik.Gateway;
+
+/// <summary>Shared by all connections of a node. Thread-safe.</summary>
+public sealed class GatewayServices
+{
+    private long _lastConnectionId;
+
+    /// <param name="buffers">For request bodies. Must be the node's own pool, because the node takes over the batches.</param>
+    /// <param name="scheduler">Ends long polls.</param>
+    /// <param name="audit">Gets each refused request; null: <paramref name="log"/> does.</param>
+    public GatewayServices(
+        IBrokerNode node, GatewaySettings settings, BufferPool buffers, IScheduler scheduler, GatewayMetrics metrics, ILogger log,
+        TimeProvider time, ILogger? audit = null)
+    {
+        Node = node;
+        Settings = settings;
+        Buffers = buffers;
+        Scheduler = scheduler;
+        Metrics = metrics;
+        Log = log;
+        Time = time;
+        Audit = new AuditLog(audit ?? log, time);
+        Logins = new LoginLog(audit ?? log, time);
+        FatalAnswers = new FatalAnswerLog(node, log, time);
+        Access = new AccessControl(settings.Access, node, Audit);
+        RequestMemory = new MemoryBudget(settings.Limits.EffectiveRequestMemory, BufferPool.BlockBytes(settings.Limits.MaxRequestBytes));
+        Forwarding = new ForwardingShare((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
+        AnswerMemory = new AnswerMemory(
+            settings.Limits.MaxAnswerMemory, settings.Limits.AnswerMemoryGrace, settings.Limits.RequestMemoryPatience, time);
+        Sessions = new FetchSessions(settings.Limits, time);
+        ShareSessions = new ShareSessions(settings.Limits);
+        Quotas = new QuotaKeeper(node, time);
+        metrics.Clients = Quotas;
+    }
+
+    public IBrokerNode Node { get; }
+
+    public GatewaySettings Settings { get; }
+
+    public GatewayLimits Limits => Settings.Limits;
+
+    public GatewayMetrics Metrics { get; }
+
+    /// <summary>Knows what clients may do.</summary>
+    public AccessControl Access { get; init; }
+
+    /// <summary>Gets each refused request.</summary>
+    public AuditLog Audit { get; }
+
+    /// <summary>
+    /// Called for each request that was answered or that ended its connection, on the connection's thread. Returns false to withhold the
+    /// answer, which closes the connection.
+    /// </summary>
+    public Func<AnsweredRequest, bool>? Answered { get; init; }
+
+    /// <summary>Encrypts forwarded requests; null: they travel in plain text.</summary>
+    public TlsClient? ForwardingTls { get; init; }
+
+    /// <summary>Bytes of requests that are arriving or not answered yet.</summary>
+    public long RequestBytesInUse => RequestMemory.InUse;
+
+    public long RequestBytesLimit => RequestMemory.Limit;
+
+    /// <summary>Bytes of large decoded requests and of large unsent answers.</summary>
+    public long AnswerBytesInUse => AnswerMemory.InUse;
+
+    /// <summary>Gets who logged in, and who could not.</summary>
+    internal LoginLog Logins { get; }
+
+    /// <summary>Gets the answers that end a producer or a group member.</summary>
+    internal FatalAnswerLog FatalAnswers { get; }
+
+    /// <summary>For request bodies.</summary>
+    internal BufferPool Buffers { get; }
+
+    /// <summary>Ends long polls.</summary>
+    internal IScheduler Scheduler { get; }
+
+    internal ILogger Log { get; }
+
+    internal TimeProvider Time { get; }
+
+    internal MemoryBudget RequestMemory { get; }
+
+    /// <summary>The share of <see cref="RequestMemory"/> for forwarded requests.</summary>
+    internal ForwardingShare Forwarding { get; }
+
+    /// <summary>For large decoded requests and large answers.</summary>
+    internal AnswerMemory AnswerMemory { get; }
+
+    internal FetchSessions Sessions { get; }
+
+    /// <summary>The members of share groups that read here.</summary>
+    internal ShareSessions ShareSessions { get; }
+
+    /// <summary>Counts what clients use of their quotas.</summary>
+    internal QuotaKeeper Quotas { get; }
+
+    internal long NextConnectionId() => Interlocked.Increment(ref _lastConnectionId);
+
+    /// <summary>The credentials that logins are checked against.</summary>
+    internal Users UsersAt(long nowMs) => new(Node.Metadata.Security, new LoginKeys(Node.ClusterId, Settings.Tokens?.Secret), nowMs);
+}

@@ -1,0 +1,58 @@
+using System.Collections.Concurrent;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Gateway.Sessions;
+
+/// <summary>Opens, finds and closes the sessions of share groups' members. Each connection has one at most.</summary>
+internal sealed class ShareSessions(GatewayLimits limits)
+{
+    public const int FinalEpoch = -1;
+    public const int InitialEpoch = 0;
+
+    private readonly ConcurrentDictionary<long, ShareSession> _byConnection = new();
+    private int _count;
+
+    /// <summary>Finds the session of a request, or opens one. Call on the connection's thread.</summary>
+    /// <param name="mayOpen">False for a request that only acknowledges.</param>
+    public (ShareSession? Session, KafkaError Error) Use(long connectionId, string groupId, string memberId, int epoch, bool mayOpen)
+    {
+        ShareSession? known = _byConnection.GetValueOrDefault(connectionId);
+        bool isSame = known is not null && known.GroupId == groupId && known.Member.Id == memberId;
+        if (epoch == InitialEpoch && mayOpen) return Open(connectionId, groupId, memberId, isSame);
+        if (epoch == InitialEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
+        if (!isSame) return (null, KafkaError.ShareSessionNotFound);
+        if (epoch == FinalEpoch) return (known, KafkaError.None);
+        if (epoch != known!.NextEpoch) return (null, KafkaError.InvalidShareSessionEpoch);
+        known.Advance();
+        return (known, KafkaError.None);
+    }
+
+    /// <summary>Ends the session of a connection, if it has one. The connection may end at the same time.</summary>
+    public void Close(long connectionId)
+    {
+        if (!_byConnection.TryRemove(connectionId, out ShareSession? session)) return;
+        session.End();
+        Interlocked.Decrement(ref _count);
+    }
+
+    /// <summary>A member that begins again on its connection keeps the records that it has.</summary>
+    private (ShareSession?, KafkaError) Open(long connectionId, string groupId, string memberId, bool isSame)
+    {
+        if (!isSame) Close(connectionId);
+        if (!_byConnection.TryGetValue(connectionId, out ShareSession? session))
+        {
+            if (Interlocked.Increment(ref _count) > limits.ShareSessions)
+            {
+                Interlocked.Decrement(ref _count);
+                return (null, KafkaError.ShareSessionLimitReached);
+            }
+
+            session = new ShareSession(groupId, new ShareMember(memberId, connectionId));
+            _byConnection[connectionId] = session;
+        }
+
+        session.Restart();
+        return (session, KafkaError.None);
+    }
+}

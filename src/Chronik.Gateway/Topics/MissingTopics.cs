@@ -1,0 +1,52 @@
+using Akka.Actor;
+using Chronik.Broker.Controller;
+using Chronik.Gateway.Network;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Security;
+
+namespace Chronik.Gateway.Topics;
+
+/// <summary>Creates topics that a request needs, although it does not ask for that. The client's rights and quota count.</summary>
+internal sealed class MissingTopics(GatewayServices services)
+{
+    // Short, because the connection's next requests wait for this one. The client repeats the request.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    /// <returns>The topics that do not exist yet, with the reason.</returns>
+    public async Task<IReadOnlyDictionary<string, ItemResult>> CreateAsync(Request request, IReadOnlyList<NewTopic> missing)
+    {
+        Dictionary<string, ItemResult> refused = new(StringComparer.Ordinal);
+        List<NewTopic> allowed = [];
+        foreach (NewTopic topic in missing)
+        {
+            if (MayCreate(request, topic.Name)) allowed.Add(topic);
+            else refused[topic.Name] = new(KafkaError.TopicAuthorizationFailed, $"the client may not create topic {topic.Name}");
+        }
+
+        if (allowed.Count == 0) return refused;
+        try
+        {
+            IReadOnlyList<ItemResult> results =
+                await services.Node.SubmitAsync(new CreateTopics(allowed), Patience).ConfigureAwait(false);
+            for (int i = 0; i < allowed.Count; i++)
+                if (results[i].Error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) refused[allowed[i].Name] = results[i];
+            TopicResult[] created = [.. results.OfType<TopicResult>().Where(result => result.Error == KafkaError.None)];
+            request.Connection.Quota.CountChanges(request, created, topic => topic.PartitionCount, strictSince: short.MaxValue);
+        }
+        catch (Exception failure) when (failure is TimeoutException or AskTimeoutException or MetadataAppendException)
+        {
+            // The topics may still be created.
+            foreach (NewTopic topic in allowed) refused[topic.Name] = new(KafkaError.LeaderNotAvailable, failure.Message);
+        }
+
+        return refused;
+    }
+
+    private bool MayCreate(Request request, string topic)
+    {
+        Client client = request.Connection.Client;
+        return services.Access.Allows(client, AclOperation.Create, AclResourceType.Cluster, AclRule.ClusterName, isAudited: false)
+            || services.Access.Allows(client, AclOperation.Create, AclResourceType.Topic, topic);
+    }
+}

@@ -1,0 +1,61 @@
+using Chronik.Broker;
+using Chronik.Gateway.Lookups;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Gateway.Topics;
+
+/// <summary>A partition's state in the responses to Metadata and DescribeTopicPartitions.</summary>
+/// <param name="Error">LEADER_NOT_AVAILABLE while there is no leader; LISTENER_NOT_FOUND if it lacks the client's listener.</param>
+/// <param name="Offline">Replicas whose broker is not live, or lacks the client's listener.</param>
+internal readonly record struct PartitionState(
+    KafkaError Error, NodeId Leader, LeaderEpoch Epoch, List<int> Replicas, List<int> Isr, List<int> Offline);
+
+/// <summary>Partitions as one client should see them.</summary>
+/// <param name="brokers">The client's view. While a cluster gets a new listener, some brokers lack it.</param>
+/// <param name="tellsOfListeners">Whether the client knows LISTENER_NOT_FOUND; otherwise it is told LEADER_NOT_AVAILABLE.</param>
+internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers, bool tellsOfListeners)
+{
+    private readonly HashSet<NodeId>? _without = brokers.WithoutListener();
+
+    public PartitionState Of(TopicImage topic, int index)
+    {
+        if (node.Locate(topic.Id, index) is not { } location)
+            return new(
+                KafkaError.LeaderNotAvailable, NodeId.None, LeaderEpoch.Unknown, Values(topic.Partitions[index].Replicas), [], []);
+
+        // Do not name a leader whose broker is missing from the response: the client could not connect to it.
+        bool isLed = location.Leader.IsSome && brokers.IsAvailable(location.Leader);
+        bool isReached = isLed && _without?.Contains(location.Leader) != true;
+        KafkaError error = isReached ? KafkaError.None
+            : isLed && tellsOfListeners ? KafkaError.ListenerNotFound
+            : KafkaError.LeaderNotAvailable;
+        PartitionState state = new(
+            error, isReached ? location.Leader : NodeId.None, location.Epoch, Values(location.Replicas), Values(location.Isr),
+            Values(location.Offline));
+        if (_without is not null)
+        {
+            foreach (NodeId replica in location.Replicas)
+                if (_without.Contains(replica) && !state.Offline.Contains(replica.Value)) state.Offline.Add(replica.Value);
+        }
+
+        foreach (NodeId standby in node.Metadata.Standbys) Add(standby, state);
+        return state;
+    }
+
+    // Consumers read only from replicas in this list. Standbys count as in sync, or tools would always report under-replicated partitions.
+    private void Add(NodeId standby, in PartitionState state)
+    {
+        if (state.Replicas.Contains(standby.Value)) return;
+        state.Replicas.Add(standby.Value);
+        bool isReached = brokers.IsAvailable(standby) && _without?.Contains(standby) != true;
+        (isReached ? state.Isr : state.Offline).Add(standby.Value);
+    }
+
+    private static List<int> Values(IReadOnlyList<NodeId> nodes)
+    {
+        List<int> values = new(nodes.Count);
+        foreach (NodeId id in nodes) values.Add(id.Value);
+        return values;
+    }
+}
