@@ -11,7 +11,7 @@ using Chronik.Replication;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>ShareAcknowledge: a member of a share group says what it did with records (KIP-932).</summary>
+/// <summary>ShareAcknowledge: a member of a share group accepts, releases or rejects records, or renews their locks (KIP-932).</summary>
 internal sealed class ShareAcknowledgeHandler(GatewayServices services)
     : ApiHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(services, ApiKey.ShareAcknowledge)
 {
@@ -25,24 +25,24 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
         (ShareSession? session, KafkaError error) =
             Services.ShareSessions.Use(request.Connection.Id, body.GroupId, body.MemberId, body.ShareSessionEpoch, mayOpen: false);
         if (session is null) return Refused(error);
-        ShareTerms terms = SharePartitions.ConfigOf(Services.Node, session.GroupId);
+        ShareTerms config = SharePartitions.ConfigOf(Services.Node, session.GroupId);
         SharePartitions partitions = new(Services, request, session);
-        List<(PartitionId At, Task<KafkaError> Answer, string? Message)> answers = [];
+        List<(PartitionId PartitionId, Task<KafkaError> Result, string? Message)> acknowledging = [];
         foreach (ShareAcknowledgeRequest.AcknowledgeTopic topic in body.Topics)
         {
             foreach (ShareAcknowledgeRequest.AcknowledgePartition partition in topic.Partitions)
             {
-                PartitionId at = new(new TopicId(topic.TopicId), partition.PartitionIndex);
-                AcknowledgementReader reader = new(body.IsRenewAck, terms.MayRenew);
+                PartitionId partitionId = new(new TopicId(topic.TopicId), partition.PartitionIndex);
+                AcknowledgementReader reader = new(body.IsRenewAck, config.MayRenew);
                 foreach (ShareAcknowledgeRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
                     reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
-                answers.Add((at, partitions.AcknowledgeAsync(at, reader), reader.Message));
+                acknowledging.Add((partitionId, partitions.AcknowledgeAsync(partitionId, reader), reader.Message));
             }
         }
 
-        ShareAcknowledgeResponse response = new() { AcquisitionLockTimeoutMs = terms.LockMs };
-        foreach ((PartitionId at, Task<KafkaError> answer, string? message) in answers)
-            Add(response, at, await answer.ConfigureAwait(false), message, partitions);
+        ShareAcknowledgeResponse response = new() { AcquisitionLockTimeoutMs = config.LockMs };
+        foreach ((PartitionId partitionId, Task<KafkaError> result, string? message) in acknowledging)
+            Add(response, partitionId, await result.ConfigureAwait(false), message, partitions);
         if (body.ShareSessionEpoch == ShareSessions.FinalEpoch) Services.ShareSessions.Close(request.Connection.Id);
         foreach (BrokerAddress leader in partitions.Leaders)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
@@ -54,14 +54,14 @@ internal sealed class ShareAcknowledgeHandler(GatewayServices services)
     private static ShareAcknowledgeResponse Refused(KafkaError error) => new() { ErrorCode = (short)error };
 
     private static void Add(
-        ShareAcknowledgeResponse response, PartitionId at, KafkaError error, string? message, SharePartitions partitions)
+        ShareAcknowledgeResponse response, PartitionId partitionId, KafkaError error, string? message, SharePartitions partitions)
     {
         List<ShareAcknowledgeResponse.ShareAcknowledgeTopicResponse> topics = response.Responses;
-        if (topics.Count == 0 || topics[^1].TopicId != at.Topic.Value) topics.Add(new() { TopicId = at.Topic.Value });
-        (int leader, int epoch) = partitions.LeaderOf(at, error);
+        if (topics.Count == 0 || topics[^1].TopicId != partitionId.Topic.Value) topics.Add(new() { TopicId = partitionId.Topic.Value });
+        (int leader, int epoch) = partitions.LeaderOf(partitionId, error);
         topics[^1].Partitions.Add(new()
         {
-            PartitionIndex = at.Partition,
+            PartitionIndex = partitionId.Partition,
             ErrorCode = (short)error,
             ErrorMessage = message,
             CurrentLeader = new() { LeaderId = leader, LeaderEpoch = epoch },

@@ -11,7 +11,7 @@ using Chronik.Replication;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>ShareFetch: gives records to a member of a share group, and takes its word about earlier ones (KIP-932).</summary>
+/// <summary>ShareFetch: acquires records for a member of a share group, and processes its acknowledgements (KIP-932).</summary>
 internal sealed class ShareFetchHandler(GatewayServices services)
     : ApiHandler<ShareFetchRequest, ShareFetchResponse>(services, ApiKey.ShareFetch)
 {
@@ -23,8 +23,8 @@ internal sealed class ShareFetchHandler(GatewayServices services)
         request.ReleaseFrame(); // A long poll must not hold request memory. The body does not point into the frame.
         if (string.IsNullOrEmpty(body.GroupId)) return new(Refused(KafkaError.InvalidGroupId));
         if (string.IsNullOrEmpty(body.MemberId)) return new(Refused(KafkaError.InvalidRequest));
-        ShareTerms terms = SharePartitions.ConfigOf(Services.Node, body.GroupId);
-        Dictionary<PartitionId, AcknowledgementReader> acknowledged = Read(body, terms);
+        ShareTerms config = SharePartitions.ConfigOf(Services.Node, body.GroupId);
+        Dictionary<PartitionId, AcknowledgementReader> acknowledged = ReadAcknowledgements(body, config);
         if (body.ShareSessionEpoch == ShareSessions.InitialEpoch && acknowledged.Count > 0)
             return new(Refused(KafkaError.InvalidRequest, "A request that opens a session cannot acknowledge records."));
         (ShareSession? session, KafkaError error) =
@@ -39,7 +39,7 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             return new(Refused(KafkaError.InvalidRequest, limit));
         }
 
-        return FetchAsync(body, request, session, terms, acknowledged);
+        return FetchAsync(body, request, session, config, acknowledged);
     }
 
     protected override ShareFetchResponse Failure(ShareFetchRequest body, Request request, KafkaError error) => Refused(error);
@@ -50,15 +50,15 @@ internal sealed class ShareFetchHandler(GatewayServices services)
     /// <summary>The client asks again as soon as it is refused. So the refusal takes as long as a fetch without records.</summary>
     private async ValueTask<ShareFetchResponse> RefuseAtLimitAsync(ShareFetchRequest body, Request request)
     {
-        using Pause pause = new(TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs)), Services.Time);
-        request.Operation = pause;
-        await pause.Ended.ConfigureAwait(false);
+        using ResponseDelay delay = new(TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs)), Services.Time);
+        request.Operation = delay;
+        await delay.Ended.ConfigureAwait(false);
         string limit = $"{Services.Limits.ShareSessions} members of share groups read from this broker, its limit.";
         return Refused(KafkaError.ShareSessionLimitReached, limit);
     }
 
-    /// <summary>What the member did with records of each partition.</summary>
-    private static Dictionary<PartitionId, AcknowledgementReader> Read(ShareFetchRequest body, ShareTerms terms)
+    /// <summary>The member's acknowledgements, by partition.</summary>
+    private static Dictionary<PartitionId, AcknowledgementReader> ReadAcknowledgements(ShareFetchRequest body, ShareTerms config)
     {
         Dictionary<PartitionId, AcknowledgementReader> all = [];
         foreach (ShareFetchRequest.FetchTopic topic in body.Topics)
@@ -66,8 +66,9 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             foreach (ShareFetchRequest.FetchPartition partition in topic.Partitions)
             {
                 if (partition.AcknowledgementBatches.Count == 0) continue;
-                PartitionId at = new(new TopicId(topic.TopicId), partition.PartitionIndex);
-                if (!all.TryGetValue(at, out AcknowledgementReader? reader)) all.Add(at, reader = new(body.IsRenewAck, terms.MayRenew));
+                PartitionId partitionId = new(new TopicId(topic.TopicId), partition.PartitionIndex);
+                if (!all.TryGetValue(partitionId, out AcknowledgementReader? reader))
+                    all.Add(partitionId, reader = new(body.IsRenewAck, config.MayRenew));
                 foreach (ShareFetchRequest.AcknowledgementBatch batch in partition.AcknowledgementBatches)
                     reader.Add(batch.FirstOffset, batch.LastOffset, batch.AcknowledgeTypes);
             }
@@ -87,34 +88,34 @@ internal sealed class ShareFetchHandler(GatewayServices services)
     }
 
     private async ValueTask<ShareFetchResponse> FetchAsync(
-        ShareFetchRequest body, Request request, ShareSession session, ShareTerms terms,
+        ShareFetchRequest body, Request request, ShareSession session, ShareTerms config,
         Dictionary<PartitionId, AcknowledgementReader> acknowledged)
     {
-        ShareFetchResponse response = new() { AcquisitionLockTimeoutMs = terms.LockMs };
-        Dictionary<PartitionId, ShareFetchResponse.PartitionData> answers = [];
+        ShareFetchResponse response = new() { AcquisitionLockTimeoutMs = config.LockMs };
+        Dictionary<PartitionId, ShareFetchResponse.PartitionData> byPartition = [];
         SharePartitions partitions = new(Services, request, session);
-        List<(PartitionId At, Task<KafkaError> Answer)> acknowledging =
+        List<(PartitionId PartitionId, Task<KafkaError> Result)> acknowledging =
             [.. acknowledged.Select(one => (one.Key, partitions.AcknowledgeAsync(one.Key, one.Value)))];
         bool isFinal = body.ShareSessionEpoch == ShareSessions.FinalEpoch;
-        // A renewal gets no records: they would use up the time that it wins.
+        // A renewal acquires no records: waiting for them would use up the renewed acquisition locks.
         if (!isFinal && !body.IsRenewAck)
         {
-            using ShareFetching fetching = new(Services, body, request, session, terms, AnswerFor);
-            request.Operation = fetching;
-            await fetching.RunAsync(partitions).ConfigureAwait(false);
+            using ShareFetchOperation operation = new(Services, body, request, session, config, ResponseFor);
+            request.Operation = operation;
+            await operation.RunAsync(partitions).ConfigureAwait(false);
         }
 
-        foreach ((PartitionId at, Task<KafkaError> answer) in acknowledging)
+        foreach ((PartitionId partitionId, Task<KafkaError> result) in acknowledging)
         {
-            AnswerFor(at).AcknowledgeErrorCode = (short)await answer.ConfigureAwait(false);
-            AnswerFor(at).AcknowledgeErrorMessage = acknowledged[at].Message;
+            ResponseFor(partitionId).AcknowledgeErrorCode = (short)await result.ConfigureAwait(false);
+            ResponseFor(partitionId).AcknowledgeErrorMessage = acknowledged[partitionId].Message;
         }
 
         if (isFinal) Services.ShareSessions.Close(request.Connection.Id);
-        foreach ((PartitionId at, ShareFetchResponse.PartitionData data) in answers)
+        foreach ((PartitionId partitionId, ShareFetchResponse.PartitionData data) in byPartition)
         {
             KafkaError error = (KafkaError)(data.ErrorCode != 0 ? data.ErrorCode : data.AcknowledgeErrorCode);
-            (data.CurrentLeader.LeaderId, data.CurrentLeader.LeaderEpoch) = partitions.LeaderOf(at, error);
+            (data.CurrentLeader.LeaderId, data.CurrentLeader.LeaderEpoch) = partitions.LeaderOf(partitionId, error);
             Services.Metrics.Fetched(data.ErrorCode);
         }
 
@@ -122,13 +123,14 @@ internal sealed class ShareFetchHandler(GatewayServices services)
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
         return response;
 
-        ShareFetchResponse.PartitionData AnswerFor(PartitionId at)
+        ShareFetchResponse.PartitionData ResponseFor(PartitionId partitionId)
         {
-            if (answers.TryGetValue(at, out ShareFetchResponse.PartitionData? data)) return data;
-            ShareFetchResponse.ShareFetchableTopicResponse? topic = response.Responses.Find(one => one.TopicId == at.Topic.Value);
-            if (topic is null) response.Responses.Add(topic = new() { TopicId = at.Topic.Value });
-            topic.Partitions.Add(data = new() { PartitionIndex = at.Partition, Records = Records.Empty });
-            answers.Add(at, data);
+            if (byPartition.TryGetValue(partitionId, out ShareFetchResponse.PartitionData? data)) return data;
+            Guid topicId = partitionId.Topic.Value;
+            ShareFetchResponse.ShareFetchableTopicResponse? topic = response.Responses.Find(one => one.TopicId == topicId);
+            if (topic is null) response.Responses.Add(topic = new() { TopicId = topicId });
+            topic.Partitions.Add(data = new() { PartitionIndex = partitionId.Partition, Records = Records.Empty });
+            byPartition.Add(partitionId, data);
             return data;
         }
     }

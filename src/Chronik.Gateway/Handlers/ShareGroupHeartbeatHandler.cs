@@ -6,7 +6,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>ShareGroupHeartbeat: everything that a member of a share group says to the coordinator, and hears from it (KIP-932).</summary>
+/// <summary>ShareGroupHeartbeat: a member joins or leaves a share group, or stays in it and gets its assignment (KIP-932).</summary>
 internal sealed class ShareGroupHeartbeatHandler(GatewayServices services)
     : GroupHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(services, ApiKey.ShareGroupHeartbeat, FeatureLevel.Secured)
 {

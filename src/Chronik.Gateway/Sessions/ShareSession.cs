@@ -4,12 +4,12 @@ using Chronik.Replication;
 
 namespace Chronik.Gateway.Sessions;
 
-/// <summary>What a member of a share group reads from this node, so that the client sends only changes. Belongs to a connection.</summary>
+/// <summary>A share session (KIP-932): the partitions that a member reads on one connection, so that it sends only changes.</summary>
 internal sealed class ShareSession(string groupId, ShareMember member)
 {
-    private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _places = [];
+    private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _nodes = [];
     private readonly LinkedList<PartitionId> _partitions = [];
-    private readonly HashSet<Partition> _holding = []; // Also its lock.
+    private readonly HashSet<Partition> _acquiredFrom = []; // Also its lock.
     private bool _hasEnded;
 
     public string GroupId => groupId;
@@ -24,24 +24,24 @@ internal sealed class ShareSession(string groupId, ShareMember member)
 
     public void Add(PartitionId partition)
     {
-        if (!_places.ContainsKey(partition)) _places.Add(partition, _partitions.AddLast(partition));
+        if (!_nodes.ContainsKey(partition)) _nodes.Add(partition, _partitions.AddLast(partition));
     }
 
     public void Remove(PartitionId partition)
     {
-        if (_places.Remove(partition, out LinkedListNode<PartitionId>? place)) _partitions.Remove(place);
+        if (_nodes.Remove(partition, out LinkedListNode<PartitionId>? node)) _partitions.Remove(node);
     }
 
     public void MoveToEnd(PartitionId partition)
     {
-        if (!_places.TryGetValue(partition, out LinkedListNode<PartitionId>? place)) return;
-        _partitions.Remove(place);
-        _partitions.AddLast(place);
+        if (!_nodes.TryGetValue(partition, out LinkedListNode<PartitionId>? node)) return;
+        _partitions.Remove(node);
+        _partitions.AddLast(node);
     }
 
     public void Restart()
     {
-        _places.Clear();
+        _nodes.Clear();
         _partitions.Clear();
         NextEpoch = 1;
     }
@@ -49,23 +49,23 @@ internal sealed class ShareSession(string groupId, ShareMember member)
     /// <summary>Wraps to 1, because epoch 0 opens a session.</summary>
     public void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
 
-    /// <summary>The member may hold records of a partition, which it loses with the session. Thread-safe.</summary>
-    public void Holds(Partition partition)
+    /// <summary>The member has acquired records of a partition. They are released when the session ends. Thread-safe.</summary>
+    public void TrackAcquired(Partition partition)
     {
-        lock (_holding)
+        lock (_acquiredFrom)
         {
-            _holding.Add(partition);
+            _acquiredFrom.Add(partition);
             if (_hasEnded) Release(partition);
         }
     }
 
-    /// <summary>Gives all records of the member back. Call once, from any thread.</summary>
+    /// <summary>Releases all records that the member has acquired. Call once, from any thread.</summary>
     public void End()
     {
-        lock (_holding)
+        lock (_acquiredFrom)
         {
             _hasEnded = true;
-            foreach (Partition partition in _holding) Release(partition);
+            foreach (Partition partition in _acquiredFrom) Release(partition);
         }
     }
 

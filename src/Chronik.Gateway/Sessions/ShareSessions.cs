@@ -36,7 +36,7 @@ internal sealed class ShareSessions(GatewayLimits limits)
         Interlocked.Decrement(ref _count);
     }
 
-    /// <summary>A member that begins again on its connection keeps the records that it has.</summary>
+    /// <summary>A member that opens its session again on the same connection keeps its acquired records.</summary>
     private (ShareSession?, KafkaError) Open(long connectionId, string groupId, string memberId, bool isSame)
     {
         if (!isSame) Close(connectionId);

@@ -3,7 +3,7 @@ using Chronik.Replication;
 
 namespace Chronik.Gateway.Shares;
 
-/// <summary>Reads what a member says about records of one partition. ShareFetch and ShareAcknowledge have the same form.</summary>
+/// <summary>Reads a member's acknowledgements for one partition. ShareFetch and ShareAcknowledge have the same form.</summary>
 /// <param name="isRenewal">True if the request says that it renews locks.</param>
 /// <param name="mayRenew">True if the group allows that.</param>
 internal sealed class AcknowledgementReader(bool isRenewal, bool mayRenew)

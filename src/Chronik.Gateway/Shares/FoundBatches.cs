@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Shares;
 internal sealed class FoundBatches
 {
     /// <summary>One fetch gets no more of a partition, unless a single batch is larger. The others go to other members.</summary>
-    private const int MostBytes = 1 << 20;
+    private const int BytesMax = 1 << 20;
 
     private readonly List<(FoundBatch Batch, int End)> _batches = [];
     private ReadOnlyMemory<byte> _bytes;
@@ -21,14 +21,14 @@ internal sealed class FoundBatches
     public int Length => _bytes.Length;
 
     /// <summary>Reads committed batches, from the one with an offset on. Old ones come from the object store.</summary>
-    /// <param name="maxRecords">The batch that has the last of them is the last one that is read.</param>
+    /// <param name="maxRecords">Reading stops after the batch that reaches this number.</param>
     /// <exception cref="StorageException">The first batch cannot be read.</exception>
     public static async Task<FoundBatches> ReadAsync(
         RemoteReader? store, Partition partition, KafkaOffset from, int maxBytes, int maxRecords, bool readsCommitted)
     {
         FoundBatches records = new();
         PartitionView view = partition.View;
-        maxBytes = Math.Min(maxBytes, MostBytes);
+        maxBytes = Math.Min(maxBytes, BytesMax);
         if (from >= view.Log.LogStartOffset || view.Remote.FindFrom(from) is not { } range)
         {
             KafkaOffset limit = readsCommitted ? view.LastStableOffset : view.HighWatermark;
@@ -36,9 +36,9 @@ internal sealed class FoundBatches
             BufferSlice batches = view.Log.ReadBatches(from, limit, maxBytes);
             try
             {
-                int length = records.Walk(
+                int length = records.AddBatches(
                     partition, batches.Span, from, maxRecords,
-                    (producer, at) => readsCommitted && view.Transactions.IsAborted(producer, at));
+                    (producer, offset) => readsCommitted && view.Transactions.IsAborted(producer, offset));
                 records._bytes = batches.Span[..length].ToArray(); // The answer may never be sent. Then a pooled buffer would be lost.
             }
             finally
@@ -54,22 +54,22 @@ internal sealed class FoundBatches
             : await store.ReadAsync(partition, range).ConfigureAwait(false);
         if (read.Content is not { } content) throw new StorageException(read.Trouble ?? "the records were deleted");
         ReadOnlyMemory<byte> stored = content.Read(from, maxBytes, atLeastOneBatch: true, out _);
-        records._bytes = stored[..records.Walk(
+        records._bytes = stored[..records.AddBatches(
             partition, stored.Span, from, maxRecords,
-            (producer, at) => readsCommitted && content.AbortedBetween(at, at + 1).Any(one => one.ProducerId == producer))];
+            (producer, offset) => readsCommitted && content.AbortedBetween(offset, offset + 1).Any(one => one.ProducerId == producer))];
         return records;
     }
 
-    /// <summary>The batches from a member's first record to its last.</summary>
-    public ReadOnlyMemory<byte> Of(IReadOnlyList<ShareRange> taken)
+    /// <summary>The batches from the first acquired record to the last.</summary>
+    public ReadOnlyMemory<byte> Slice(IReadOnlyList<ShareRange> acquired)
     {
-        int first = _batches.FindIndex(one => one.Batch.Next > taken[0].First);
-        int last = _batches.FindIndex(one => one.Batch.Next >= taken[^1].Next);
+        int first = _batches.FindIndex(one => one.Batch.Next > acquired[0].First);
+        int last = _batches.FindIndex(one => one.Batch.Next >= acquired[^1].Next);
         return _bytes[(first == 0 ? 0 : _batches[first - 1].End).._batches[last].End];
     }
 
-    /// <summary>Notes the batches, and returns the length of those that it has noted.</summary>
-    private int Walk(
+    /// <summary>Returns the length in bytes of the batches that it has added.</summary>
+    private int AddBatches(
         Partition partition, ReadOnlySpan<byte> bytes, KafkaOffset from, int maxRecords, Func<long, KafkaOffset, bool> isAborted)
     {
         BatchWalk walk = new(bytes, KafkaOffset.Unknown);

@@ -12,7 +12,7 @@ namespace Chronik.Gateway.Shares;
 /// <summary>The partitions of a request from a share group's member: their leaders, and whether the client may read them.</summary>
 internal sealed class SharePartitions(GatewayServices services, Request request, ShareSession session)
 {
-    private readonly Dictionary<TopicId, bool> _rights = [];
+    private readonly Dictionary<TopicId, bool> _mayRead = [];
     private Dictionary<NodeId, BrokerAddress>? _leaders;
 
     /// <summary>The addresses of leaders on other nodes (<see cref="LeaderOf"/>).</summary>
@@ -33,29 +33,30 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     }
 
     /// <summary>Finds a partition that this node leads.</summary>
-    public (Partition? Partition, KafkaError Error) Find(PartitionId at)
+    public (Partition? Partition, KafkaError Error) Find(PartitionId partitionId)
     {
-        if (!MayRead(at.Topic)) return (null, KafkaError.TopicAuthorizationFailed);
-        (Partition? partition, KafkaError error) = services.Node.FindHere(at.Topic, at.Partition);
+        if (!MayRead(partitionId.Topic)) return (null, KafkaError.TopicAuthorizationFailed);
+        (Partition? partition, KafkaError error) = services.Node.FindHere(partitionId.Topic, partitionId.Partition);
         return partition is null || partition.View.IsLeader ? (partition, error) : (null, KafkaError.NotLeaderOrFollower);
     }
 
-    /// <summary>Tells a partition's leader what the member did with its records. Completes when that is committed.</summary>
-    public Task<KafkaError> AcknowledgeAsync(PartitionId at, AcknowledgementReader said)
+    /// <summary>Passes the member's acknowledgements to the partition's leader. Completes when they are committed.</summary>
+    public Task<KafkaError> AcknowledgeAsync(PartitionId partitionId, AcknowledgementReader acknowledgements)
     {
-        if (said.Error != KafkaError.None) return Task.FromResult(said.Error);
-        (Partition? partition, KafkaError error) = Find(at);
+        if (acknowledgements.Error != KafkaError.None) return Task.FromResult(acknowledgements.Error);
+        (Partition? partition, KafkaError error) = Find(partitionId);
         if (partition is null) return Task.FromResult(error);
-        TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        partition.Share(new AcknowledgeShares(session.GroupId, session.Member, said.All, answer.SetResult));
-        return answer.Task;
+        TaskCompletionSource<KafkaError> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        partition.Share(new AcknowledgeShares(session.GroupId, session.Member, acknowledgements.All, result.SetResult));
+        return result.Task;
     }
 
     /// <summary>The present leader, for a client that has to turn to another node; -1 if it is not known.</summary>
-    public (int Id, int Epoch) LeaderOf(PartitionId at, KafkaError error)
+    public (int Id, int Epoch) LeaderOf(PartitionId partitionId, KafkaError error)
     {
-        if (!PartitionLookup.HintsAtLeader(error) || services.Node.Locate(at.Topic, at.Partition) is not { } location
-            || request.Connection.Brokers.Find(location.Leader) is not { } broker) return (-1, -1);
+        if (!PartitionLookup.HintsAtLeader(error)) return (-1, -1);
+        if (services.Node.Locate(partitionId.Topic, partitionId.Partition) is not { } location) return (-1, -1);
+        if (request.Connection.Brokers.Find(location.Leader) is not { } broker) return (-1, -1);
         (_leaders ??= [])[broker.Id] = broker;
         return (broker.Id.Value, location.Epoch.Value);
     }
@@ -63,9 +64,9 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
     private bool MayRead(TopicId topic)
     {
         if (!services.Access.IsUsed) return true;
-        if (_rights.TryGetValue(topic, out bool isAllowed)) return isAllowed;
+        if (_mayRead.TryGetValue(topic, out bool isAllowed)) return isAllowed;
         isAllowed = !services.Node.Metadata.TopicsById.TryGetValue(topic, out TopicImage? image)
             || services.Access.Allows(request.Connection.Client, AclOperation.Read, AclResourceType.Topic, image.Name);
-        return _rights[topic] = isAllowed;
+        return _mayRead[topic] = isAllowed;
     }
 }

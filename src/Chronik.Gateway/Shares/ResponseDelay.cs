@@ -1,12 +1,12 @@
 namespace Chronik.Gateway.Shares;
 
 /// <summary>Delays an answer. Disposing it ends the delay, so a connection that ends leaves no timer behind.</summary>
-internal sealed class Pause : IDisposable
+internal sealed class ResponseDelay : IDisposable
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ITimer _timer;
 
-    public Pause(TimeSpan length, TimeProvider time) =>
+    public ResponseDelay(TimeSpan length, TimeProvider time) =>
         _timer = time.CreateTimer(_ => _ended.TrySetResult(), null, length, Timeout.InfiniteTimeSpan);
 
     public Task Ended => _ended.Task;
