@@ -134,11 +134,11 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     public Task<QuorumState> DescribeMetadataQuorumAsync() => Task.FromResult(Quorum);
 
     /// <summary>How long the last command was allowed to take.</summary>
-    public TimeSpan Patience { get; private set; }
+    public TimeSpan LastTimeout { get; private set; }
 
     public Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout)
     {
-        Patience = timeout;
+        LastTimeout = timeout;
         if (SubmitFails is { } failure && SubmitFailures > 0 && SubmitFailures-- > 0)
             return Task.FromException<IReadOnlyList<ItemResult>>(failure);
         IReadOnlyList<ItemResult> results = Change(command);

@@ -12,13 +12,13 @@ public sealed class FollowerReadTests
     private static readonly NodeId Leader = new(8);
 
     // For fetches that wait for the next step of the test.
-    private static readonly GatewaySettings Patient =
+    private static readonly GatewaySettings LongWaits =
         new() { Limits = new GatewayLimits { FollowerFetchWait = TimeSpan.FromMinutes(10) } };
 
     [Fact]
     public async Task A_follower_answers_after_the_read_is_confirmed()
     {
-        await using GatewayHost host = await StartAsync(Patient);
+        await using GatewayHost host = await StartAsync(LongWaits);
         host.Node.Confirms = null;
         using KafkaClient client = await host.ConnectAsync();
         for (short version = 11; version <= 18; version++)
@@ -69,7 +69,7 @@ public sealed class FollowerReadTests
     [Fact]
     public async Task A_long_poll_on_a_follower_is_woken_by_its_high_watermark_without_another_confirmation()
     {
-        await using GatewayHost host = await StartAsync(Patient);
+        await using GatewayHost host = await StartAsync(LongWaits);
         using KafkaClient client = await host.ConnectAsync();
         await client.SendAsync(Fetch(host, 2, maxWaitMs: 600_000), 12);
         await Eventually.TrueAsync(() => Volatile.Read(ref host.Node.Confirmations) == 1, "the read was asked for");

@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Tests;
 public sealed class FuzzTests
 {
     private const int Connections = 8;
-    private static readonly TimeSpan AnswerPatience = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMilliseconds(20);
 
     [Fact]
     public async Task Damaged_requests_affect_only_their_sender()
@@ -99,7 +99,7 @@ public sealed class FuzzTests
     private static async Task DrainAsync(KafkaClient client)
     {
         byte[] sink = new byte[64 << 10];
-        using CancellationTokenSource timeout = new(AnswerPatience);
+        using CancellationTokenSource timeout = new(AnswerTimeout);
         try
         {
             while (await client.Socket.ReceiveAsync(sink, timeout.Token) > 0)

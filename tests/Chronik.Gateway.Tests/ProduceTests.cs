@@ -189,11 +189,11 @@ public sealed class ProduceTests
         await using GatewayHost host = await GatewayHost.StartAsync();
         host.Node.CreateTopic("t");
         host.Node.Hold("t");
-        using KafkaClient patient = await host.ConnectAsync();
+        using KafkaClient waiting = await host.ConnectAsync();
         using KafkaClient client = await host.ConnectAsync();
         ProduceRequest one = KafkaClient.Produce("t", KafkaClient.Batch("a"), acks: 1);
         one.TimeoutMs = 0;
-        await patient.SendAsync(one, 9);
+        await waiting.SendAsync(one, 9);
         await Eventually.TrueAsync(() => Volatile.Read(ref host.Node.Appends) == 1, "the first has arrived");
 
         // On one connection, some requests may wait for long and others not.
@@ -204,7 +204,7 @@ public sealed class ProduceTests
         Assert.Equal(
             (short)KafkaError.RequestTimedOut, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode);
         host.Node.LetGo("t");
-        Assert.Equal(0, (await patient.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode);
+        Assert.Equal(0, (await waiting.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode);
         Assert.Equal(0, (await client.ReceiveAsync<ProduceResponse>()).Responses[0].PartitionResponses[0].ErrorCode);
         await host.UntilMemoryIsFree();
     }

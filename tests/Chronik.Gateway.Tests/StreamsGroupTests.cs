@@ -30,7 +30,7 @@ public sealed class StreamsGroupTests
         TopicImage topic = host.Node.Metadata.Topics["changelog"];
         Assert.Equal((3, "compact"), (topic.Partitions.Length, topic.Configs["cleanup.policy"]));
         Assert.False(host.Node.Metadata.Topics.ContainsKey("unknown size"));
-        Assert.True(host.Node.Patience <= TimeSpan.FromSeconds(1), "the next heartbeat and commits wait for this");
+        Assert.True(host.Node.LastTimeout <= TimeSpan.FromSeconds(1), "the next heartbeat and commits wait for this");
 
         host.Node.SubmitFails = new TimeoutException("too late");
         Assert.Equal("missing", (await client.CallAsync(heartbeat, 0)).Status!.Single().StatusDetail); // Asks for nothing that exists.

@@ -80,7 +80,7 @@ internal sealed class FetchOperation(
             return false;
         }
 
-        TimeSpan left = Patience() - services.Time.GetElapsedTime(StartedAt);
+        TimeSpan left = MaxWait() - services.Time.GetElapsedTime(StartedAt);
         if (left > TimeSpan.Zero)
         {
             Wait(left);
@@ -106,17 +106,17 @@ internal sealed class FetchOperation(
 
     // How long after its start the fetch is answered with the records found now. A pending confirmation is worth a wait beyond the client's
     // limit: it takes one round trip, and without it some partitions would never return records.
-    private TimeSpan Patience()
+    private TimeSpan MaxWait()
     {
         TimeSpan asked = TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs));
         TimeSpan bound = services.Limits.FollowerFetchWait;
         bool isEnough = Reader.MustAnswer || Reader.Bytes >= body.MinBytes;
-        TimeSpan patience = isEnough ? TimeSpan.Zero : Reader.Follows && asked > bound ? bound : asked;
-        if (Reader.Unsettled is null) return patience;
+        TimeSpan wait = isEnough ? TimeSpan.Zero : Reader.Follows && asked > bound ? bound : asked;
+        if (Reader.Unsettled is null) return wait;
         TimeSpan grace = services.Limits.FollowerFetchGrace;
         bool isStarving = request.Connection.LeftUnsettled is { } left && Reader.Unsettled.Overlaps(left);
         if (isStarving || (!Reader.MustAnswer && Reader.Bytes == 0) || grace > bound) grace = bound;
-        return grace > patience ? grace : patience;
+        return grace > wait ? grace : wait;
     }
 
     // Wakes this fetch when a partition has more than was just read; at once if it has more already.

@@ -23,7 +23,7 @@ namespace Chronik.Gateway.Forwarding;
 /// </remarks>
 internal sealed class ForwardLink : IDisposable
 {
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly GatewayServices _services;
     private readonly BrokerAddress _leader;
@@ -177,7 +177,7 @@ internal sealed class ForwardLink : IDisposable
     {
         while (true)
         {
-            await Task.Delay(LookEvery, _services.Time, _closing.Token).ConfigureAwait(false);
+            await Task.Delay(WatchInterval, _services.Time, _closing.Token).ConfigureAwait(false);
             if (!_services.Node.IsReachable(_leader.Id)) return;
             lock (_asked)
             {

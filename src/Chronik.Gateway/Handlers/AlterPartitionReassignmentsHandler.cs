@@ -29,9 +29,9 @@ internal sealed class AlterPartitionReassignmentsHandler(GatewayServices service
         if (items.Count == 0) return Answer(body, [], KafkaError.None, null);
         try
         {
-            IReadOnlyList<ItemResult> results = await Services.Node
-                .SubmitAsync(new AlterReassignments(items, body.AllowReplicationFactorChange), Services.Limits.Bound(body.TimeoutMs))
-                .ConfigureAwait(false);
+            AlterReassignments command = new(items, body.AllowReplicationFactorChange);
+            IReadOnlyList<ItemResult> results =
+                await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(body.TimeoutMs)).ConfigureAwait(false);
             return Answer(body, results, KafkaError.None, null);
         }
         catch (MetadataAppendException e)

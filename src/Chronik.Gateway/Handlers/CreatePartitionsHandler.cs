@@ -24,7 +24,7 @@ internal sealed class CreatePartitionsHandler(GatewayServices services)
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
         CreatePartitions command = new([.. topics.Select(Read)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results =
-            await Services.Node.SubmitAsync(command, Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
+            await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(body.TimeoutMs)).ConfigureAwait(false);
         CreatePartitionsResponse response = new();
         for (int i = 0; i < results.Count; i++) response.Results.Add(Describe(topics[i], results[i].Error, results[i].Message));
         foreach (CreatePartitionsRequest.CreatePartitionsTopic topic in throttled)

@@ -38,7 +38,7 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
         CreateTopics command = new([.. topics.Select(Read)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results =
-            await Services.Node.SubmitAsync(command, Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
+            await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(body.TimeoutMs)).ConfigureAwait(false);
         CreateTopicsResponse response = new();
         for (int i = 0; i < results.Count; i++) response.Topics.Add(Describe(topics[i].Name, (TopicResult)results[i]));
         foreach (CreateTopicsRequest.CreatableTopic topic in throttled)

@@ -44,8 +44,8 @@ internal sealed class DeleteTopicsHandler(GatewayServices services)
     {
         (IReadOnlyList<TopicReference> topics, IReadOnlyList<TopicReference> throttled) =
             request.Connection.Quota.CountChanges(request, References(body, request.Version), PartitionsOf, FirstVersionWithQuota);
-        IReadOnlyList<ItemResult> results =
-            await Services.Node.SubmitAsync(new DeleteTopics([.. topics]), Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
+        TimeSpan timeout = Services.Limits.AdminTimeoutFor(body.TimeoutMs);
+        IReadOnlyList<ItemResult> results = await Services.Node.SubmitAsync(new DeleteTopics([.. topics]), timeout).ConfigureAwait(false);
         DeleteTopicsResponse response = new();
         for (int i = 0; i < topics.Count; i++)
         {

@@ -24,8 +24,8 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
     private const short FencedSince = 4;
 
     /// <summary>How long to wait for a new controller: less than a client waits for an answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly SemaphoreSlim _refill = new(1, 1);
     private readonly Lock _lock = new();
@@ -87,7 +87,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
     /// </summary>
     private async Task<IReadOnlyList<ItemResult>?> AllocateAsync(long began)
     {
-        for (TimeSpan left = Patience; left > TimeSpan.Zero; left = Patience - Services.Time.GetElapsedTime(began))
+        for (TimeSpan left = ControllerTimeout; left > TimeSpan.Zero; left = ControllerTimeout - Services.Time.GetElapsedTime(began))
         {
             try
             {
@@ -95,7 +95,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
             }
             catch (Exception e) when (e is TimeoutException or AskTimeoutException or MetadataAppendException)
             {
-                await Task.Delay(Pause, Services.Time).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, Services.Time).ConfigureAwait(false);
             }
         }
 

@@ -25,8 +25,9 @@ internal sealed class UnregisterBrokerHandler(GatewayServices services)
     {
         try
         {
-            IReadOnlyList<ItemResult> results = await Services.Node
-                .SubmitAsync(new UnregisterBroker(new NodeId(body.BrokerId)), Services.Limits.Bound(TimeoutMs)).ConfigureAwait(false);
+            UnregisterBroker command = new(new NodeId(body.BrokerId));
+            IReadOnlyList<ItemResult> results =
+                await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(TimeoutMs)).ConfigureAwait(false);
             return Answer(results[0].Error, results[0].Message);
         }
         catch (MetadataAppendException e)

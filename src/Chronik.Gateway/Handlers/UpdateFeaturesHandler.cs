@@ -38,7 +38,7 @@ internal sealed class UpdateFeaturesHandler(GatewayServices services)
         try
         {
             IReadOnlyList<ItemResult> results =
-                await Services.Node.SubmitAsync(command, Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
+                await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(body.TimeoutMs)).ConfigureAwait(false);
             return Answer(body, request, results[0].Error, results[0].Message);
         }
         catch (MetadataAppendException e) when (e.Error == KafkaError.UnsupportedVersion)

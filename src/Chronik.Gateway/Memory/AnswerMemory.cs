@@ -26,8 +26,8 @@ internal sealed class AnswerLease(Action close, bool waitsForClient, long bytes,
 /// requests and answers while those connections close.
 /// </remarks>
 /// <param name="grace">How long each client may always take to read.</param>
-/// <param name="patience">How long a client may take while more than half of the memory is in use.</param>
-internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan patience, TimeProvider time)
+/// <param name="timeout">How long a client may take while more than half of the memory is in use.</param>
+internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private readonly LinkedList<AnswerLease> _held = new();
@@ -91,13 +91,13 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan patience
         }
     }
 
-    /// <summary>While more than half is in use, closes the connections that have held memory for longer than the patience.</summary>
+    /// <summary>While more than half is in use, closes the connections that have held memory for longer than the timeout.</summary>
     public void Sweep()
     {
         List<AnswerLease>? leaving = null;
         lock (_lock)
         {
-            while (_heldBytes > limit / 2 && _held.First is { } oldest && time.GetElapsedTime(oldest.Value.Since) > patience)
+            while (_heldBytes > limit / 2 && _held.First is { } oldest && time.GetElapsedTime(oldest.Value.Since) > timeout)
                 MakeLeave(oldest.Value, ref leaving);
         }
 

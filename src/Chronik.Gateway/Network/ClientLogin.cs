@@ -29,7 +29,7 @@ internal sealed class ClientLogin
     /// <summary>Kafka's sasl.server.max.receive.size.</summary>
     private const int FrameBytesMax = 512 << 10;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LoginTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Slows down clients that guess passwords, and those that reconnect at once. It is Kafka's delay.</summary>
     private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
@@ -66,18 +66,18 @@ internal sealed class ClientLogin
     /// <param name="stopping">The server stops.</param>
     public async Task<bool> RunAsync(ApiVersionsResponder apiVersions, CancellationToken stopping)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(Limit);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        timeout.CancelAfter(LoginTimeout);
         try
         {
             while (!_session.IsLoggedIn)
             {
-                if (await ReadFrameAsync(limit.Token).ConfigureAwait(false) is not { } frame) return false;
+                if (await ReadFrameAsync(timeout.Token).ConfigureAwait(false) is not { } frame) return false;
 
                 // The socket's thread reads for other connections, too, and checking a password takes milliseconds.
                 byte[]? answer = await Task.Run(() => Answer(frame, apiVersions), CancellationToken.None).ConfigureAwait(false);
                 if (_session.HasFailed) await Task.Delay(FailureDelay, stopping).ConfigureAwait(false);
-                if (answer is not null) await SendAsync(answer, limit.Token).ConfigureAwait(false);
+                if (answer is not null) await SendAsync(answer, timeout.Token).ConfigureAwait(false);
                 if (answer is null || _session.HasFailed) return false;
             }
 
@@ -85,7 +85,7 @@ internal sealed class ClientLogin
         }
         catch (OperationCanceledException)
         {
-            if (!stopping.IsCancellationRequested) Fail($"no login within {Limit.TotalSeconds} s");
+            if (!stopping.IsCancellationRequested) Fail($"no login within {LoginTimeout.TotalSeconds} s");
         }
         catch (ProtocolException e)
         {

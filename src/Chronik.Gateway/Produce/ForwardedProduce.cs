@@ -70,9 +70,10 @@ internal sealed class ForwardedProduce(
         {
             services.Metrics.Forwarded(ApiKey.Produce);
             foreach ((_, PartitionId group) in forwarded.Slots) request.Connection.Forwarder.Sent(group, link);
-            link.Send(new ForwardedCall(
-                forwarded.Request, request.Version, body.Acks != (short)RequiredAcks.None, services.Limits.Bound(body.TimeoutMs),
-                answer => TakeAnswer(forwarded, answer)));
+            bool expectsAnswer = body.Acks != (short)RequiredAcks.None;
+            TimeSpan maxWait = services.Limits.AdminTimeoutFor(body.TimeoutMs);
+            link.Send(
+                new ForwardedCall(forwarded.Request, request.Version, expectsAnswer, maxWait, answer => TakeAnswer(forwarded, answer)));
         }
     }
 

@@ -134,7 +134,7 @@ public sealed record GatewayLimits
     internal const string MaxIdleKey = Section + ".max-idle";
 
     /// <summary>The time limit of an administrative request with the client's <paramref name="timeoutMs"/>.</summary>
-    internal TimeSpan Bound(int timeoutMs)
+    internal TimeSpan AdminTimeoutFor(int timeoutMs)
     {
         TimeSpan asked = TimeSpan.FromMilliseconds(Math.Max(0, timeoutMs));
         return asked < AdminTimeout ? asked : AdminTimeout;

@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Topics;
 internal sealed class MissingTopics(GatewayServices services)
 {
     // Short, because the connection's next requests wait for this one. The client repeats the request.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(1);
 
     /// <returns>The topics that do not exist yet, with the reason.</returns>
     public async Task<IReadOnlyDictionary<string, ItemResult>> CreateAsync(Request request, IReadOnlyList<NewTopic> missing)
@@ -28,7 +28,7 @@ internal sealed class MissingTopics(GatewayServices services)
         try
         {
             IReadOnlyList<ItemResult> results =
-                await services.Node.SubmitAsync(new CreateTopics(allowed), Patience).ConfigureAwait(false);
+                await services.Node.SubmitAsync(new CreateTopics(allowed), CreationTimeout).ConfigureAwait(false);
             for (int i = 0; i < allowed.Count; i++)
                 if (results[i].Error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) refused[allowed[i].Name] = results[i];
             TopicResult[] created = [.. results.OfType<TopicResult>().Where(result => result.Error == KafkaError.None)];

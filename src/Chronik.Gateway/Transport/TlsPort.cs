@@ -58,18 +58,18 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
     private async Task<bool> ShakeHandsAsync(ConnectionContext connection, SslStream tls)
     {
         string? refusal = null;
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
-        limit.CancelAfter(HandshakeTimeout);
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        timeout.CancelAfter(HandshakeTimeout);
         try
         {
-            ReadResult first = await connection.Transport.Input.ReadAsync(limit.Token).ConfigureAwait(false);
+            ReadResult first = await connection.Transport.Input.ReadAsync(timeout.Token).ConfigureAwait(false);
             string? foreign = ForeignProtocol.DescribeWithoutTls(first.Buffer, protocol);
             bool isGone = first.Buffer.IsEmpty;
             connection.Transport.Input.AdvanceTo(first.Buffer.Start);
             if (foreign is not null) Report(connection, foreign);
             if (foreign is not null || isGone) return false;
             SslServerAuthenticationOptions options = certificates.ForServer(settings, reason => refusal = reason);
-            await tls.AuthenticateAsServerAsync(options, limit.Token).ConfigureAwait(false);
+            await tls.AuthenticateAsServerAsync(options, timeout.Token).ConfigureAwait(false);
             return true;
         }
         catch (AuthenticationException e)
