@@ -7,7 +7,7 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Tests;
 
-/// <summary>What a client gets that has some rights, and how rights, users and quotas are changed.</summary>
+/// <summary>What a client gets that has some permissions, and how ACLs, users and quotas are changed.</summary>
 public sealed class AclTests
 {
     private const string Anonymous = "User:ANONYMOUS";
@@ -120,7 +120,7 @@ public sealed class AclTests
     }
 
     [Fact]
-    public async Task The_process_of_the_broker_needs_no_rights()
+    public async Task The_process_of_the_broker_needs_no_permissions()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(
             settings: new GatewaySettings { Access = new AccessSettings { Mode = AccessMode.On } },

@@ -5,7 +5,7 @@ using Chronik.Security;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// Answers whether a client may do something, from the rules that this node has applied. A changed rule counts from the next question on.
+/// Decides whether a client may do something, by the ACLs that this node has applied. A changed ACL counts from the next check on.
 /// Thread-safe.
 /// </summary>
 public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog audit)
@@ -13,7 +13,7 @@ public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog a
     private readonly Authorizer _authorizer = new([.. settings.SuperUsers, InProcess.Principal], settings.AllowsUnprotected);
     private readonly bool _onlyLogs = settings.Mode == AccessMode.Log;
 
-    /// <summary>False: every client may do everything, and there is nothing to ask.</summary>
+    /// <summary>False: every client may do everything, and there is nothing to check.</summary>
     public bool IsUsed { get; } = settings.Mode != AccessMode.Off;
 
     /// <summary>Whether a client may carry out an operation on a resource.</summary>
@@ -21,7 +21,7 @@ public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog a
     /// <param name="operation">The operation.</param>
     /// <param name="type">The type of the resource.</param>
     /// <param name="name">The name of the resource; <see cref="AclRule.ClusterName"/> for the cluster.</param>
-    /// <param name="isAudited">False when a refusal only means that another right is asked for, or that an answer is shorter.</param>
+    /// <param name="isAudited">False when a refusal only leads to another check, or to a shorter answer.</param>
     public bool Allows(Client client, AclOperation operation, AclResourceType type, string name, bool isAudited = true)
     {
         if (!IsUsed) return true;
@@ -44,11 +44,11 @@ public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog a
         return bits;
     }
 
-    /// <summary>Decides by the rules.</summary>
+    /// <summary>Decides by the ACLs.</summary>
     protected virtual AclDecision Decide(Client client, AclOperation operation, AclResourceType type, string name) =>
         _authorizer.Decide(node.Metadata.Security.Acls, client, operation, type, name);
 
-    /// <summary>Decides by the rules about a whole type of resource.</summary>
+    /// <summary>Decides by the ACLs about a whole type of resource.</summary>
     protected virtual bool DecideAny(Client client, AclOperation operation, AclResourceType type) =>
         _authorizer.IsAllowedOnAny(node.Metadata.Security.Acls, client, operation, type);
 }

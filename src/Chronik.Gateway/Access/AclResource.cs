@@ -3,7 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Gateway.Access;
 
-/// <summary>Something that rules protect.</summary>
+/// <summary>Something that ACLs protect.</summary>
 /// <param name="Type">Its type.</param>
 /// <param name="Name">Its name.</param>
 internal readonly record struct AclResource(AclResourceType Type, string Name)

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// Names refused clients with the reason, and the clients that change rights, users, quotas and nodes. Has no passwords.
+/// Names refused clients with the reason, and the clients that change ACLs, users, quotas and nodes. Has no passwords.
 /// Thread-safe.
 /// </summary>
 /// <remarks>
@@ -57,7 +57,7 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
         LogRefused(log, outcome, principal, client.Host, operation.Text(), type.Text(), shown, $"{reason}");
     }
 
-    /// <summary>A client has changed rights, users, quotas or nodes.</summary>
+    /// <summary>A client has changed ACLs, users, quotas or nodes.</summary>
     /// <param name="client">The client.</param>
     /// <param name="change">What it has done, such as <c>deleted the rule ...</c>.</param>
     internal void Changed(Client client, string change) =>

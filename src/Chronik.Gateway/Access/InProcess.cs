@@ -20,7 +20,7 @@ internal sealed class InProcess
     {
     }
 
-    /// <summary>The user whose rights and quotas count; null for the process itself.</summary>
+    /// <summary>The user whose permissions and quotas count; null for the process itself.</summary>
     public Client? Caller { get; private init; }
 
     public static InProcess For(Client caller) => new() { Caller = caller };

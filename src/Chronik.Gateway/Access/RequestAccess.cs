@@ -6,8 +6,8 @@ using Chronik.Security;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// What one request may do. Before a handler serves a request, it says here which rights the request needs. Exists only while rights are
-/// checked.
+/// What one request may do. Before a handler serves a request, it says here which permissions the request needs. Exists only while ACLs
+/// are checked.
 /// </summary>
 internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataImage metadata, Client client, short version)
     where TResponse : class, IResponseMessage
@@ -20,7 +20,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     /// <summary>The metadata at the time of the request.</summary>
     public MetadataImage Metadata => metadata;
 
-    /// <summary>False when the handler has not said which rights the request needs, which is a mistake.</summary>
+    /// <summary>False when the handler has not said which permissions the request needs, which is a mistake.</summary>
     public bool IsDecided { get; private set; }
 
     /// <summary>The error that refuses the whole request.</summary>
@@ -35,7 +35,7 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
     /// <summary>Every client may make this request.</summary>
     public void None() => IsDecided = true;
 
-    /// <summary>Refuses the whole request unless the client has a right.</summary>
+    /// <summary>Refuses the whole request unless the client has a permission.</summary>
     /// <returns>False when the request is refused.</returns>
     public bool Require(AclOperation operation, AclResource resource)
     {
@@ -58,10 +58,10 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
         Answer = answer;
     }
 
-    /// <summary>Whether the client has a right.</summary>
+    /// <summary>Whether the client has a permission.</summary>
     /// <param name="operation">What it does.</param>
     /// <param name="resource">With what.</param>
-    /// <param name="isAudited">False when a refusal only means that another right is asked for, or that an answer is shorter.</param>
+    /// <param name="isAudited">False when a refusal only leads to another check, or to a shorter answer.</param>
     public bool Allows(AclOperation operation, in AclResource resource, bool isAudited = true)
     {
         IsDecided = true;

@@ -7,7 +7,7 @@ namespace Chronik.Gateway.FatalAnswers;
 
 /// <summary>Logs the answers that end a producer or a group member, with the state that caused them. Thread-safe.</summary>
 /// <remarks>
-/// Call it before the answer is sent. The questions about the state are then ahead of the client's next request, and the answer does not
+/// Call it before the answer is sent. The requests for the state are then ahead of the client's next request, and the answer does not
 /// wait for them.
 /// </remarks>
 internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, TimeProvider time)

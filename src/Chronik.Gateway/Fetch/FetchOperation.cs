@@ -22,7 +22,7 @@ internal sealed class FetchOperation(
     public const sbyte ReadCommitted = 1;
     public const short FirstVersionWithTopicIds = 13;
 
-    private readonly bool[]? _denied = access is null ? null : FetchRights.FindDenied(access, body, items);
+    private readonly bool[]? _denied = access is null ? null : FetchAuthorization.FindDenied(access, body, items);
     private readonly List<FetchReading> _readings = new(items.Count);
     private FetchReader? _reader;
     private ICancelable? _timer;

@@ -13,7 +13,7 @@ namespace Chronik.Gateway.Handlers;
 internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 {
     /// <summary>In place of operations: the client did not ask for them.</summary>
-    protected const int NotAsked = int.MinValue;
+    protected const int OperationsOmitted = int.MinValue;
 
     public ApiKey Key { get; } = key;
 
@@ -38,10 +38,10 @@ internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 
     /// <summary>The operations that a client may carry out on the cluster; none for a client that may not even see it.</summary>
     protected int ClusterOperationsOf(Request request) =>
-        Sees(request, AclResource.Cluster, isAudited: true) ? OperationsOf(request, AclResource.Cluster) : 0;
+        MayDescribe(request, AclResource.Cluster, isAudited: true) ? OperationsOf(request, AclResource.Cluster) : 0;
 
     /// <summary>Whether a client may see a resource. Nothing tells the client that there are others.</summary>
-    protected bool Sees(Request request, in AclResource resource, bool isAudited = false) =>
+    protected bool MayDescribe(Request request, in AclResource resource, bool isAudited = false) =>
         Services.Access.Allows(request.Connection.Client, AclOperation.Describe, resource.Type, resource.Name, isAudited);
 
     /// <summary>
@@ -51,8 +51,8 @@ internal abstract class ApiHandler(GatewayServices services, ApiKey key)
     public abstract void Handle(Request request);
 }
 
-/// <summary>Asks for the client's rights before it serves a request.</summary>
-internal abstract class CheckedHandler<TRequest, TResponse>(GatewayServices services, ApiKey key) : ApiHandler(services, key)
+/// <summary>Checks the client's permissions before it serves a request.</summary>
+internal abstract class AuthorizingHandler<TRequest, TResponse>(GatewayServices services, ApiKey key) : ApiHandler(services, key)
     where TRequest : class, IRequestMessage<TResponse>, IMessage<TRequest>
     where TResponse : class, IResponseMessage
 {
@@ -64,25 +64,25 @@ internal abstract class CheckedHandler<TRequest, TResponse>(GatewayServices serv
         {
             access = new RequestAccess<TResponse>(Services.Access, Services.Node.Metadata, request.Connection.Client, request.Version);
             Authorize(body, access);
-            if (!access.IsDecided) throw new InvalidOperationException($"{Key} does not say which rights a request needs");
+            if (!access.IsDecided) throw new InvalidOperationException($"{Key} does not say which permissions a request needs");
         }
 
         Serve(body, request, access);
     }
 
-    /// <summary>Says which rights the request needs. Not called while rights are not checked.</summary>
+    /// <summary>Says which permissions the request needs. Not called while ACLs are not checked.</summary>
     protected abstract void Authorize(TRequest body, RequestAccess<TResponse> access);
 
     /// <summary>Serves the part of the request that is allowed.</summary>
     /// <param name="body">The request.</param>
     /// <param name="request">Is completed exactly once, now or later.</param>
-    /// <param name="access">What <see cref="Authorize"/> has found out; null while rights are not checked.</param>
+    /// <param name="access">What <see cref="Authorize"/> has found out; null while ACLs are not checked.</param>
     protected abstract void Serve(TRequest body, Request request, RequestAccess<TResponse>? access);
 }
 
 /// <summary>Serves an API whose response is a value or a task.</summary>
 internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services, ApiKey key)
-    : CheckedHandler<TRequest, TResponse>(services, key)
+    : AuthorizingHandler<TRequest, TResponse>(services, key)
     where TRequest : class, IRequestMessage<TResponse>, IMessage<TRequest>
     where TResponse : class, IResponseMessage
 {

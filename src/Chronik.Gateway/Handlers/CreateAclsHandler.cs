@@ -7,7 +7,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>CreateAcls: adds rules, each independently (KIP-140).</summary>
+/// <summary>CreateAcls: adds ACLs, each independently (KIP-140).</summary>
 internal sealed class CreateAclsHandler(GatewayServices services)
     : ApiHandler<CreateAclsRequest, CreateAclsResponse>(services, ApiKey.CreateAcls)
 {

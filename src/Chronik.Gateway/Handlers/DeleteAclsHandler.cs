@@ -7,7 +7,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>DeleteAcls: deletes the rules that filters select, and names them (KIP-140).</summary>
+/// <summary>DeleteAcls: deletes the ACLs that filters select, and names them (KIP-140).</summary>
 internal sealed class DeleteAclsHandler(GatewayServices services)
     : ApiHandler<DeleteAclsRequest, DeleteAclsResponse>(services, ApiKey.DeleteAcls)
 {

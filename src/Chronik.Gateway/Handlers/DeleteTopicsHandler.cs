@@ -24,7 +24,7 @@ internal sealed class DeleteTopicsHandler(GatewayServices services)
             return;
         }
 
-        // Without the right to see a topic, a client does not learn whether its name exists.
+        // Without the permission to see a topic, a client does not learn whether its name exists.
         Filter(body.Topics, AclOperation.Describe, topic => topic.Name is { } name ? AclResource.Topic(name) : null, topic => topic.Name);
         Filter(
             body.Topics, AclOperation.Delete, topic => topic.Name is { } name ? AclResource.Topic(name) : access.Topic(topic.TopicId),

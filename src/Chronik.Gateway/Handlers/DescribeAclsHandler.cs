@@ -7,7 +7,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>DescribeAcls: the rules that a filter selects, by resource (KIP-140).</summary>
+/// <summary>DescribeAcls: the ACLs that a filter selects, by resource (KIP-140).</summary>
 internal sealed class DescribeAclsHandler(GatewayServices services)
     : ApiHandler<DescribeAclsRequest, DescribeAclsResponse>(services, ApiKey.DescribeAcls)
 {

@@ -34,7 +34,7 @@ internal sealed class DescribeClusterHandler(GatewayServices services)
             EndpointType = Brokers,
             ClusterAuthorizedOperations = body.IncludeClusterAuthorizedOperations
                 ? ClusterOperationsOf(request)
-                : NotAsked,
+                : OperationsOmitted,
         };
         foreach (BrokerAddress broker in request.Connection.Brokers.All(body.IncludeFencedBrokers))
         {

@@ -16,7 +16,7 @@ internal sealed class DescribeDelegationTokenHandler(GatewayServices services)
         DescribeDelegationTokenResponse response = new();
         foreach ((string id, DelegationToken token) in Services.Node.Metadata.Security.Tokens.OrderBy(one => one.Value.IssuedMs))
         {
-            if (token.ExpiresMs < NowMs || owners?.Contains(token.Owner) == false || !Sees(client, id, token)) continue;
+            if (token.ExpiresMs < NowMs || owners?.Contains(token.Owner) == false || !MayDescribe(client, id, token)) continue;
             (Principal owner, Principal requester) = (Principal.Parse(token.Owner), Principal.Parse(token.Requester));
             response.Tokens.Add(new()
             {
@@ -46,7 +46,7 @@ internal sealed class DescribeDelegationTokenHandler(GatewayServices services)
 
     protected override DescribeDelegationTokenResponse Failure(KafkaError error) => new() { ErrorCode = (short)error };
 
-    private bool Sees(Client client, string id, DelegationToken token) => token.MayChange(client.Principal.Text)
+    private bool MayDescribe(Client client, string id, DelegationToken token) => token.MayChange(client.Principal.Text)
         || Services.Access.Allows(client, AclOperation.Describe, AclResourceType.DelegationToken, id, isAudited: false)
         || Services.Access.Allows(client, AclOperation.DescribeTokens, AclResourceType.User, token.Owner, isAudited: false);
 }

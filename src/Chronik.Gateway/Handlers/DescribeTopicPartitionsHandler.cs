@@ -25,7 +25,7 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
     {
         MetadataImage image = Services.Node.Metadata;
         IEnumerable<string> asked = body.Topics.Count == 0
-            ? image.Topics.Keys.Where(name => Sees(request, AclResource.Topic(name)))
+            ? image.Topics.Keys.Where(name => MayDescribe(request, AclResource.Topic(name)))
             : body.Topics.Select(topic => topic.Name).Distinct(StringComparer.Ordinal);
         string first = body.Cursor?.TopicName ?? "";
         int room = Math.Clamp(body.ResponsePartitionLimit, 1, Services.Limits.DescribePartitions);

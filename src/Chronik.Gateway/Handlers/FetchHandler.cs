@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>
 /// Fetch: finds out which partitions a request wants, with or without a session (KIP-227). <see cref="FetchOperation"/> does the rest.
 /// </summary>
-internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<FetchRequest, FetchResponse>(services, ApiKey.Fetch)
+internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandler<FetchRequest, FetchResponse>(services, ApiKey.Fetch)
 {
     private const int NoSession = 0;
     private const int FinalEpoch = -1;

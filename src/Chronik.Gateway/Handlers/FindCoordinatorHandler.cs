@@ -92,7 +92,7 @@ internal sealed class FindCoordinatorHandler(GatewayServices services)
         return new() { Key = key, NodeId = node.Value, Host = broker.Host, Port = broker.Port };
     }
 
-    /// <summary>What a client must have rights for; null for types that are refused.</summary>
+    /// <summary>What a client must have permissions for; null for types that are refused.</summary>
     private static AclResourceType? KindOf(sbyte type, short version) => type switch
     {
         Group => AclResourceType.Group,

@@ -39,7 +39,7 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(Gatewa
             {
                 AddOperations(body, request, group);
                 bool isHidden = Services.Access.IsUsed
-                    && TopicsOf(group).Distinct().Any(topic => topic.Length > 0 && !Sees(request, AclResource.Topic(topic)));
+                    && TopicsOf(group).Distinct().Any(topic => topic.Length > 0 && !MayDescribe(request, AclResource.Topic(topic)));
                 GroupsOf(response).Add(isHidden
                     ? Refused(groupId, KafkaError.TopicAuthorizationFailed, "The group has topics that this client may not describe.")
                     : group);

@@ -79,7 +79,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         {
             response.Topics = new List<MetadataResponse.MetadataResponseTopic>(image.Topics.Count);
             foreach (TopicImage topic in image.Topics.Values)
-                if (Sees(request, AclResource.Topic(topic.Name))) response.Topics.Add(Describe(topic, request, operations, states));
+                if (MayDescribe(request, AclResource.Topic(topic.Name))) response.Topics.Add(Describe(topic, request, operations, states));
             return response;
         }
 
@@ -112,7 +112,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
             ControllerId = request.Connection.Brokers.Controller.Value,
             ClusterAuthorizedOperations = body.IncludeClusterAuthorizedOperations
                 ? ClusterOperationsOf(request)
-                : NotAsked,
+                : OperationsOmitted,
         };
         foreach (BrokerAddress broker in request.Connection.Brokers.All())
             response.Brokers.Add(new() { NodeId = broker.Id.Value, Host = broker.Host, Port = broker.Port, Rack = broker.Rack });
@@ -127,7 +127,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
             Name = topic.Name,
             TopicId = topic.Id.Value,
             IsInternal = TopicNames.IsInternal(topic.Name),
-            TopicAuthorizedOperations = operations ? OperationsOf(request, AclResource.Topic(topic.Name)) : NotAsked,
+            TopicAuthorizedOperations = operations ? OperationsOf(request, AclResource.Topic(topic.Name)) : OperationsOmitted,
             Partitions = new List<MetadataResponse.MetadataResponsePartition>(topic.Partitions.Length),
         };
         for (int i = 0; i < topic.Partitions.Length; i++)

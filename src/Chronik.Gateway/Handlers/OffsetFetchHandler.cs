@@ -56,7 +56,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     {
         if (body.Topics is null)
         {
-            access.Change(answer => answer.Topics.RemoveAll(topic => !Sees(access, topic.Name)));
+            access.Change(answer => answer.Topics.RemoveAll(topic => !MayDescribe(access, topic.Name)));
             return;
         }
 
@@ -83,7 +83,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     private static void HideTopics(OffsetFetchResponse answer, RequestAccess<OffsetFetchResponse> access)
     {
         foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer.Groups)
-            group.Topics.RemoveAll(topic => topic.Name.Length > 0 && !Sees(access, topic.Name));
+            group.Topics.RemoveAll(topic => topic.Name.Length > 0 && !MayDescribe(access, topic.Name));
     }
 
     // The group has the same place in the request and in the answer.
@@ -101,7 +101,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
         });
     }
 
-    private static bool Sees(RequestAccess<OffsetFetchResponse> access, string topic) =>
+    private static bool MayDescribe(RequestAccess<OffsetFetchResponse> access, string topic) =>
         access.Allows(AclOperation.Describe, AclResource.Topic(topic), isAudited: false);
 
     // Sets the names of known topics, and removes unknown ones from the request.

@@ -13,7 +13,7 @@ namespace Chronik.Gateway.Handlers;
 /// Produce: versions 0 to 2 are advertised, as in Kafka (KAFKA-18659), but refused, because their message formats are not supported.
 /// </summary>
 internal sealed class ProduceHandler(GatewayServices services)
-    : CheckedHandler<ProduceRequest, ProduceResponse>(services, ApiKey.Produce)
+    : AuthorizingHandler<ProduceRequest, ProduceResponse>(services, ApiKey.Produce)
 {
     public override short MinAdvertisedVersion => 0;
 

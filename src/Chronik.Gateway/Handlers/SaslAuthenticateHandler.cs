@@ -10,7 +10,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>SaslAuthenticate of a client that logs in again. The first login comes before the connection has an actor.</summary>
 internal sealed class SaslAuthenticateHandler(GatewayServices services)
-    : CheckedHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(services, ApiKey.SaslAuthenticate)
+    : AuthorizingHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(services, ApiKey.SaslAuthenticate)
 {
     protected override void Authorize(SaslAuthenticateRequest body, RequestAccess<SaslAuthenticateResponse> access) => access.None();
 

@@ -9,7 +9,7 @@ namespace Chronik.Gateway.Handlers;
 
 /// <summary>SaslHandshake of a client that logs in again. The first login comes before the connection has an actor.</summary>
 internal sealed class SaslHandshakeHandler(GatewayServices services)
-    : CheckedHandler<SaslHandshakeRequest, SaslHandshakeResponse>(services, ApiKey.SaslHandshake)
+    : AuthorizingHandler<SaslHandshakeRequest, SaslHandshakeResponse>(services, ApiKey.SaslHandshake)
 {
     protected override void Authorize(SaslHandshakeRequest body, RequestAccess<SaslHandshakeResponse> access) => access.None();
 

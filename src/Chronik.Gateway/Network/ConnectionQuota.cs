@@ -96,7 +96,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
 
     /// <summary>
     /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only
-    /// where brokers forward and rights are not checked.
+    /// where brokers forward and ACLs are not checked.
     /// </summary>
     private bool IsExempt(Request request)
     {

@@ -15,15 +15,15 @@ public enum AccessMode
     On,
 }
 
-/// <summary>How the rights of clients are checked.</summary>
+/// <summary>How the permissions of clients are checked.</summary>
 public sealed record AccessSettings
 {
     /// <summary>Keys: <c>chronik.kafka.acls</c>, and <c>authorizer.class.name</c> of Kafka.</summary>
     public AccessMode Mode { get; init; }
 
-    /// <summary>The principals that may do everything; no rule restricts them. Key: <c>super.users</c>.</summary>
+    /// <summary>The principals that may do everything; no ACL restricts them. Key: <c>super.users</c>.</summary>
     public IReadOnlyList<Principal> SuperUsers { get; init; } = [];
 
-    /// <summary>Whether everybody may use a resource that no rule covers. Key: <c>allow.everyone.if.no.acl.found</c>.</summary>
+    /// <summary>Whether everybody may use a resource that no ACL covers. Key: <c>allow.everyone.if.no.acl.found</c>.</summary>
     public bool AllowsUnprotected { get; init; }
 }

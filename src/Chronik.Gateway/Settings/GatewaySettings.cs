@@ -45,7 +45,7 @@ public sealed record GatewaySettings
     /// </summary>
     public bool Forward { get; init; }
 
-    /// <summary>How the rights of clients are checked.</summary>
+    /// <summary>How the permissions of clients are checked.</summary>
     public AccessSettings Access { get; init; } = new();
 
     /// <summary>Where the metrics of clients go; null: clients are not asked for any.</summary>

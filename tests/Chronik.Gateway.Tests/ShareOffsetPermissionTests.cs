@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Chronik.Gateway.Tests;
 
 /// <summary>What DescribeShareGroupOffsets says about topics that the client may not see.</summary>
-public sealed class ShareOffsetRightsTests
+public sealed class ShareOffsetPermissionTests
 {
     private const string Hidden = "hidden";
 

@@ -10,13 +10,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Gateway.Tests;
 
-/// <summary>No API serves a client without asking for its rights, also one that is added later.</summary>
-public sealed class RightsTests
+/// <summary>No API serves a client without asking for its permissions, also one that is added later.</summary>
+public sealed class PermissionTests
 {
     private const int Samples = 150;
     private const string Secret = "secret-topic";
 
-    /// <summary>Rights that are asked for about answers. They depend on what the fake node has.</summary>
+    /// <summary>Permissions that are asked for about answers. They depend on what the fake node has.</summary>
     private static readonly (ApiKey, AclOperation, AclResourceType)[] OfAnswers =
     [
         (ApiKey.CreateTopics, AclOperation.DescribeConfigs, AclResourceType.Topic),
@@ -33,7 +33,7 @@ public sealed class RightsTests
     ];
 
     [Fact]
-    public async Task Every_API_asks_for_the_rights_that_Kafka_demands()
+    public async Task Every_API_asks_for_the_permissions_that_Kafka_demands()
     {
         RecordingAccess access = null!;
         await using GatewayHost host = await GatewayHost.StartAsync(access: node => access = new RecordingAccess(node));
@@ -42,22 +42,23 @@ public sealed class RightsTests
         Random random = new(1);
         foreach (ApiHandler api in host.Apis.All)
         {
-            Assert.True(RightsTable.Rows.TryGetValue(api.Key, out (AclOperation, AclResourceType)[]? rights), $"{api.Key} has no row");
+            Assert.True(
+                PermissionTable.Rows.TryGetValue(api.Key, out (AclOperation, AclResourceType)[]? permissions), $"{api.Key} has no row");
             access.Asked.Clear();
             for (int i = 0; i < Samples; i++)
             {
-                // Rights that are asked for only after others were granted show when some are granted.
+                // Permissions that are asked for only after others were granted show when some are granted.
                 access.Grants = (_, _) => random.Next(2) == 0;
                 await AskAsync(host, api, random);
             }
 
-            access.Asked.UnionWith(rights.Where(right => OfAnswers.Contains((api.Key, right.Item1, right.Item2))));
-            Assert.True(access.Asked.SetEquals(rights), $"{api.Key} asks for {string.Join(", ", access.Asked)}");
+            access.Asked.UnionWith(permissions.Where(permission => OfAnswers.Contains((api.Key, permission.Item1, permission.Item2))));
+            Assert.True(access.Asked.SetEquals(permissions), $"{api.Key} asks for {string.Join(", ", access.Asked)}");
         }
     }
 
     [Fact]
-    public async Task A_client_without_rights_learns_nothing_and_changes_nothing()
+    public async Task A_client_without_permissions_learns_nothing_and_changes_nothing()
     {
         await using GatewayHost host = await GatewayHost.StartAsync(access: node => new RecordingAccess(node));
         host.Node.CreateTopic("t", partitions: 2);

@@ -5,10 +5,10 @@ using static Chronik.Metadata.AclResourceType;
 
 namespace Chronik.Gateway.Tests;
 
-/// <summary>The rights that Kafka 4.3 asks for in each API that clients may use.</summary>
-internal static class RightsTable
+/// <summary>The permissions that Kafka 4.3 asks for in each API that clients may use.</summary>
+internal static class PermissionTable
 {
-    /// <summary>Without rights: every client may use the API.</summary>
+    /// <summary>Without permissions: every client may use the API.</summary>
     public static readonly Dictionary<ApiKey, (AclOperation Operation, AclResourceType Type)[]> Rows = new()
     {
         [ApiKey.Produce] = [(Write, TransactionalId), (Write, Topic)],
@@ -45,7 +45,7 @@ internal static class RightsTable
         [ApiKey.DescribeLogDirs] = [(Describe, Cluster)],
         [ApiKey.SaslAuthenticate] = [],
         [ApiKey.CreatePartitions] = [(Alter, Topic)],
-        // Clients without an identity get no tokens, even with rights.
+        // Clients without an identity get no tokens, even with permissions.
         [ApiKey.CreateDelegationToken] = [],
         [ApiKey.RenewDelegationToken] = [],
         [ApiKey.ExpireDelegationToken] = [],

@@ -6,7 +6,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Gateway.Fetch;
 
 /// <summary>Finds out which partitions of a fetch its client may not read.</summary>
-internal static class FetchRights
+internal static class FetchAuthorization
 {
     /// <summary>True for each item that is denied; null when there is none.</summary>
     public static bool[]? FindDenied(RequestAccess<FetchResponse> access, FetchRequest body, List<FetchItem> items)
