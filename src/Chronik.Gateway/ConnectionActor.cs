@@ -48,7 +48,7 @@ internal sealed class ConnectionActor : UntypedActor
     {
         _closing = true;
         _timer?.Dispose();
-        GiveUp();
+        AbandonRequests();
         if (!_sender.InFlight) _sender.Dispose();
         _connection.Finish();
     }
@@ -66,7 +66,7 @@ internal sealed class ConnectionActor : UntypedActor
                     break;
                 case Request or SendProgress:
                     break;
-                case TimeIsUp:
+                case TimerFired:
                     _timer?.Dispose();
                     _timer = null;
                     if (!_closing) ExpireOverdue();
@@ -76,7 +76,7 @@ internal sealed class ConnectionActor : UntypedActor
                     break;
                 case InputEnded ended:
                     _inputEnded = true;
-                    if (ended == InputEnded.Broken || SomethingElseThanProduceRuns) Close("the client is gone");
+                    if (ended == InputEnded.Broken || IsNonProduceRunning) Close("the client is gone");
                     break;
                 case ConnectionAborted:
                     _closing = true;
@@ -92,7 +92,7 @@ internal sealed class ConnectionActor : UntypedActor
         {
             Close("the client is gone");
         }
-        catch (NoRoomException)
+        catch (AnswerMemoryFullException)
         {
             LogNoRoom();
             Close("no room for the answer");
@@ -104,25 +104,25 @@ internal sealed class ConnectionActor : UntypedActor
         }
 
         _connection.Quota.End();
-        if (_closing) GiveUp();
+        if (_closing) AbandonRequests();
         if (_inputEnded && !_sender.InFlight && (_closing || (_waiting.Count == 0 && _running.Count == 0 && _unsent == 0)))
             Context.Stop(Self);
     }
 
     // A client that has closed its side no longer waits for a long poll or a join. Batches that it has sent are still appended.
-    private bool SomethingElseThanProduceRuns =>
+    private bool IsNonProduceRunning =>
         _running.TryPeek(out Request? first) && first.Key != (short)ApiKey.Produce && !first.IsDone;
 
     private void Advance()
     {
         do
         {
-            StartWhatMayStart();
+            StartWaiting();
         }
-        while (SendWhatIsAnswered() && _waiting.Count > 0);
+        while (SendAnswered() && _waiting.Count > 0);
     }
 
-    private void StartWhatMayStart()
+    private void StartWaiting()
     {
         while (_waiting.TryPeek(out Request? next) && !_closing)
         {
@@ -165,7 +165,7 @@ internal sealed class ConnectionActor : UntypedActor
             Log.Malformed(_connection.Services.Log, _connection.Remote, request.Key, request.Version, e.Message);
             request.Close("malformed request");
         }
-        catch (NoRoomException) when (!request.IsDone)
+        catch (AnswerMemoryFullException) when (!request.IsDone)
         {
             LogNoRoom();
             request.Close("no room for the request");
@@ -187,7 +187,7 @@ internal sealed class ConnectionActor : UntypedActor
         TimeProvider time = _connection.Services.Time;
         double leftMs = Math.Ceiling(time.GetElapsedTime(time.GetTimestamp(), due).TotalMilliseconds);
         _timer = time.CreateTimer(
-            static connection => ((KafkaConnection)connection!).Post(TimeIsUp.Instance), _connection,
+            static connection => ((KafkaConnection)connection!).Post(TimerFired.Instance), _connection,
             TimeSpan.FromMilliseconds(Math.Max(1, leftMs)), Timeout.InfiniteTimeSpan);
     }
 
@@ -212,17 +212,17 @@ internal sealed class ConnectionActor : UntypedActor
     }
 
     // Returns true when everything was sent, so that the next request may start.
-    private bool SendWhatIsAnswered()
+    private bool SendAnswered()
     {
         while (_running.TryPeek(out Request? first) && first.IsDone)
         {
-            first.Conclude();
-            if (first.CloseReason is not null || !first.Tell()) break;
+            first.BuildResponse();
+            if (first.CloseReason is not null || !first.NotifyAnswered()) break;
             _running.Dequeue();
             _connection.Quota.Charge(first);
             if (first.Response is null)
             {
-                first.Measure();
+                first.RecordMetrics();
                 first.Release();
                 continue;
             }
@@ -251,7 +251,7 @@ internal sealed class ConnectionActor : UntypedActor
             foreach (Request request in _sent)
             {
                 _unsent--;
-                request.Measure();
+                request.RecordMetrics();
                 request.Release();
             }
         }
@@ -259,7 +259,7 @@ internal sealed class ConnectionActor : UntypedActor
         if (_sent.Count > 0) _connection.Touch();
         if (_unsent == 0 && !_closing && _running.TryPeek(out Request? next) && next is { IsDone: true, CloseReason: { } reason })
         {
-            next.Tell();
+            next.NotifyAnswered();
             Close(reason);
         }
 
@@ -278,7 +278,7 @@ internal sealed class ConnectionActor : UntypedActor
     }
 
     // Requests that still run elsewhere release their frame when they end.
-    private void GiveUp()
+    private void AbandonRequests()
     {
         while (_waiting.TryDequeue(out Request? request)) request.Release();
         while (_running.TryDequeue(out Request? request))
@@ -286,13 +286,13 @@ internal sealed class ConnectionActor : UntypedActor
             request.Operation?.Dispose();
             request.Operation = null;
             if (request.IsDone) request.Release();
-            else request.GiveBackAnswerMemory();
+            else request.ReturnAnswerMemory();
         }
     }
 
-    private sealed class TimeIsUp : IDeadLetterSuppression
+    private sealed class TimerFired : IDeadLetterSuppression
     {
-        public static readonly TimeIsUp Instance = new();
+        public static readonly TimerFired Instance = new();
     }
 
     private sealed class SendProgress : IDeadLetterSuppression

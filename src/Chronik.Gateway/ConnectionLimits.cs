@@ -32,11 +32,11 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
         if (IsFull(connection, open)) return Admission.Refused(TimeSpan.Zero);
         if (IsExempt(connection) || connection.RemoteEndPoint is not IPEndPoint { Address: { } address }) return Admission.Unlimited;
         string host = Client.HostOf(address.GetAddressBytes());
-        int most = Settings.MaxOf(host);
+        int max = Settings.MaxOf(host);
         lock (_lock)
         {
             int others = _open.GetValueOrDefault(host);
-            if (others < most)
+            if (others < max)
             {
                 if (services.Quotas.CountConnection(host) is > 0 and var wait)
                     return Admission.Refused(TimeSpan.FromMilliseconds(Math.Min(wait, LongestWait.TotalMilliseconds)));
@@ -45,7 +45,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
             }
         }
 
-        Warn(connection, most);
+        Warn(connection, max);
         return Admission.Refused(TimeSpan.Zero);
     }
 
@@ -65,22 +65,22 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 
     private bool IsFull(ConnectionContext connection, long open)
     {
-        int most = services.Limits.MaxConnections;
-        (string Key, int Most, int Limit) lowest = (GatewayLimits.MaxConnectionsKey, most, most);
-        if (files?.Invoke() is { } withFiles && withFiles < lowest.Most) lowest = ("ulimit -n", withFiles, openFiles);
-        if (Settings.Max < lowest.Most && !IsExempt(connection)) lowest = ("max.connections", Settings.Max, Settings.Max);
-        if (open <= lowest.Most)
+        int max = services.Limits.MaxConnections;
+        (string Key, int Max, int Limit) lowest = (GatewayLimits.MaxConnectionsKey, max, max);
+        if (files?.Invoke() is { } withFiles && withFiles < lowest.Max) lowest = ("ulimit -n", withFiles, openFiles);
+        if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = ("max.connections", Settings.Max, Settings.Max);
+        if (open <= lowest.Max)
         {
             if (_isFull) Volatile.Write(ref _isFull, false);
             return false;
         }
 
         if (!Interlocked.Exchange(ref _isFull, true))
-            Log.TooManyConnections(services.Log, connection.RemoteEndPoint, lowest.Most, lowest.Key, lowest.Limit);
+            Log.TooManyConnections(services.Log, connection.RemoteEndPoint, lowest.Max, lowest.Key, lowest.Limit);
         return true;
     }
 
-    private void Warn(ConnectionContext connection, int most)
+    private void Warn(ConnectionContext connection, int max)
     {
         lock (_lock)
         {
@@ -89,7 +89,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
             _warnedAt = now;
         }
 
-        Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, most);
+        Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, max);
     }
 }
 

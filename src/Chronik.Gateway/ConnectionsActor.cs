@@ -44,7 +44,7 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
                 _open.Remove(ended.ActorRef);
                 break;
             case Sweep:
-                EndTheIdle();
+                CloseIdleAndSlow();
                 break;
             default:
                 Unhandled(message);
@@ -52,7 +52,7 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
         }
     }
 
-    private void EndTheIdle()
+    private void CloseIdleAndSlow()
     {
         GatewayLimits limits = _services.Limits;
         bool isShort = _services.RequestMemory.IsShort;

@@ -38,9 +38,9 @@ public sealed class AnswerMemoryTests
         Assert.Equal([1], _closed);
         Assert.Equal(100, _memory.InUse);
         Assert.Null(Try(3, 1));
-        _memory.Give(first);
+        _memory.Return(first);
         Assert.Equal(40, _memory.InUse);
-        _memory.Give(Take(3, 60));
+        _memory.Return(Take(3, 60));
         Assert.Equal(40, _memory.InUse);
     }
 

@@ -15,11 +15,11 @@ public sealed class MemoryBudgetTests
         Task<MemoryLease> second = budget.TakeAsync(30, 30, default).AsTask();
         Assert.True(budget.IsShort);
         Assert.False(budget.TryTake(1));
-        budget.Give(new MemoryLease(30, IsReserve: false));
+        budget.Return(new MemoryLease(30, IsReserve: false));
         Assert.False(first.IsCompleted || second.IsCompleted);
-        budget.Give(new MemoryLease(40, IsReserve: false));
+        budget.Return(new MemoryLease(40, IsReserve: false));
         Assert.Equal(new MemoryLease(60, IsReserve: false), await first);
-        budget.Give(await reserve);
+        budget.Return(await reserve);
         Assert.Equal(new MemoryLease(30, IsReserve: true), await second);
         Assert.Equal(120, budget.InUse);
         Assert.False(budget.IsShort);
@@ -38,9 +38,9 @@ public sealed class MemoryBudgetTests
         await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => large);
         Assert.Equal(new MemoryLease(40, IsReserve: false), await small);
-        budget.Give(reserve);
-        budget.Give(await small);
-        budget.Give(new MemoryLease(60, IsReserve: false));
+        budget.Return(reserve);
+        budget.Return(await small);
+        budget.Return(new MemoryLease(60, IsReserve: false));
         Assert.Equal(0, budget.InUse);
     }
 }

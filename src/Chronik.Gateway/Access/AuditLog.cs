@@ -25,28 +25,28 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
     private readonly Lock _lock = new();
     private readonly HashSet<(string Principal, string Host, AclOperation, AclResourceType, string Name)> _refused = [];
     private long _since = time.GetTimestamp();
-    private long _left; // How many refusals were not logged because there were too many.
+    private long _omitted; // How many refusals were not logged because there were too many.
 
     /// <summary>The reason is an <see cref="AclDecision"/> or a text. It becomes a text only if the refusal is logged.</summary>
     internal void Refused<TReason>(
         Client client, AclOperation operation, AclResourceType type, string name, TReason reason, bool isOnlyLogged)
     {
         if (!log.IsEnabled(LogLevel.Warning)) return;
-        (string principal, string shown) = (Shown(client.Principal.Text, NameMax), Shown(name, NameMax));
+        (string principal, string shown) = (Sanitize(client.Principal.Text, NameMax), Sanitize(name, NameMax));
         lock (_lock)
         {
             if (time.GetElapsedTime(_since) >= Interval)
             {
-                if (_left > 0) LogLeft(log, _left);
+                if (_omitted > 0) LogLeft(log, _omitted);
                 _refused.Clear();
-                _left = 0;
+                _omitted = 0;
                 _since = time.GetTimestamp();
             }
 
             if (_refused.Contains((principal, client.Host, operation, type, shown))) return;
             if (_refused.Count == RefusalsMax)
             {
-                _left++;
+                _omitted++;
                 return;
             }
 
@@ -61,10 +61,10 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
     /// <param name="client">The client.</param>
     /// <param name="change">What it has done, such as <c>deleted the rule ...</c>.</param>
     internal void Changed(Client client, string change) =>
-        LogChanged(log, Shown(client.Principal.Text, NameMax), client.Host, Shown(change, ChangeMax));
+        LogChanged(log, Sanitize(client.Principal.Text, NameMax), client.Host, Sanitize(change, ChangeMax));
 
     /// <summary>Without control characters and in bounds, a name cannot spoil the log.</summary>
-    private static string Shown(string text, int max)
+    private static string Sanitize(string text, int max)
     {
         string start = text.Length > max ? text[..max] + "…" : text;
         return start.Any(char.IsControl) ? string.Concat(start.Select(letter => char.IsControl(letter) ? '?' : letter)) : start;

@@ -101,7 +101,7 @@ public sealed class GatewayMetrics : IDisposable
     public void Dispose() => _meter.Dispose();
 
     /// <summary>Knows what clients use of their quotas; null until the node is ready.</summary>
-    internal QuotaKeeper? Clients { get; set; }
+    internal QuotaManager? Clients { get; set; }
 
     internal long ConnectionOpened() => Interlocked.Increment(ref _connections);
 

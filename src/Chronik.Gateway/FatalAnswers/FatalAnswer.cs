@@ -6,8 +6,8 @@ namespace Chronik.Gateway.FatalAnswers;
 
 /// <summary>An answer after which a producer or a group member gives up, or gives its transaction up.</summary>
 /// <param name="Error">The error in the answer.</param>
-/// <param name="Asked">What the client has sent, for people.</param>
-internal sealed record FatalAnswer(KafkaError Error, string Asked)
+/// <param name="RequestSummary">What the client has sent, for people.</param>
+internal sealed record FatalAnswer(KafkaError Error, string RequestSummary)
 {
     public string? TransactionalId { get; init; }
 

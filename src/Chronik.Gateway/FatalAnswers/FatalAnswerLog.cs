@@ -21,16 +21,16 @@ internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, Time
 
     public void Note(FatalAnswer answer, ApiKey api, short version, string clientId, string clientHost)
     {
-        string client = Short($"client '{clientId}' at {clientHost}");
-        if (_limit.Allows(answer.Error, Short(answer.TransactionalId ?? answer.GroupId ?? client), out long omitted))
+        string client = Truncate($"client '{clientId}' at {clientHost}");
+        if (_limit.Allows(answer.Error, Truncate(answer.TransactionalId ?? answer.GroupId ?? client), out long omitted))
             _ = WriteAsync(api, version, client, answer, omitted);
     }
 
-    private static string Short(string text) => text.Length > TextMax ? $"{text[..TextMax]}..." : text;
+    private static string Truncate(string text) => text.Length > TextMax ? $"{text[..TextMax]}..." : text;
 
     private async Task WriteAsync(ApiKey api, short version, string client, FatalAnswer answer, long omitted)
     {
-        List<string?> facts = [answer.Asked, answer.Message];
+        List<string?> facts = [answer.RequestSummary, answer.Message];
         try
         {
             Task<string?[]> states =
@@ -44,7 +44,7 @@ internal sealed partial class FatalAnswerLog(IBrokerNode node, ILogger log, Time
 
         if (omitted > 0) facts.Add($"{omitted} earlier answers with this error were not logged");
         string error = JsonNamingPolicy.SnakeCaseUpper.ConvertName(answer.Error.ToString()); // As clients print it.
-        LogAnswer(log, client, error, api, version, string.Join("; ", facts.OfType<string>().Select(Short)));
+        LogAnswer(log, client, error, api, version, string.Join("; ", facts.OfType<string>().Select(Truncate)));
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Client} got {Error} for {Api} version {Version}: {Facts}")]

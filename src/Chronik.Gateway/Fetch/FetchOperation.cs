@@ -23,13 +23,13 @@ internal sealed class FetchOperation(
     public const short FirstVersionWithTopicIds = 13;
 
     private readonly bool[]? _denied = access is null ? null : FetchAuthorization.FindDenied(access, body, items);
-    private readonly List<FetchReading> _readings = new(items.Count);
+    private readonly List<FetchResult> _results = new(items.Count);
     private FetchReader? _reader;
     private ICancelable? _timer;
     private TimeSpan _timerDue;
     private int _woken;
     private bool _isWaiting;
-    private bool _over;
+    private bool _hasEnded;
 
     public GatewayServices Services => services;
 
@@ -44,8 +44,8 @@ internal sealed class FetchOperation(
     private FetchReader Reader => _reader ??= new FetchReader(this);
 
     /// <summary>Whether the client may not read a partition.</summary>
-    /// <param name="place">The index in <see cref="Items"/>.</param>
-    public bool IsDenied(int place) => _denied?[place] == true;
+    /// <param name="index">The index in <see cref="Items"/>.</param>
+    public bool IsDenied(int index) => _denied?[index] == true;
 
     /// <summary>Answers at once if there are enough records, or if the client does not want to wait.</summary>
     public void Start()
@@ -61,7 +61,7 @@ internal sealed class FetchOperation(
 
     public void Run()
     {
-        if (_over) return;
+        if (_hasEnded) return;
         Interlocked.Exchange(ref _woken, 0); // Reset first: a wake-up from now on needs another look.
         StopWaiting();
         TryAnswer();
@@ -71,12 +71,12 @@ internal sealed class FetchOperation(
 
     private bool TryAnswer()
     {
-        _readings.Clear();
-        Reader.ReadAll(_readings);
+        _results.Clear();
+        Reader.ReadAll(_results);
         if (Reader.IsForwarding)
         {
             // The link wakes this fetch when the leader has answered or was lost.
-            foreach (FetchReading reading in _readings) reading.Data.Records?.Dispose();
+            foreach (FetchResult result in _results) result.Data.Records?.Dispose();
             return false;
         }
 
@@ -88,8 +88,8 @@ internal sealed class FetchOperation(
         }
 
         // If this fetch has waited for the full time, the next one must not: the partition may have no leader.
-        bool isAll = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
-        request.Connection.LeftUnsettled = isAll ? null : Reader.Unsettled;
+        bool hasWaitedFully = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
+        request.Connection.LeftUnconfirmed = hasWaitedFully ? null : Reader.Unconfirmed;
         End();
         request.Complete(request.Connection.Quota.MaySend(request, Reader.Bytes) ? Respond() : RespondWithPause());
         return true;
@@ -98,7 +98,7 @@ internal sealed class FetchOperation(
     // The client asks again after its pause, then also for a session: it takes no session from an answer without partitions.
     private FetchResponse RespondWithPause()
     {
-        foreach (FetchReading reading in _readings) reading.Data.Records?.Dispose();
+        foreach (FetchResult result in _results) result.Data.Records?.Dispose();
         if (session is null || isIncremental) return new FetchResponse { SessionId = session?.Id ?? 0 };
         services.Sessions.Close(session.Id);
         return new FetchResponse();
@@ -108,14 +108,14 @@ internal sealed class FetchOperation(
     // limit: it takes one round trip, and without it some partitions would never return records.
     private TimeSpan MaxWait()
     {
-        TimeSpan asked = TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs));
-        TimeSpan bound = services.Limits.FollowerFetchWait;
+        TimeSpan requested = TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs));
+        TimeSpan followerMax = services.Limits.FollowerFetchWait;
         bool isEnough = Reader.MustAnswer || Reader.Bytes >= body.MinBytes;
-        TimeSpan wait = isEnough ? TimeSpan.Zero : Reader.Follows && asked > bound ? bound : asked;
-        if (Reader.Unsettled is null) return wait;
+        TimeSpan wait = isEnough ? TimeSpan.Zero : Reader.HasOtherLeader && requested > followerMax ? followerMax : requested;
+        if (Reader.Unconfirmed is null) return wait;
         TimeSpan grace = services.Limits.FollowerFetchGrace;
-        bool isStarving = request.Connection.LeftUnsettled is { } left && Reader.Unsettled.Overlaps(left);
-        if (isStarving || (!Reader.MustAnswer && Reader.Bytes == 0) || grace > bound) grace = bound;
+        bool isStarving = request.Connection.LeftUnconfirmed is { } left && Reader.Unconfirmed.Overlaps(left);
+        if (isStarving || (!Reader.MustAnswer && Reader.Bytes == 0) || grace > followerMax) grace = followerMax;
         return grace > wait ? grace : wait;
     }
 
@@ -123,10 +123,10 @@ internal sealed class FetchOperation(
     private void Wait(TimeSpan left)
     {
         _isWaiting = true;
-        foreach (FetchReading reading in _readings)
+        foreach (FetchResult result in _results)
         {
-            reading.Data.Records?.Dispose();
-            reading.Partition?.Waiters.Add(this, reading.HighWatermark);
+            result.Data.Records?.Dispose();
+            result.Partition?.Waiters.Add(this, result.HighWatermark);
         }
 
         TimeSpan due = services.Time.GetElapsedTime(StartedAt) + left;
@@ -135,19 +135,19 @@ internal sealed class FetchOperation(
         _timerDue = due;
         TimeSpan later = TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
         _timer = services.Scheduler.ScheduleTellOnceCancelable(
-            later, request.Connection.Actor, new TimeIsUp(this), ActorRefs.NoSender);
+            later, request.Connection.Actor, new TimerFired(this), ActorRefs.NoSender);
     }
 
     private void StopWaiting()
     {
         if (!_isWaiting) return;
         _isWaiting = false;
-        foreach (FetchReading reading in _readings) reading.Partition?.Waiters.Remove(this);
+        foreach (FetchResult result in _results) result.Partition?.Waiters.Remove(this);
     }
 
     private void End()
     {
-        _over = true;
+        _hasEnded = true;
         StopWaiting();
         _timer?.Cancel();
         _timer = null;
@@ -156,18 +156,18 @@ internal sealed class FetchOperation(
 
     private FetchResponse Respond()
     {
-        foreach (FetchReading reading in _readings) services.Metrics.Fetched(reading.Data.ErrorCode);
+        foreach (FetchResult result in _results) services.Metrics.Fetched(result.Data.ErrorCode);
         FetchResponse response = new() { SessionId = session?.Id ?? 0 };
         if (session is null)
         {
-            foreach (FetchReading reading in _readings) Add(response, reading);
+            foreach (FetchResult result in _results) Add(response, result);
         }
         else
         {
             lock (session.Gate)
             {
-                foreach (FetchReading reading in _readings)
-                    if (IsNews(reading) || !isIncremental) Add(response, reading);
+                foreach (FetchResult result in _results)
+                    if (HasChanged(result) || !isIncremental) Add(response, result);
             }
         }
 
@@ -175,46 +175,46 @@ internal sealed class FetchOperation(
         return response;
     }
 
-    // In a session, partitions without news are left out of the response.
-    private bool IsNews(FetchReading reading)
+    // In a session, partitions without changes are left out of the response.
+    private bool HasChanged(FetchResult result)
     {
-        if (reading.IsUnsettled) return false;
-        FetchItem item = reading.Item;
-        FetchResponse.PartitionData data = reading.Data;
+        if (result.IsPending) return false;
+        FetchItem item = result.Item;
+        FetchResponse.PartitionData data = result.Data;
         bool hasRecords = data.Records is { Length: > 0 };
-        bool isNews = hasRecords || data.ErrorCode != 0 || reading.Diverges || data.PreferredReadReplica >= 0
-            || data.HighWatermark != item.ToldHighWatermark.Value || data.LogStartOffset != item.ToldLogStart.Value;
+        bool hasChanged = hasRecords || data.ErrorCode != 0 || result.Diverges || data.PreferredReadReplica >= 0
+            || data.HighWatermark != item.SentHighWatermark.Value || data.LogStartOffset != item.SentLogStart.Value;
         if (data.ErrorCode == 0)
         {
-            item.ToldHighWatermark = new KafkaOffset(data.HighWatermark);
-            item.ToldLogStart = new KafkaOffset(data.LogStartOffset);
+            item.SentHighWatermark = new KafkaOffset(data.HighWatermark);
+            item.SentLogStart = new KafkaOffset(data.LogStartOffset);
         }
 
         if (hasRecords) session!.MoveToEnd(item);
-        return isNews;
+        return hasChanged;
     }
 
-    private void Add(FetchResponse response, FetchReading reading)
+    private void Add(FetchResponse response, FetchResult result)
     {
-        if (reading.FollowsBy is { } policy) services.Metrics.FollowerRead(policy);
-        FetchKey key = reading.Item.Key;
+        if (result.FollowerPolicy is { } policy) services.Metrics.FollowerRead(policy);
+        FetchKey key = result.Item.Key;
         List<FetchResponse.FetchableTopicResponse> topics = response.Responses;
         if (topics.Count == 0 || topics[^1].TopicId != key.Id.Value || topics[^1].Topic != key.Name)
             topics.Add(new() { Topic = key.Name, TopicId = key.Id.Value });
-        topics[^1].Partitions.Add(reading.Data);
+        topics[^1].Partitions.Add(result.Data);
     }
 
     // KIP-951: a response that names another leader includes that leader's address.
     private void AddLeaders(FetchResponse response)
     {
-        foreach (FetchReading reading in _readings)
+        foreach (FetchResult result in _results)
         {
-            if (reading.Leader is not { } leader || response.NodeEndpoints.Exists(known => known.NodeId == leader.Id.Value)) continue;
+            if (result.Leader is not { } leader || response.NodeEndpoints.Exists(known => known.NodeId == leader.Id.Value)) continue;
             response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
         }
     }
 
-    private sealed class TimeIsUp(FetchOperation operation) : IConnectionWork, IDeadLetterSuppression
+    private sealed class TimerFired(FetchOperation operation) : IConnectionWork, IDeadLetterSuppression
     {
         public void Run()
         {

@@ -28,10 +28,10 @@ internal sealed class FetchReader(FetchOperation operation)
     public bool MustAnswer { get; set; }
 
     /// <summary>True when another node leads one of the partitions.</summary>
-    public bool Follows { get; set; }
+    public bool HasOtherLeader { get; set; }
 
     /// <summary>Partitions whose follower reads are not confirmed yet.</summary>
-    public HashSet<FetchKey>? Unsettled { get; private set; }
+    public HashSet<FetchKey>? Unconfirmed { get; private set; }
 
     /// <summary>Reads from other leaders.</summary>
     public ForwardedFetch Forwarded => _forwarded ??= new ForwardedFetch(this, operation);
@@ -50,23 +50,23 @@ internal sealed class FetchReader(FetchOperation operation)
     private List<FetchItem> Items => operation.Items;
 
     // Kafka's replicas fetch only from leaders, and so do older consumers, which do not know follower reads.
-    private bool MayFollow =>
+    private bool AllowsFollowerRead =>
         Services.Settings.FollowerReads != FollowerReadPolicy.None && Request.Version >= FirstVersionWithRacks
         && Body.ReplicaId < 0 && Body.ReplicaState.ReplicaId < 0;
 
-    public void ReadAll(List<FetchReading> readings)
+    public void ReadAll(List<FetchResult> results)
     {
         Bytes = 0;
-        Unsettled = null;
-        Follows = false;
+        Unconfirmed = null;
+        HasOtherLeader = false;
         MustAnswer = Items.Count == 0;
         _forwarded?.Begin();
-        for (int i = 0; i < Items.Count; i++) readings.Add(ReadOrRefuse(i, Items[i]));
+        for (int i = 0; i < Items.Count; i++) results.Add(ReadOrRefuse(i, Items[i]));
         _forwarded?.Send();
     }
 
     // An error in one partition, such as an unreadable file, does not affect the others.
-    private FetchReading ReadOrRefuse(int place, FetchItem item)
+    private FetchResult ReadOrRefuse(int index, FetchItem item)
     {
         FetchResponse.PartitionData data = new()
         {
@@ -77,50 +77,50 @@ internal sealed class FetchReader(FetchOperation operation)
         };
         try
         {
-            return Read(place, item, data);
+            return Read(index, item, data);
         }
         catch (Exception e)
         {
             Log.HandlerFailed(Services.Log, e, ApiKey.Fetch, Request.Version);
             Services.Metrics.Error("handler");
-            return Refuse(place, item, data, e is IOException ? KafkaError.KafkaStorageError : KafkaError.UnknownServerError);
+            return Refuse(index, item, data, e is IOException ? KafkaError.KafkaStorageError : KafkaError.UnknownServerError);
         }
     }
 
-    private FetchReading Read(int place, FetchItem item, FetchResponse.PartitionData data)
+    private FetchResult Read(int index, FetchItem item, FetchResponse.PartitionData data)
     {
-        if (operation.IsDenied(place)) return Refuse(place, item, data, KafkaError.TopicAuthorizationFailed);
+        if (operation.IsDenied(index)) return Refuse(index, item, data, KafkaError.TopicAuthorizationFailed);
         (Partition? partition, KafkaError error) = Request.Version >= FetchOperation.FirstVersionWithTopicIds
             ? Services.Node.FindHere(item.Key.Id, item.Key.Partition)
             : Services.Node.FindHere(item.Key.Name, item.Key.Partition);
-        if (partition is null) return Refuse(place, item, data, error);
-        bool? isConfirmed = IsConfirmed(place, partition); // Before reading the view, so that the view includes the confirmed records.
+        if (partition is null) return Refuse(index, item, data, error);
+        bool? isConfirmed = IsConfirmed(index, partition); // Before reading the view, so that the view includes the confirmed records.
         PartitionView view = partition.View;
-        error = MayFollow ? view.CheckEpoch(item.CurrentLeaderEpoch) : view.CheckLeader(item.CurrentLeaderEpoch);
-        if (error != KafkaError.None) return Refuse(place, item, data, error);
+        error = AllowsFollowerRead ? view.CheckEpoch(item.CurrentLeaderEpoch) : view.CheckLeader(item.CurrentLeaderEpoch);
+        if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (view.IsLeader)
         {
             NodeId preferred = PreferredReplica(item, partition, view);
-            if (preferred.IsSome) return SendTo(preferred, item, data, partition, view);
+            if (preferred.IsSome) return RedirectTo(preferred, item, data, partition, view);
         }
         else
         {
-            Follows = true;
+            HasOtherLeader = true;
             if (Services.Settings.FollowerReads == FollowerReadPolicy.Safe && isConfirmed != true)
-                return AwaitConfirmation(place, item, data, partition, isConfirmed);
+                return AwaitConfirmation(index, item, data, partition, isConfirmed);
         }
 
         Describe(view, data);
         bool diverges = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0
             && Diverges(item, view, data, out error);
         if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
-        if (error != KafkaError.None) return Refuse(place, item, data, error);
+        if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (diverges) MustAnswer = true;
-        else ReadRecords(place, item, partition, view, data);
-        return new FetchReading(item, data, partition, view.HighWatermark)
+        else ReadRecords(index, item, partition, view, data);
+        return new FetchResult(item, data, partition, view.HighWatermark)
         {
             Diverges = diverges,
-            FollowsBy = view.IsLeader ? null : Services.Settings.FollowerReads,
+            FollowerPolicy = view.IsLeader ? null : Services.Settings.FollowerReads,
         };
     }
 
@@ -152,7 +152,7 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     // The first partition with records returns at least one whole batch, even above the limits, so that the client makes progress.
-    private void ReadRecords(int place, FetchItem item, Partition partition, PartitionView view, FetchResponse.PartitionData data)
+    private void ReadRecords(int index, FetchItem item, Partition partition, PartitionView view, FetchResponse.PartitionData data)
     {
         KafkaOffset limit = Body.IsolationLevel == FetchOperation.ReadCommitted ? view.LastStableOffset : view.HighWatermark;
         bool isFirst = Bytes == 0;
@@ -162,7 +162,7 @@ internal sealed class FetchReader(FetchOperation operation)
         {
             if (view.Log.Read(item.Offset, limit, room, atLeastOneBatch: isFirst) is not { } records)
             {
-                if (item.Offset < view.Log.LogStartOffset) Remote.Read(place, item, partition, room, data);
+                if (item.Offset < view.Log.LogStartOffset) Remote.Read(index, item, partition, room, data);
                 return;
             }
 
@@ -172,7 +172,7 @@ internal sealed class FetchReader(FetchOperation operation)
                 if (!ReferenceEquals(newer.Transactions, view.Transactions))
                 {
                     records.Dispose();
-                    ReadRecords(place, item, partition, newer, data);
+                    ReadRecords(index, item, partition, newer, data);
                     return;
                 }
             }
@@ -205,30 +205,30 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     // Null when no confirmation was requested for this replica.
-    private bool? IsConfirmed(int place, Partition partition) =>
-        _confirmations?[place] is { } confirmation && ReferenceEquals(confirmation.Partition, partition) ? confirmation.IsCurrent : null;
+    private bool? IsConfirmed(int index, Partition partition) =>
+        _confirmations?[index] is { } confirmation && ReferenceEquals(confirmation.Partition, partition) ? confirmation.IsCurrent : null;
 
     // Without a confirmation in time, the partition returns no records: the local high watermark may be outdated.
-    private FetchReading AwaitConfirmation(
-        int place, FetchItem item, FetchResponse.PartitionData data, Partition partition, bool? isConfirmed)
+    private FetchResult AwaitConfirmation(
+        int index, FetchItem item, FetchResponse.PartitionData data, Partition partition, bool? isConfirmed)
     {
         if (isConfirmed is null)
         {
             _confirmations ??= new Confirmation?[Items.Count];
-            if (_confirmations[place] is not { } asked || !ReferenceEquals(asked.Partition, partition))
+            if (_confirmations[index] is not { } asked || !ReferenceEquals(asked.Partition, partition))
             {
-                _confirmations[place] = new Confirmation(operation, partition);
-                partition.ConfirmRead(_confirmations[place]!);
+                _confirmations[index] = new Confirmation(operation, partition);
+                partition.ConfirmRead(_confirmations[index]!);
             }
 
-            (Unsettled ??= []).Add(item.Key);
+            (Unconfirmed ??= []).Add(item.Key);
         }
         else
         {
             MustAnswer = true;
         }
 
-        return new FetchReading(item, data, null, KafkaOffset.Unknown) { IsUnsettled = true };
+        return new FetchResult(item, data, null, KafkaOffset.Unknown) { IsPending = true };
     }
 
     // KIP-392: sends a consumer to a replica in its own rack or data centre, if that replica is in sync, can serve
@@ -236,7 +236,8 @@ internal sealed class FetchReader(FetchOperation operation)
     private NodeId PreferredReplica(FetchItem item, Partition partition, PartitionView view)
     {
         string rack = Body.RackId;
-        if (!MayFollow || rack.Length == 0 || rack == Services.Settings.Rack || rack == Services.Settings.DataCenter) return NodeId.None;
+        if (!AllowsFollowerRead || rack.Length == 0) return NodeId.None;
+        if (rack == Services.Settings.Rack || rack == Services.Settings.DataCenter) return NodeId.None;
         NodeId best = NodeId.None;
         KafkaOffset bestEnd = KafkaOffset.Unknown;
         foreach (NodeId replica in view.Isr.Concat(Services.Node.Metadata.Standbys))
@@ -252,27 +253,28 @@ internal sealed class FetchReader(FetchOperation operation)
         return item.Offset >= view.LogStartOffset ? best : NodeId.None;
     }
 
-    private FetchReading SendTo(NodeId replica, FetchItem item, FetchResponse.PartitionData data, Partition partition, PartitionView view)
+    private FetchResult RedirectTo(
+        NodeId replica, FetchItem item, FetchResponse.PartitionData data, Partition partition, PartitionView view)
     {
         MustAnswer = true;
         Describe(view, data);
         data.PreferredReadReplica = replica.Value;
-        return new FetchReading(item, data, partition, view.HighWatermark);
+        return new FetchResult(item, data, partition, view.HighWatermark);
     }
 
-    private FetchReading Refuse(int place, FetchItem item, FetchResponse.PartitionData data, KafkaError error)
+    private FetchResult Refuse(int index, FetchItem item, FetchResponse.PartitionData data, KafkaError error)
     {
         PartitionLocation? location = !PartitionLookup.HintsAtLeader(error) ? null
             : Request.Version >= FetchOperation.FirstVersionWithTopicIds ? Services.Node.Locate(item.Key.Id, item.Key.Partition)
             : Services.Node.Locate(item.Key.Name, item.Key.Partition);
         if (error == KafkaError.NotLeaderOrFollower && location is not null
-            && Forwarded.Read(place, item, data, location.Leader) is { } remote) return remote;
+            && Forwarded.Read(index, item, data, location.Leader) is { } forwarded) return forwarded;
         MustAnswer = true;
         data.ErrorCode = (short)error;
-        FetchReading reading = new(item, data, null, KafkaOffset.Unknown);
-        if (location is null || Request.Connection.Brokers.Find(location.Leader) is not { } broker) return reading;
+        FetchResult result = new(item, data, null, KafkaOffset.Unknown);
+        if (location is null || Request.Connection.Brokers.Find(location.Leader) is not { } broker) return result;
         data.CurrentLeader = new() { LeaderId = broker.Id.Value, LeaderEpoch = location.Epoch.Value };
-        return reading with { Leader = broker };
+        return result with { Leader = broker };
     }
 
     private sealed class Confirmation(FetchOperation operation, Partition partition) : IReadSink

@@ -19,7 +19,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
 
     private readonly bool _forwards = operation.Services.Settings.Forward && !Forwarder.IsForwarded(operation.Request.ClientId);
     private Dictionary<NodeId, List<int>>? _toForward; // Indexes in Items, by leader, for the current read.
-    private Remote?[]? _remotes; // By index in Items.
+    private LeaderResult?[]? _results; // By index in Items.
     private int _answered;
 
     /// <summary>Partitions without an answer.</summary>
@@ -38,33 +38,33 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
     {
         Pending = 0;
         _answered = 0;
-        CountRemotes();
+        CountResultMemory();
     }
 
     // Null when no other leader can be asked, or when that leader was lost.
-    public FetchReading? Read(int place, FetchItem item, FetchResponse.PartitionData data, NodeId leader)
+    public FetchResult? Read(int index, FetchItem item, FetchResponse.PartitionData data, NodeId leader)
     {
         if (!_forwards || !leader.IsSome || leader == Services.Node.Id) return null;
-        Remote? remote = _remotes?[place];
-        if (remote is null)
+        LeaderResult? result = _results?[index];
+        if (result is null)
         {
             _toForward ??= [];
-            if (!_toForward.TryGetValue(leader, out List<int>? places)) _toForward.Add(leader, places = []);
-            places.Add(place);
+            if (!_toForward.TryGetValue(leader, out List<int>? indexes)) _toForward.Add(leader, indexes = []);
+            indexes.Add(index);
         }
 
-        if (remote is null or { IsOver: false })
+        if (result is null or { IsComplete: false })
         {
             Pending++;
-            return new FetchReading(item, data, null, KafkaOffset.Unknown) { IsUnsettled = true };
+            return new FetchResult(item, data, null, KafkaOffset.Unknown) { IsPending = true };
         }
 
-        if (remote.Data is not { } answered) return null;
+        if (result.Data is not { } answered) return null;
         if (answered.ErrorCode != 0 || answered.PreferredReadReplica >= 0 || answered.DivergingEpoch.Epoch >= 0) reader.MustAnswer = true;
         _answered++;
-        reader.Follows = true;
+        reader.HasOtherLeader = true;
         reader.Bytes += answered.Records?.Length ?? 0;
-        return new FetchReading(item, answered, null, KafkaOffset.Unknown) { Diverges = answered.DivergingEpoch.Epoch >= 0 };
+        return new FetchResult(item, answered, null, KafkaOffset.Unknown) { Diverges = answered.DivergingEpoch.Epoch >= 0 };
     }
 
     /// <summary>Sends requests to the leaders that were not asked yet.</summary>
@@ -73,19 +73,19 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         if (_answered == Items.Count) reader.MustAnswer = true; // All leaders have answered, so waiting brings no more.
         if (_toForward is not { } byLeader) return;
         _toForward = null;
-        _remotes ??= new Remote?[Items.Count];
+        _results ??= new LeaderResult?[Items.Count];
         TimeSpan left = TimeSpan.FromMilliseconds(Math.Max(0, Body.MaxWaitMs)) - Services.Time.GetElapsedTime(operation.StartedAt);
         if (left > Services.Limits.FollowerFetchWait) left = Services.Limits.FollowerFetchWait;
         bool isWhole = byLeader.Count == 1 && byLeader.First().Value.Count == Items.Count;
-        foreach ((NodeId leader, List<int> places) in byLeader)
+        foreach ((NodeId leader, List<int> indexes) in byLeader)
         {
-            Remote[] remotes = [.. places.Select(place => _remotes[place] = new Remote())];
+            LeaderResult[] results = [.. indexes.Select(index => _results[index] = new LeaderResult())];
             TimeSpan wait = isWhole && left > TimeSpan.Zero ? left : TimeSpan.Zero;
             Services.Metrics.Forwarded(ApiKey.Fetch);
-            FetchRequest passedOn = RequestFor(places, wait);
-            ForwardedCall call = new(passedOn, Request.Version, ExpectsAnswer: true, wait, answer =>
+            FetchRequest forwarded = RequestFor(indexes, wait);
+            ForwardedCall call = new(forwarded, Request.Version, ExpectsAnswer: true, wait, answer =>
             {
-                Settle(remotes, answer);
+                Complete(results, answer);
                 operation.Wake();
             });
             if (Request.Connection.Forwarder.LinkTo(leader) is { } link) link.Send(call);
@@ -93,10 +93,10 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         }
     }
 
-    private FetchRequest RequestFor(List<int> places, TimeSpan wait)
+    private FetchRequest RequestFor(List<int> indexes, TimeSpan wait)
     {
         int maxBytes = Math.Min(MaxForwardedBytes, Math.Min(Body.MaxBytes, Services.Limits.MaxFetchBytes));
-        FetchRequest passedOn = new()
+        FetchRequest forwarded = new()
         {
             MaxWaitMs = (int)wait.TotalMilliseconds,
             MinBytes = Math.Min(Body.MinBytes, maxBytes),
@@ -104,10 +104,10 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
             IsolationLevel = Body.IsolationLevel,
             RackId = Body.RackId,
         };
-        foreach (int place in places)
+        foreach (int index in indexes)
         {
-            FetchItem item = Items[place];
-            List<FetchRequest.FetchTopic> topics = passedOn.Topics;
+            FetchItem item = Items[index];
+            List<FetchRequest.FetchTopic> topics = forwarded.Topics;
             if (topics.Count == 0 || topics[^1].TopicId != item.Key.Id.Value || topics[^1].Topic != item.Key.Name)
                 topics.Add(new() { Topic = item.Key.Name, TopicId = item.Key.Id.Value });
             topics[^1].Partitions.Add(new()
@@ -120,45 +120,45 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
             });
         }
 
-        return passedOn;
+        return forwarded;
     }
 
     // The leader answers in the order of the request. An answer of another length counts as no answer.
-    private static void Settle(Remote[] remotes, ForwardedAnswer? answer)
+    private static void Complete(LeaderResult[] results, ForwardedAnswer? answer)
     {
         List<FetchResponse.PartitionData> all = answer?.Response is FetchResponse { ErrorCode: 0 } response
             ? [.. response.Responses.SelectMany(topic => topic.Partitions)] : [];
-        for (int i = 0; i < remotes.Length; i++)
-            remotes[i].Settle(all.Count == remotes.Length ? all[i] : null, i == 0 && answer is not null ? answer.Bytes : 0);
+        for (int i = 0; i < results.Length; i++)
+            results[i].Complete(all.Count == results.Length ? all[i] : null, i == 0 && answer is not null ? answer.Bytes : 0);
     }
 
-    private void CountRemotes()
+    private void CountResultMemory()
     {
-        if (_remotes is null) return;
-        foreach (Remote? remote in _remotes)
+        if (_results is null) return;
+        foreach (LeaderResult? result in _results)
         {
-            if (remote is not { IsOver: true, Bytes: > 0 }) continue;
-            Request.CountAnswer(remote.Bytes);
-            remote.Bytes = 0;
+            if (result is not { IsComplete: true, Bytes: > 0 }) continue;
+            Request.CountAnswer(result.Bytes);
+            result.Bytes = 0;
         }
     }
 
-    private sealed class Remote
+    private sealed class LeaderResult
     {
-        private bool _isOver;
+        private bool _isComplete;
 
-        public bool IsOver => Volatile.Read(ref _isOver);
+        public bool IsComplete => Volatile.Read(ref _isComplete);
 
         /// <summary>Null when the leader did not answer, or no longer leads the partition.</summary>
         public FetchResponse.PartitionData? Data { get; private set; }
 
         public int Bytes { get; set; }
 
-        public void Settle(FetchResponse.PartitionData? data, int bytes)
+        public void Complete(FetchResponse.PartitionData? data, int bytes)
         {
             Data = data is null || PartitionLookup.HintsAtLeader((KafkaError)data.ErrorCode) ? null : data;
             Bytes = bytes;
-            Volatile.Write(ref _isOver, true);
+            Volatile.Write(ref _isComplete, true);
         }
     }
 }

@@ -18,10 +18,10 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
     private Task<RangeRead>?[]? _reads; // By index in Items.
 
     /// <summary>Adds the records that have arrived from the store.</summary>
-    /// <param name="place">The index in Items.</param>
+    /// <param name="index">The index in Items.</param>
     /// <param name="item">An offset that is no longer in this replica's log.</param>
     /// <param name="room">Bytes that the response can still take.</param>
-    public void Read(int place, FetchItem item, Partition partition, int room, FetchResponse.PartitionData data)
+    public void Read(int index, FetchItem item, Partition partition, int room, FetchResponse.PartitionData data)
     {
         PartitionView view = partition.View;
         if (operation.Services.Node.RemoteReader is not { } store)
@@ -32,9 +32,9 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
 
         if (view.Remote.FindFrom(item.Offset) is not { } range) return; // This replica does not know the range yet.
         _reads ??= new Task<RangeRead>?[operation.Items.Count];
-        if (_reads[place] is not { } read)
+        if (_reads[index] is not { } read)
         {
-            _reads[place] = read = store.ReadAsync(partition, range);
+            _reads[index] = read = store.ReadAsync(partition, range);
             if (!read.IsCompleted) read.ContinueWith(_ => operation.Wake(), TaskScheduler.Default);
         }
 

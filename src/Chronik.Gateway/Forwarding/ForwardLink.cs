@@ -17,7 +17,7 @@ namespace Chronik.Gateway.Forwarding;
 /// <remarks>
 /// <code>
 ///   connection actor --Send--> calls --writer--> socket --> the leader
-///   caller &lt;--Answered-- asked &lt;--reader-- socket &lt;--
+///   caller &lt;--Answered-- in flight &lt;--reader-- socket &lt;--
 /// </code>
 /// Thread-safe. The client's in-flight limits bound the queue.
 /// </remarks>
@@ -27,33 +27,33 @@ internal sealed class ForwardLink : IDisposable
 
     private readonly GatewayServices _services;
     private readonly BrokerAddress _leader;
-    private readonly Action _silentlyLost;
+    private readonly Action _lostWithoutAcks;
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Channel<ForwardedCall> _calls = Channel.CreateUnbounded<ForwardedCall>(new() { SingleReader = true });
-    private readonly Queue<ForwardedCall> _asked = new(); // Sent, or about to be. Guarded by its own lock.
+    private readonly Queue<ForwardedCall> _inFlight = new(); // Sent, or about to be. Guarded by its own lock.
     private readonly CancellationTokenSource _closing = new();
     private ForwardedCall? _writing; // A request without an answer (acks=0) that is being sent.
     private Stream? _tls;
     private int _correlationId;
-    private bool _hasSilent;
-    private bool _isOver; // Guarded by the lock of _asked.
+    private bool _hasSentWithoutAcks;
+    private bool _hasEnded; // Guarded by the lock of _inFlight.
 
     /// <summary>Starts to connect.</summary>
-    /// <param name="silentlyLost">Called when the link breaks after it carried a request without an answer (acks=0).</param>
-    public ForwardLink(GatewayServices services, BrokerAddress leader, Action silentlyLost)
+    /// <param name="lostWithoutAcks">Called when the link breaks after it carried a request without an answer (acks=0).</param>
+    public ForwardLink(GatewayServices services, BrokerAddress leader, Action lostWithoutAcks)
     {
         _services = services;
         _leader = leader;
-        _silentlyLost = silentlyLost;
+        _lostWithoutAcks = lostWithoutAcks;
         _ = RunAsync();
     }
 
     /// <summary>True once the link has ended: new calls fail.</summary>
-    public bool IsOver
+    public bool HasEnded
     {
         get
         {
-            lock (_asked) return _isOver;
+            lock (_inFlight) return _hasEnded;
         }
     }
 
@@ -66,7 +66,7 @@ internal sealed class ForwardLink : IDisposable
     /// <summary>Ends the link. Calls without an answer fail.</summary>
     public void Dispose()
     {
-        _hasSilent = false; // The client is gone, so there is nothing to report.
+        _hasSentWithoutAcks = false; // The client is gone, so there is nothing to report.
         _closing.Cancel();
     }
 
@@ -118,7 +118,7 @@ internal sealed class ForwardLink : IDisposable
         {
             call.SentAt = Stopwatch.GetTimestamp();
             if (!call.ExpectsAnswer) _writing = call;
-            else lock (_asked) _asked.Enqueue(call);
+            else lock (_inFlight) _inFlight.Enqueue(call);
             using KafkaWriter writer = new();
             RequestFrame.Write(writer, call.Message, call.Version, ++_correlationId, Forwarder.ClientIdOf(_services.Node.Id));
             foreach (ResponseChunk chunk in writer.Chunks)
@@ -129,7 +129,7 @@ internal sealed class ForwardLink : IDisposable
             }
 
             if (call.ExpectsAnswer) continue;
-            _hasSilent = true;
+            _hasSentWithoutAcks = true;
             _writing = null;
             call.Answered(ForwardedCall.NoAnswer);
         }
@@ -147,7 +147,7 @@ internal sealed class ForwardLink : IDisposable
             byte[] frame = new byte[length];
             await FillAsync(frame).ConfigureAwait(false);
             ForwardedCall call;
-            lock (_asked) call = _asked.Dequeue();
+            lock (_inFlight) call = _inFlight.Dequeue();
             IResponseMessage? response = null;
             try
             {
@@ -179,9 +179,9 @@ internal sealed class ForwardLink : IDisposable
         {
             await Task.Delay(WatchInterval, _services.Time, _closing.Token).ConfigureAwait(false);
             if (!_services.Node.IsReachable(_leader.Id)) return;
-            lock (_asked)
+            lock (_inFlight)
             {
-                if (_asked.TryPeek(out ForwardedCall? oldest)
+                if (_inFlight.TryPeek(out ForwardedCall? oldest)
                     && Stopwatch.GetElapsedTime(oldest.SentAt) > oldest.MaxWait + _services.Limits.ForwardPatience) return;
             }
         }
@@ -191,17 +191,17 @@ internal sealed class ForwardLink : IDisposable
     {
         _calls.Writer.TryComplete();
         List<ForwardedCall> lost = [];
-        lock (_asked)
+        lock (_inFlight)
         {
-            _isOver = true;
-            lost.AddRange(_asked);
-            _asked.Clear();
+            _hasEnded = true;
+            lost.AddRange(_inFlight);
+            _inFlight.Clear();
         }
 
         if (_writing is not null) lost.Add(_writing);
         while (_calls.Reader.TryRead(out ForwardedCall? call)) lost.Add(call);
         foreach (ForwardedCall call in lost) call.Answered(null);
-        if (_hasSilent) _silentlyLost();
+        if (_hasSentWithoutAcks) _lostWithoutAcks();
     }
 }
 

@@ -40,11 +40,11 @@ internal sealed class Forwarder(GatewayServices services, Action<string> abort) 
     /// the leader has changed, so that no batch overtakes another. Otherwise it is a link to the leader. Null when this node
     /// leads, or when no leader is known.
     /// </summary>
-    public ForwardLink? RouteOf(PartitionId group, bool isLedHere, NodeId leader)
+    public ForwardLink? RouteOf(PartitionId partitionId, bool isLedHere, NodeId leader)
     {
         lock (_routes)
         {
-            if (_routes.TryGetValue(group, out Route? route)) return route.Link;
+            if (_routes.TryGetValue(partitionId, out Route? route)) return route.Link;
         }
 
         return isLedHere ? null : LinkTo(leader);
@@ -55,28 +55,28 @@ internal sealed class Forwarder(GatewayServices services, Action<string> abort) 
     {
         if (leader == services.Node.Id) return null;
         if (BrokerLookup.FindPeer(services.Node, leader, services.Settings.InterBrokerListener) is not { } address) return null;
-        if (_links.TryGetValue(leader, out ForwardLink? link) && !link.IsOver) return link;
+        if (_links.TryGetValue(leader, out ForwardLink? link) && !link.HasEnded) return link;
         link = new ForwardLink(services, address, () => abort("batches with acks=0 were forwarded to a leader that was lost"));
         _links[leader] = link;
         return link;
     }
 
     /// <summary>Counts a batch that was sent.</summary>
-    public void Sent(PartitionId group, ForwardLink link)
+    public void Sent(PartitionId partitionId, ForwardLink link)
     {
         lock (_routes)
         {
-            if (_routes.TryGetValue(group, out Route? route)) route.Batches++;
-            else _routes.Add(group, new Route(link) { Batches = 1 });
+            if (_routes.TryGetValue(partitionId, out Route? route)) route.Batches++;
+            else _routes.Add(partitionId, new Route(link) { Batches = 1 });
         }
     }
 
     /// <summary>Counts a batch that was answered. Any thread.</summary>
-    public void Answered(PartitionId group)
+    public void Answered(PartitionId partitionId)
     {
         lock (_routes)
         {
-            if (--_routes[group].Batches == 0) _routes.Remove(group);
+            if (--_routes[partitionId].Batches == 0) _routes.Remove(partitionId);
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
     : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(services, ApiKey.AlterUserScramCredentials)
 {
     // Tools send the request to the controller, whichever broker they were given. So the text names this one.
-    private string Overheard => "A password must not cross a network without encryption: connect to a listener with TLS, "
+    private string UnencryptedMessage => "A password must not cross a network without encryption: connect to a listener with TLS, "
         + $"or from the machine of broker {Services.Node.Id}.";
 
     protected override void Authorize(AlterUserScramCredentialsRequest body, RequestAccess<AlterUserScramCredentialsResponse> access) =>
@@ -25,7 +25,7 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
     protected override async ValueTask<AlterUserScramCredentialsResponse> HandleAsync(
         AlterUserScramCredentialsRequest body, Request request)
     {
-        if (body.Upsertions.Count > 0 && !request.Connection.IsPrivate) return Answer(body, KafkaError.PolicyViolation, Overheard);
+        if (body.Upsertions.Count > 0 && !request.Connection.IsPrivate) return Answer(body, KafkaError.PolicyViolation, UnencryptedMessage);
         CredentialChange[] changes =
         [
             .. body.Deletions.Select(one => new CredentialChange(new ScramUser(one.Name, (ScramMechanism)one.Mechanism), null)),

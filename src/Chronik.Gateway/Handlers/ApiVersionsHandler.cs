@@ -65,10 +65,10 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
         ApiVersionsResponse response = new() { ApiKeys = new List<ApiVersionsResponse.ApiVersion>(table.All.Count) };
         foreach (ApiHandler handler in table.All) response.ApiKeys.Add(Describe(handler));
         MetadataImage metadata = Services.Node.Metadata;
-        ProtocolVersions spoken =
+        ProtocolVersions supported =
             metadata.Brokers.TryGetValue(Services.Node.Id, out BrokerImage? self) ? self.Protocol : ProtocolVersions.Current;
         response.SupportedFeatures =
-            [new() { Name = FeatureLevel.Name, MinVersion = (short)spoken.Min, MaxVersion = (short)spoken.Max }];
+            [new() { Name = FeatureLevel.Name, MinVersion = (short)supported.Min, MaxVersion = (short)supported.Max }];
         response.FinalizedFeatures =
             [new() { Name = FeatureLevel.Name, MinVersionLevel = (short)metadata.Level, MaxVersionLevel = (short)metadata.Level }];
         response.FinalizedFeaturesEpoch = metadata.Level;

@@ -9,7 +9,7 @@ using Chronik.Security;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>ConsumerGroupHeartbeat: everything that a member of the consumer protocol says and hears (KIP-848).</summary>
+/// <summary>ConsumerGroupHeartbeat: a member joins or leaves a consumer group, or stays in it and gets its assignment (KIP-848).</summary>
 internal sealed class ConsumerGroupHeartbeatHandler(GatewayServices services)
     : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
         services, ApiKey.ConsumerGroupHeartbeat, FeatureLevel.Secured)

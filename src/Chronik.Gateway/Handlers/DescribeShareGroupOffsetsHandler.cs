@@ -18,12 +18,12 @@ internal sealed class DescribeShareGroupOffsetsHandler(GatewayServices services)
         access.Filter(
             body.Groups, AclOperation.Describe, group => AclResource.Group(group.GroupId),
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
-        foreach ((int place, DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group) in body.Groups.Index())
+        foreach ((int index, DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup group) in body.Groups.Index())
         {
             // The answer has the allowed groups first, in the order of the request.
-            if (group.Topics is null) access.Change(answer => HideTopics(answer.Groups[place], access));
+            if (group.Topics is null) access.Change(answer => HideTopics(answer.Groups[index], access));
             else if (access.Take(group.Topics, AclOperation.Describe, topic => AclResource.Topic(topic.TopicName)) is [_, ..] denied)
-                access.Change(answer => AddRefused(answer.Groups[place], denied));
+                access.Change(answer => AddRefused(answer.Groups[index], denied));
         }
     }
 

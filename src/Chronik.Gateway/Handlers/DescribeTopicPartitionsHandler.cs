@@ -30,7 +30,7 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
         string first = body.Cursor?.TopicName ?? "";
         int room = Math.Clamp(body.ResponsePartitionLimit, 1, Services.Limits.DescribePartitions);
         DescribeTopicPartitionsResponse response = new();
-        PartitionStates states = new(Services.Node, request.Connection.Brokers, tellsOfListeners: true);
+        PartitionStates states = new(Services.Node, request.Connection.Brokers, knowsListenerNotFound: true);
         foreach (string name in asked.Where(name => string.CompareOrdinal(name, first) >= 0).Order(StringComparer.Ordinal))
         {
             if (!image.Topics.TryGetValue(name, out TopicImage? topic))

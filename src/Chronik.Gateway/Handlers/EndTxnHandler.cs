@@ -25,16 +25,16 @@ internal sealed class EndTxnHandler(GatewayServices services)
 
     protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest body, Request request)
     {
-        using Withdrawal withdrawal = new();
-        request.Operation = withdrawal;
+        using CancelOnDispose cancellation = new();
+        request.Operation = cancellation;
         EndTxnResponse response =
-            await AskAsync(body.TransactionalId, body, request.Version, withdrawal.Token).ConfigureAwait(false);
+            await AskAsync(body.TransactionalId, body, request.Version, cancellation.Token).ConfigureAwait(false);
         response.ErrorCode = (short)TransactionResponses.ForClient((KafkaError)response.ErrorCode, request.Version, FencedSince);
         return response;
     }
 
     /// <summary>Disposed when the client is gone, or when the handler returns.</summary>
-    private sealed class Withdrawal : IDisposable
+    private sealed class CancelOnDispose : IDisposable
     {
         private readonly CancellationTokenSource _source = new();
 

@@ -47,7 +47,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest body, Request request)
     {
-        if (body.TransactionalId is not null) return await TakeOverAsync(body, request.Version).ConfigureAwait(false);
+        if (body.TransactionalId is not null) return await InitTransactionalAsync(body, request.Version).ConfigureAwait(false);
         if (TryTake() is { } id) return Granted(id);
         long began = Services.Time.GetTimestamp();
         await _refill.WaitAsync().ConfigureAwait(false);
@@ -70,7 +70,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     protected override InitProducerIdResponse Failure(InitProducerIdRequest body, Request request, KafkaError error) => Refused(error);
 
-    private async Task<InitProducerIdResponse> TakeOverAsync(InitProducerIdRequest body, short version)
+    private async Task<InitProducerIdResponse> InitTransactionalAsync(InitProducerIdRequest body, short version)
     {
         // Clients give up on this error.
         if (Services.Node.Metadata.Level < FeatureLevel.Compacting) return Refused(KafkaError.TransactionalIdAuthorizationFailed);

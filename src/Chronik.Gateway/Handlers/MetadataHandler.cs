@@ -41,7 +41,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
 
     protected override MetadataResponse Failure(MetadataRequest body, Request request, KafkaError error)
     {
-        MetadataResponse response = Shell(body, request);
+        MetadataResponse response = ResponseWithBrokers(body, request);
         response.ErrorCode = (short)error;
         foreach (MetadataRequest.MetadataRequestTopic topic in body.Topics ?? [])
             response.Topics.Add(Refused(topic.Name ?? "", new TopicId(topic.TopicId), error, request.Version));
@@ -66,13 +66,13 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     private async ValueTask<MetadataResponse> CreateAndAnswerAsync(MetadataRequest body, Request request, List<string> missing)
     {
         NewTopic[] topics = [.. missing.Select(name => new NewTopic { Name = name })];
-        return Answer(body, request, await new MissingTopics(Services).CreateAsync(request, topics).ConfigureAwait(false));
+        return Answer(body, request, await new AutoTopicCreation(Services).CreateAsync(request, topics).ConfigureAwait(false));
     }
 
     private MetadataResponse Answer(MetadataRequest body, Request request, IReadOnlyDictionary<string, ItemResult>? refused)
     {
         MetadataImage image = Services.Node.Metadata;
-        MetadataResponse response = Shell(body, request);
+        MetadataResponse response = ResponseWithBrokers(body, request);
         bool operations = body.IncludeTopicAuthorizedOperations;
         PartitionStates states = new(Services.Node, request.Connection.Brokers, request.Version >= FirstVersionWithListenerNotFound);
         if (body.Topics is null || (request.Version == 0 && body.Topics.Count == 0))
@@ -104,7 +104,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         return Refused(name, id, refused?.GetValueOrDefault(name)?.Error ?? error, request.Version);
     }
 
-    private MetadataResponse Shell(MetadataRequest body, Request request)
+    private MetadataResponse ResponseWithBrokers(MetadataRequest body, Request request)
     {
         MetadataResponse response = new()
         {

@@ -33,7 +33,11 @@ internal sealed class OffsetCommitHandler(GatewayServices services)
         List<OffsetCommitResponse.OffsetCommitResponseTopic> refused = new();
         List<OffsetCommitRequest.OffsetCommitRequestTopic> accepted = new(body.Topics.Count);
         foreach (OffsetCommitRequest.OffsetCommitRequestTopic topic in body.Topics)
-            if (Sort(topic, Find(topic, image, request.Version), request.Version, refused) is { } known) accepted.Add(known);
+        {
+            TopicImage? found = Find(topic, image, request.Version);
+            if (RemoveUnknownPartitions(topic, found, request.Version, refused) is { } known) accepted.Add(known);
+        }
+
         body.Topics = accepted;
         if (accepted.Count == 0 && refused.Count > 0) return new OffsetCommitResponse { Topics = refused };
         OffsetCommitResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
@@ -47,7 +51,7 @@ internal sealed class OffsetCommitHandler(GatewayServices services)
             : image.Topics.GetValueOrDefault(topic.Name);
 
     // Removes unknown partitions from the topic; returns null when none is left.
-    private static OffsetCommitRequest.OffsetCommitRequestTopic? Sort(
+    private static OffsetCommitRequest.OffsetCommitRequestTopic? RemoveUnknownPartitions(
         OffsetCommitRequest.OffsetCommitRequestTopic topic, TopicImage? image, short version,
         List<OffsetCommitResponse.OffsetCommitResponseTopic> refused)
     {

@@ -27,7 +27,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             body.Groups, AclOperation.Describe, group => AclResource.Group(group.GroupId),
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
         if (body.Groups.Exists(group => group.Topics is null)) access.Change(answer => HideTopics(answer, access));
-        for (int place = 0; place < body.Groups.Count; place++) AuthorizeTopics(body.Groups[place], place, access);
+        for (int index = 0; index < body.Groups.Count; index++) AuthorizeTopics(body.Groups[index], index, access);
     }
 
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest body, Request request)
@@ -88,7 +88,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
 
     // The group has the same place in the request and in the answer.
     private static void AuthorizeTopics(
-        OffsetFetchRequest.OffsetFetchRequestGroup group, int place, RequestAccess<OffsetFetchResponse> access)
+        OffsetFetchRequest.OffsetFetchRequestGroup group, int index, RequestAccess<OffsetFetchResponse> access)
     {
         if (group.Topics is null) return;
         bool hasIds = access.Version >= FirstVersionWithTopicIds;
@@ -97,7 +97,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             .ConvertAll(denied => Refused(denied.Item, denied.Error));
         access.Change(answer =>
         {
-            if (answer.Groups.ElementAtOrDefault(place) is { ErrorCode: (short)KafkaError.None } part) part.Topics.AddRange(refused);
+            if (answer.Groups.ElementAtOrDefault(index) is { ErrorCode: (short)KafkaError.None } part) part.Topics.AddRange(refused);
         });
     }
 

@@ -10,8 +10,8 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Gateway.Handlers;
 
 /// <summary>
-/// StreamsGroupHeartbeat: everything that a member of a streams group says and hears (KIP-1071). Creates the internal topics that the group
-/// misses, if the client may do that.
+/// StreamsGroupHeartbeat: a member joins or leaves a streams group, or stays in it and gets its tasks (KIP-1071). Creates the internal
+/// topics that the group misses, if the client may do that.
 /// </summary>
 internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
     : GroupHandler<StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse>(
@@ -31,7 +31,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
-        if ((body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf).Select(WhyForbidden).OfType<string>().FirstOrDefault() is { } reason)
+        if ((body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf).Select(RefusalOf).OfType<string>().FirstOrDefault() is { } reason)
             return new() { ErrorCode = (short)KafkaError.StreamsInvalidTopology, ErrorMessage = reason, Status = [] };
         StreamsGroupHeartbeatResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
         if (response.Status?.Find(one => one.StatusCode == MissingInternalTopics) is not { } status
@@ -53,7 +53,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
         part.SourceTopics.Concat(part.RepartitionSinkTopics)
             .Concat(part.RepartitionSourceTopics.Concat(part.StateChangelogTopics).Select(topic => topic.Name));
 
-    private static string? WhyForbidden(string topic) =>
+    private static string? RefusalOf(string topic) =>
         TopicNames.IsInternal(topic) ? $"A topology may not use the broker's topic {topic}." : TopicNames.Refusal(topic);
 
     /// <summary>Returns the reason when topics were not created.</summary>
@@ -71,7 +71,7 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
                 .Select(Read),
         ];
         if (missing.Length == 0) return null; // They exist, and the coordinator will soon know.
-        return (await new MissingTopics(Services).CreateAsync(request, missing).ConfigureAwait(false)).Values.FirstOrDefault()?.Message;
+        return (await new AutoTopicCreation(Services).CreateAsync(request, missing).ConfigureAwait(false)).Values.FirstOrDefault()?.Message;
     }
 
     private static NewTopic Read(StreamsGroupDescribeResponse.TopicInfo topic) => new()

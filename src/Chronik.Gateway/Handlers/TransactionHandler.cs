@@ -16,7 +16,7 @@ internal abstract class TransactionHandler<TRequest, TResponse>(GatewayServices 
 
     /// <summary>Returns NOT_COORDINATOR when the coordinator is not on this node.</summary>
     protected async ValueTask<TResponse> AskAsync(
-        string transactionalId, TRequest body, short version, CancellationToken withdrawn = default) =>
-        (TResponse)(await Services.Node.AskTransactionCoordinatorAsync(transactionalId, body, version, withdrawn).ConfigureAwait(false)
+        string transactionalId, TRequest body, short version, CancellationToken cancellation = default) =>
+        (TResponse)(await Services.Node.AskTransactionCoordinatorAsync(transactionalId, body, version, cancellation).ConfigureAwait(false)
             ?? TransactionResponses.Error(body, KafkaError.NotCoordinator));
 }

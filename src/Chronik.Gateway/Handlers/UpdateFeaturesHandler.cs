@@ -26,7 +26,7 @@ internal sealed class UpdateFeaturesHandler(GatewayServices services)
     protected override async ValueTask<UpdateFeaturesResponse> HandleAsync(UpdateFeaturesRequest body, Request request)
     {
         foreach (UpdateFeaturesRequest.FeatureUpdateKey update in body.FeatureUpdates)
-            if (WhyNot(update) is { } reason)
+            if (RefusalOf(update) is { } reason)
             {
                 string message = $"Invalid update version {update.MaxVersionLevel} for feature {update.Feature}. {reason}";
                 return Answer(body, request, KafkaError.InvalidUpdateVersion, message);
@@ -51,7 +51,7 @@ internal sealed class UpdateFeaturesHandler(GatewayServices services)
         Answer(body, request, error, TextOf(error));
 
     /// <summary>Finds errors that need no controller.</summary>
-    private string? WhyNot(UpdateFeaturesRequest.FeatureUpdateKey update)
+    private string? RefusalOf(UpdateFeaturesRequest.FeatureUpdateKey update)
     {
         if (update.UpgradeType is < Upgrade or > UnsafeDowngrade) return "The controller does not support the given upgrade type.";
         if (update.Feature is ApiVersionsHandler.TransactionVersion or ApiVersionsHandler.GroupVersion or ApiVersionsHandler.ShareVersion

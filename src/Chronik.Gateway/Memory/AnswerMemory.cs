@@ -1,6 +1,6 @@
 namespace Chronik.Gateway.Memory;
 
-/// <summary>Memory that a large decoded request or a large answer holds until <see cref="AnswerMemory.Give"/>.</summary>
+/// <summary>Memory that a large decoded request or a large answer holds until <see cref="AnswerMemory.Return"/>.</summary>
 internal sealed class AnswerLease(Action close, bool waitsForClient, long bytes, long since)
 {
     public long Bytes => bytes;
@@ -32,13 +32,13 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
     private readonly Lock _lock = new();
     private readonly LinkedList<AnswerLease> _held = new();
     private long _heldBytes;
-    private long _leavingBytes;
+    private long _evictedBytes;
 
     public long InUse
     {
         get
         {
-            lock (_lock) return _heldBytes + _leavingBytes;
+            lock (_lock) return _heldBytes + _evictedBytes;
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
     /// <param name="close">Closes the connection that holds the memory. Called on any thread.</param>
     public AnswerLease? TryTake(long bytes, bool waitsForClient, Action close)
     {
-        List<AnswerLease>? leaving = null;
+        List<AnswerLease>? evicted = null;
         AnswerLease? lease = null;
         lock (_lock)
         {
@@ -55,11 +55,11 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
             {
                 LinkedListNode<AnswerLease>? next = at.Next;
                 if (time.GetElapsedTime(at.Value.Since) < grace) break;
-                if (at.Value.WaitsForClient) MakeLeave(at.Value, ref leaving);
+                if (at.Value.WaitsForClient) Evict(at.Value, ref evicted);
                 at = next;
             }
 
-            if (_heldBytes + _leavingBytes + bytes <= limit)
+            if (_heldBytes + _evictedBytes + bytes <= limit)
             {
                 lease = new AnswerLease(close, waitsForClient, bytes, time.GetTimestamp());
                 lease.Node = _held.AddLast(lease);
@@ -67,12 +67,12 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
             }
         }
 
-        Close(leaving);
+        Close(evicted);
         return lease;
     }
 
     /// <summary>Call once for each lease.</summary>
-    public void Give(AnswerLease lease)
+    public void Return(AnswerLease lease)
     {
         lock (_lock)
         {
@@ -84,37 +84,37 @@ internal sealed class AnswerMemory(long limit, TimeSpan grace, TimeSpan timeout,
             }
             else
             {
-                _leavingBytes -= lease.Bytes;
+                _evictedBytes -= lease.Bytes;
             }
 
-            Model.Invariant.Require(_heldBytes >= 0 && _leavingBytes >= 0);
+            Model.Invariant.Require(_heldBytes >= 0 && _evictedBytes >= 0);
         }
     }
 
     /// <summary>While more than half is in use, closes the connections that have held memory for longer than the timeout.</summary>
     public void Sweep()
     {
-        List<AnswerLease>? leaving = null;
+        List<AnswerLease>? evicted = null;
         lock (_lock)
         {
             while (_heldBytes > limit / 2 && _held.First is { } oldest && time.GetElapsedTime(oldest.Value.Since) > timeout)
-                MakeLeave(oldest.Value, ref leaving);
+                Evict(oldest.Value, ref evicted);
         }
 
-        Close(leaving);
+        Close(evicted);
     }
 
-    private void MakeLeave(AnswerLease lease, ref List<AnswerLease>? leaving)
+    private void Evict(AnswerLease lease, ref List<AnswerLease>? evicted)
     {
         _held.Remove(lease.Node!);
         lease.Node = null;
         _heldBytes -= lease.Bytes;
-        _leavingBytes += lease.Bytes;
-        (leaving ??= []).Add(lease);
+        _evictedBytes += lease.Bytes;
+        (evicted ??= []).Add(lease);
     }
 
-    private static void Close(List<AnswerLease>? leaving)
+    private static void Close(List<AnswerLease>? evicted)
     {
-        foreach (AnswerLease lease in leaving ?? []) lease.Close();
+        foreach (AnswerLease lease in evicted ?? []) lease.Close();
     }
 }

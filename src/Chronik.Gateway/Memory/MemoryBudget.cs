@@ -60,25 +60,25 @@ internal sealed class MemoryBudget(long limit, long reserve)
         lock (_lock)
         {
             node = _waiters.AddLast(new Waiter(bytes, whole));
-            WakeThoseWhoFit();
+            GrantWaitersThatFit();
         }
 
         using CancellationTokenRegistration registration = cancellation.Register(() => Abandon(node, cancellation));
         return await node.Value.Granted.Task.ConfigureAwait(false);
     }
 
-    public void Give(MemoryLease lease)
+    public void Return(MemoryLease lease)
     {
         lock (_lock)
         {
             if (lease.IsReserve) _reserveInUse -= lease.Bytes;
             else _inUse -= lease.Bytes;
             Model.Invariant.Require(_inUse >= 0 && _reserveInUse >= 0);
-            WakeThoseWhoFit();
+            GrantWaitersThatFit();
         }
     }
 
-    private void WakeThoseWhoFit()
+    private void GrantWaitersThatFit()
     {
         while (_waiters.First is { } first)
         {
@@ -111,7 +111,7 @@ internal sealed class MemoryBudget(long limit, long reserve)
             // A waiter that has left the list was granted its memory.
             if (node.List is null) return;
             _waiters.Remove(node);
-            WakeThoseWhoFit();
+            GrantWaitersThatFit();
         }
 
         node.Value.Granted.TrySetCanceled(cancellation);

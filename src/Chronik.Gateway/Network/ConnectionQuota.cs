@@ -11,7 +11,7 @@ namespace Chronik.Gateway.Network;
 /// </summary>
 internal sealed class ConnectionQuota(KafkaConnection connection)
 {
-    private readonly QuotaKeeper _keeper = connection.Services.Quotas;
+    private readonly QuotaManager _quotas = connection.Services.Quotas;
     private readonly TimeProvider _time = connection.Services.Time;
     private long _workingSince; // 0 while the thread does not work for this connection, or is not measured.
     private TimeSpan _work;
@@ -21,7 +21,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     /// <summary>The thread begins to work for the connection.</summary>
     public void Begin()
     {
-        if (_keeper.IsUsed) _workingSince = _time.GetTimestamp();
+        if (_quotas.IsUsed) _workingSince = _time.GetTimestamp();
     }
 
     /// <summary>The thread ends its work for the connection.</summary>
@@ -36,8 +36,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     /// <returns>False when the client has to pause, and gets an answer without records.</returns>
     public bool MaySend(Request request, long bytes)
     {
-        if (!_keeper.IsUsed || IsExempt(request)) return true;
-        (long pause, bool isSent) = _keeper.CountFetch(User, request.ClientId, bytes);
+        if (!_quotas.IsUsed || IsExempt(request)) return true;
+        (long pause, bool isSent) = _quotas.CountFetch(User, request.ClientId, bytes);
         request.PauseMs = pause;
         return isSent;
     }
@@ -45,7 +45,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     /// <summary>Counts an answered request, writes the longest of its pauses into the answer, and pauses the connection.</summary>
     public void Charge(Request request)
     {
-        if (!_keeper.IsUsed) return;
+        if (!_quotas.IsUsed) return;
         if (_workingSince != 0)
         {
             End();
@@ -63,7 +63,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
 
     /// <summary>Lowers the number of bytes that a fetch may get to what its quota allows.</summary>
     public int LimitFetch(Request request, int maxBytes) =>
-        !_keeper.IsUsed || IsExempt(request) ? maxBytes : _keeper.LimitFetch(User, request.ClientId, maxBytes);
+        !_quotas.IsUsed || IsExempt(request) ? maxBytes : _quotas.LimitFetch(User, request.ClientId, maxBytes);
 
     /// <summary>
     /// Counts partitions that a client wants to create or delete. The client has to pause if the quota is exceeded. Any thread.
@@ -76,14 +76,14 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     public (IReadOnlyList<T> Allowed, IReadOnlyList<T> Refused) CountChanges<T>(
         Request request, IReadOnlyList<T> topics, Func<T, int> partitionsOf, short strictSince)
     {
-        if (!_keeper.IsUsed || IsExempt(request)) return (topics, []);
+        if (!_quotas.IsUsed || IsExempt(request)) return (topics, []);
         bool isStrict = request.Version >= strictSince;
         List<T> allowed = [];
         List<T> refused = [];
         foreach (T topic in topics)
         {
             int partitions = partitionsOf(topic);
-            long pause = partitions <= 0 ? 0 : _keeper.CountMutations(User, request.ClientId, partitions, isStrict);
+            long pause = partitions <= 0 ? 0 : _quotas.CountMutations(User, request.ClientId, partitions, isStrict);
             request.PauseMs = Math.Max(request.PauseMs, pause);
             (isStrict && pause > 0 ? refused : allowed).Add(topic);
         }
@@ -92,7 +92,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     }
 
     private long Count(Request request, string key, double amount) =>
-        IsExempt(request) ? 0 : _keeper.Count(key, User, request.ClientId, amount);
+        IsExempt(request) ? 0 : _quotas.Count(key, User, request.ClientId, amount);
 
     /// <summary>
     /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only

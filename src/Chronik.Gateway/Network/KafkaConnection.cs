@@ -135,7 +135,7 @@ internal sealed class KafkaConnection
     /// Partitions that the latest fetch left out because their leaders did not confirm in time how far they may be read; null for none. The
     /// next fetch waits for them. For the connection actor's thread.
     /// </summary>
-    public HashSet<FetchKey>? LeftUnsettled { get; set; }
+    public HashSet<FetchKey>? LeftUnconfirmed { get; set; }
 
     public EndPoint? Remote => _context.RemoteEndPoint;
 
@@ -374,7 +374,7 @@ internal sealed class KafkaConnection
         {
             smaller.Span[.._received].CopyTo(larger.Span);
             smaller.Release();
-            memory.Give(_lease);
+            memory.Return(_lease);
         }
 
         _body = larger;
@@ -405,6 +405,6 @@ internal sealed class KafkaConnection
         if (_body is not { } body) return;
         _body = null;
         body.Release();
-        Services.RequestMemory.Give(_lease);
+        Services.RequestMemory.Return(_lease);
     }
 }

@@ -33,14 +33,14 @@ internal sealed class Request : IDeadLetterSuppression
     private KafkaWriter? _writer;
     private IResponseSource? _source;
     private int _state;
-    private bool _isTold;
-    private RequestMemory _memory;
+    private bool _isNotified;
+    private AnswerLeases _memory;
 
     /// <summary>Takes over the reader's reference to the frame.</summary>
     public Request(KafkaConnection connection, PooledBuffer frame, MemoryLease lease, int size)
     {
         _lease = lease;
-        _memory = new RequestMemory(connection);
+        _memory = new AnswerLeases(connection);
         Connection = connection;
         _frame = frame;
         Size = size;
@@ -101,7 +101,7 @@ internal sealed class Request : IDeadLetterSuppression
 
     /// <summary>Reads the header and the body. Ignores bytes after the last field, as Kafka does: some clients send them.</summary>
     /// <exception cref="ProtocolException">The bytes are not a valid request.</exception>
-    /// <exception cref="NoRoomException">The request is large, and the memory for large ones is full.</exception>
+    /// <exception cref="AnswerMemoryFullException">The request is large, and the memory for large ones is full.</exception>
     public TRequest Decode<TRequest>()
         where TRequest : IMessage<TRequest>
     {
@@ -140,7 +140,7 @@ internal sealed class Request : IDeadLetterSuppression
     }
 
     /// <summary>Asks the response source, if there is one, for the response.</summary>
-    public void Conclude()
+    public void BuildResponse()
     {
         if (_source is not { } source) return;
         _source = null;
@@ -170,18 +170,18 @@ internal sealed class Request : IDeadLetterSuppression
     {
         if (Interlocked.Exchange(ref _frame, null) is not { } frame) return;
         frame.Release();
-        Connection.Services.RequestMemory.Give(_lease);
+        Connection.Services.RequestMemory.Return(_lease);
     }
 
     /// <summary>
     /// Takes the request's memory over, so that the request can be answered while other threads still use its frame.
     /// On the connection's thread.
     /// </summary>
-    public RequestRemains Detach() =>
+    public DetachedMemory Detach() =>
         new(Connection.Services, Interlocked.Exchange(ref _frame, null), _lease, _memory.DetachDecoded());
 
     /// <summary>Encodes the response into <see cref="Parts"/>.</summary>
-    /// <exception cref="NoRoomException">The response is large, and the memory for large ones is full.</exception>
+    /// <exception cref="AnswerMemoryFullException">The response is large, and the memory for large ones is full.</exception>
     public void Encode()
     {
         ApiInfo api = ApiCatalog.Get(Api);
@@ -203,7 +203,7 @@ internal sealed class Request : IDeadLetterSuppression
     }
 
     /// <summary>Counts the memory of another node's answer until this request's response was sent. On the connection's thread.</summary>
-    /// <exception cref="NoRoomException">The answer is large, and the memory for large ones is full.</exception>
+    /// <exception cref="AnswerMemoryFullException">The answer is large, and the memory for large ones is full.</exception>
     public void CountAnswer(int bytes) => _memory.TakeAnswer(bytes);
 
     /// <summary>Call when the response was sent, or never will be.</summary>
@@ -214,21 +214,21 @@ internal sealed class Request : IDeadLetterSuppression
         _writer = null;
         Parts.Clear();
         Connection.Gate.Leave(Size);
-        GiveBackAnswerMemory();
+        ReturnAnswerMemory();
     }
 
     /// <summary>
     /// Gives the memory back also while the response is still being made: no client will read it. Idempotent; for
     /// the connection actor only.
     /// </summary>
-    public void GiveBackAnswerMemory() => _memory.GiveBack();
+    public void ReturnAnswerMemory() => _memory.ReturnMemory();
 
     /// <summary>Call before the answer is sent, from any thread.</summary>
     public void LogFatal(FatalAnswer answer) =>
         Connection.Services.FatalAnswers.Note(answer, Api, Version, ClientId, Connection.ClientHost);
 
     /// <summary>Adds the answered request to the metrics.</summary>
-    public void Measure()
+    public void RecordMetrics()
     {
         int bytes = 0;
         foreach (ResponsePart part in CollectionsMarshal.AsSpan(Parts)) bytes += part.Length;
@@ -236,10 +236,10 @@ internal sealed class Request : IDeadLetterSuppression
     }
 
     /// <summary>Calls <see cref="GatewayServices.Answered"/> once. Returns false when the response must not be sent.</summary>
-    public bool Tell()
+    public bool NotifyAnswered()
     {
-        if (_isTold || Connection.Services.Answered is not { } answered) return true;
-        _isTold = true;
+        if (_isNotified || Connection.Services.Answered is not { } answered) return true;
+        _isNotified = true;
         if (answered(new AnsweredRequest(Api, Version, ClientId, Response, CloseReason))) return true;
         CloseReason ??= "its answer is withheld";
         return false;

@@ -34,7 +34,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private PooledBuffer? _refill;
     private int _part;
     private int _partSent;
-    private Carried? _carried;
+    private SendExtent? _extent;
     private volatile bool _sending;
 
     public SocketResponseSender(Socket socket, BufferPool buffers, Action progress)
@@ -116,7 +116,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
             parts = 0;
         }
 
-        _carried = new Carried(responses, parts);
+        _extent = new SendExtent(responses, parts);
         if (_gathered.Count == 1)
         {
             _args.BufferList = null;
@@ -209,7 +209,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
         _partSent += count;
         bool whole = _partSent == part.FileLength;
         if (whole) _partSent = 0;
-        _carried = new Carried(0, whole ? _part + 1 : _part);
+        _extent = new SendExtent(0, whole ? _part + 1 : _part);
         _args.BufferList = null;
         _args.SetBuffer(_refill.Array, 0, count);
         return Send();
@@ -235,11 +235,11 @@ internal sealed partial class SocketResponseSender : ResponseSender
     // Call after a send has completed.
     private void FinishAsyncSend(List<Request> sent)
     {
-        if (_carried is not { } carried) return;
-        _carried = null;
+        if (_extent is not { } extent) return;
+        _extent = null;
         if (_args.SocketError != SocketError.Success) throw new IOException($"the client is gone: {_args.SocketError}");
-        for (int i = 0; i < carried.Responses; i++) sent.Add(_queue.Dequeue());
-        _part = carried.Part;
+        for (int i = 0; i < extent.Responses; i++) sent.Add(_queue.Dequeue());
+        _part = extent.Part;
         if (_queue.Count == 0 && _refill is { } refill)
         {
             refill.Release();
@@ -270,7 +270,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
 
     /// <param name="Responses">How many queued responses the send completes.</param>
     /// <param name="Part">The first part of the next response that is not in this send.</param>
-    private readonly record struct Carried(int Responses, int Part);
+    private readonly record struct SendExtent(int Responses, int Part);
 
     [LibraryImport("libc", SetLastError = true)]
     private static partial nint sendfile(int socket, int file, ref long position, nuint count);

@@ -13,9 +13,9 @@ namespace Chronik.Gateway.Produce;
 /// this node returns its answer.
 /// </summary>
 /// <param name="slots">The answers, in the order of the request.</param>
-/// <param name="arrived">Called once for each leader, after its answer or its loss. Any thread.</param>
+/// <param name="completed">Called once for each leader, after its answer or its loss. Any thread.</param>
 internal sealed class ForwardedProduce(
-    GatewayServices services, ProduceRequest body, Request request, List<ProduceSlot> slots, Action arrived)
+    GatewayServices services, ProduceRequest body, Request request, List<ProduceSlot> slots, Action completed)
 {
     private readonly Dictionary<ForwardLink, Forwarded> _byLeader = [];
     private long _taken; // Bytes taken from GatewayServices.Forwarding.
@@ -26,21 +26,22 @@ internal sealed class ForwardedProduce(
     /// <summary>The link to the partition's leader; null when the batch must be appended or refused here.</summary>
     public static ForwardLink? FindRoute(
         GatewayServices services, Request request, ProduceRequest.TopicProduceData topic, int index, Partition? partition,
-        out PartitionId group)
+        out PartitionId partitionId)
     {
-        group = default;
+        partitionId = default;
         Forwarder forwarder = request.Connection.Forwarder;
         bool isLedHere = partition is { View.IsLeader: true };
         if (isLedHere && !forwarder.HasRoutes) return null;
         TopicId id = request.Version >= ProduceOperation.FirstVersionWithTopicIds ? new TopicId(topic.TopicId)
             : services.Node.Metadata.Topics.TryGetValue(topic.Name, out Metadata.TopicImage? image) ? image.Id : default;
-        group = new PartitionId(id, index);
-        return services.Node.Locate(id, index) is { } location ? forwarder.RouteOf(group, isLedHere, location.Leader) : null;
+        partitionId = new PartitionId(id, index);
+        return services.Node.Locate(id, index) is { } location ? forwarder.RouteOf(partitionId, isLedHere, location.Leader) : null;
     }
 
     /// <summary>Adds a batch to the request for its leader.</summary>
     public void Add(
-        int slot, PartitionId group, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data, ForwardLink link)
+        int slot, PartitionId partitionId, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data,
+        ForwardLink link)
     {
         if (!HasMemory())
         {
@@ -61,7 +62,7 @@ internal sealed class ForwardedProduce(
             _byLeader.Add(link, forwarded);
         }
 
-        forwarded.Add(slot, group, topic, data);
+        forwarded.Add(slot, partitionId, topic, data);
     }
 
     public void Send()
@@ -69,7 +70,7 @@ internal sealed class ForwardedProduce(
         foreach ((ForwardLink link, Forwarded forwarded) in _byLeader)
         {
             services.Metrics.Forwarded(ApiKey.Produce);
-            foreach ((_, PartitionId group) in forwarded.Slots) request.Connection.Forwarder.Sent(group, link);
+            foreach ((_, PartitionId partitionId) in forwarded.Slots) request.Connection.Forwarder.Sent(partitionId, link);
             bool expectsAnswer = body.Acks != (short)RequiredAcks.None;
             TimeSpan maxWait = services.Limits.AdminTimeoutFor(body.TimeoutMs);
             link.Send(
@@ -78,9 +79,9 @@ internal sealed class ForwardedProduce(
     }
 
     /// <summary>Call when the request has ended.</summary>
-    public void GiveBack()
+    public void ReturnMemory()
     {
-        if (_taken > 0) services.Forwarding.Give(_taken);
+        if (_taken > 0) services.Forwarding.Return(_taken);
     }
 
     private bool HasMemory()
@@ -98,14 +99,14 @@ internal sealed class ForwardedProduce(
             ? [.. response.Responses.SelectMany(topic => topic.PartitionResponses)] : [];
         for (int i = 0; i < forwarded.Slots.Count; i++)
         {
-            (int slot, PartitionId group) = forwarded.Slots[i];
+            (int slot, PartitionId partitionId) = forwarded.Slots[i];
             if (answer == ForwardedCall.NoAnswer) slots[slot].Accept();
             else if (all.Count != forwarded.Slots.Count) slots[slot].Refuse(KafkaError.NotLeaderOrFollower, "the leader was lost");
-            else slots[slot].Repeat(all[i]);
-            request.Connection.Forwarder.Answered(group);
+            else slots[slot].CopyFrom(all[i]);
+            request.Connection.Forwarder.Answered(partitionId);
         }
 
-        arrived();
+        completed();
     }
 
     /// <summary>The request to one leader.</summary>
@@ -114,15 +115,15 @@ internal sealed class ForwardedProduce(
         public ProduceRequest Request => request;
 
         /// <summary>In the order of the request.</summary>
-        public List<(int Slot, PartitionId Group)> Slots { get; } = [];
+        public List<(int Slot, PartitionId PartitionId)> Slots { get; } = [];
 
-        public void Add(int slot, PartitionId group, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
+        public void Add(int slot, PartitionId partitionId, ProduceRequest.TopicProduceData topic, ProduceRequest.PartitionProduceData data)
         {
             List<ProduceRequest.TopicProduceData> topics = request.TopicData;
             if (topics.Count == 0 || topics[^1].Name != topic.Name || topics[^1].TopicId != topic.TopicId)
                 topics.Add(new() { Name = topic.Name, TopicId = topic.TopicId });
             topics[^1].PartitionData.Add(data);
-            Slots.Add((slot, group));
+            Slots.Add((slot, partitionId));
         }
     }
 }

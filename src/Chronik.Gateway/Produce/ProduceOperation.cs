@@ -38,8 +38,8 @@ internal sealed class ProduceOperation(
     private ForwardedProduce? _toForward; // For batches of other leaders.
     private int _pending = 1;
     private int _answered;
-    private bool _isGone; // The client disconnected before Start.
-    private RequestRemains? _remains; // Set when the request timed out.
+    private bool _isClientGone; // The client disconnected before Start.
+    private DetachedMemory? _detached; // Set when the request timed out.
 
     // Only acks=all has a deadline, so other requests save reading the clock.
     public long DueAt { get; } = body.Acks == (short)RequiredAcks.All ? DueAfter(services.Time, body.TimeoutMs) : long.MaxValue;
@@ -62,17 +62,17 @@ internal sealed class ProduceOperation(
     /// <summary>The client disconnected before <see cref="Start"/>.</summary>
     public void Dispose()
     {
-        _isGone = true;
-        Arrived();
+        _isClientGone = true;
+        CompletePending();
     }
 
     public void Start()
     {
         request.Operation = null;
-        if (_isGone) return;
+        if (_isClientGone) return;
         if (Volatile.Read(ref _answered) != 0)
         {
-            Arrived(); // The request timed out before its turn: append nothing.
+            CompletePending(); // The request timed out before its turn: append nothing.
             return;
         }
 
@@ -98,7 +98,7 @@ internal sealed class ProduceOperation(
         if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
 
         // For the initial 1 of _pending, which keeps the request open until all batches were passed on.
-        Arrived();
+        CompletePending();
     }
 
     void IConnectionWork.Run() => Start();
@@ -106,16 +106,16 @@ internal sealed class ProduceOperation(
     public void Appended(int slot, in AppendResult result)
     {
         _slots[slot].Answer(result with { Error = TransactionConfirmation.ForClient(result.Error, request.Version) });
-        Arrived();
+        CompletePending();
     }
 
     public void Expire()
     {
         request.Operation = null;
-        RequestRemains remains = request.Detach();
-        _remains = remains;
+        DetachedMemory detached = request.Detach();
+        _detached = detached;
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
-        else remains.GiveBack(); // The last partition has answered just now.
+        else detached.ReturnMemory(); // The last partition has answered just now.
     }
 
     public (IResponseMessage? Response, string? CloseReason) MakeResponse()
@@ -177,10 +177,10 @@ internal sealed class ProduceOperation(
             ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
             : services.Node.FindHere(topic.Name, data.Index);
         bool mayForward = services.Settings.Forward && !_isForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
-        if (mayForward && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId group) is { } link)
+        if (mayForward && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId partitionId) is { } link)
         {
-            _toForward ??= new ForwardedProduce(services, body, request, _slots, Arrived);
-            _toForward.Add(slot, group, topic, data, link);
+            _toForward ??= new ForwardedProduce(services, body, request, _slots, CompletePending);
+            _toForward.Add(slot, partitionId, topic, data, link);
             return;
         }
 
@@ -236,12 +236,12 @@ internal sealed class ProduceOperation(
         return _transaction?.Check(slot) ?? default;
     }
 
-    private void Arrived()
+    private void CompletePending()
     {
         if (Interlocked.Decrement(ref _pending) > 0) return;
-        _toForward?.GiveBack();
+        _toForward?.ReturnMemory();
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
-        else _remains!.GiveBack();
+        else _detached!.ReturnMemory();
     }
 
     private ProduceResponse.PartitionProduceResponse Describe(
@@ -278,7 +278,7 @@ internal sealed class ProduceOperation(
         {
             answer = answer with
             {
-                Asked = $"producer {producer.Id}, epoch {producer.Epoch}, sequence {producer.Sequence}, {answer.Asked}",
+                RequestSummary = $"producer {producer.Id}, epoch {producer.Epoch}, sequence {producer.Sequence}, {answer.RequestSummary}",
                 TransactionalId = body.TransactionalId,
                 Batch = (partition, producer.Id),
             };

@@ -35,12 +35,12 @@ internal sealed class ProduceSlot
         Answer(new AppendResult(KafkaError.None, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, null));
 
     /// <summary>Copies the leader's answer.</summary>
-    public void Repeat(ProduceResponse.PartitionProduceResponse said)
+    public void CopyFrom(ProduceResponse.PartitionProduceResponse response)
     {
-        BadRecords = [.. said.RecordErrors.Select(bad => bad.BatchIndex)];
+        BadRecords = [.. response.RecordErrors.Select(bad => bad.BatchIndex)];
         Answer(new AppendResult(
-            (KafkaError)said.ErrorCode, new KafkaOffset(said.BaseOffset), said.LogAppendTimeMs, new KafkaOffset(said.LogStartOffset),
-            said.ErrorMessage));
+            (KafkaError)response.ErrorCode, new KafkaOffset(response.BaseOffset), response.LogAppendTimeMs,
+            new KafkaOffset(response.LogStartOffset), response.ErrorMessage));
     }
 
     public void Refuse(KafkaError error, string? message, params IReadOnlyList<int> badRecords)

@@ -41,8 +41,8 @@ internal static class ProducedBatch
         RecordBatchRules rules = new(
             config.MaxMessageBytes,
             AllowZstd: version >= FirstVersionWithZstd,
-            EarliestTimestamp: keepsTimestamps ? Bound(now, -config.TimestampBeforeMaxMs) : long.MinValue,
-            LatestTimestamp: keepsTimestamps ? Bound(now, config.TimestampAfterMaxMs) : long.MaxValue);
+            EarliestTimestamp: keepsTimestamps ? AddSaturating(now, -config.TimestampBeforeMaxMs) : long.MinValue,
+            LatestTimestamp: keepsTimestamps ? AddSaturating(now, config.TimestampAfterMaxMs) : long.MaxValue);
         KafkaError error = RecordBatchValidator.Validate(batch.Span, rules, out RecordBatchInfo info, out string? message);
         if (error != KafkaError.None)
         {
@@ -71,7 +71,7 @@ internal static class ProducedBatch
         return found;
     }
 
-    private static long Bound(long now, long distance) =>
+    private static long AddSaturating(long now, long distance) =>
         distance < 0
             ? (now < long.MinValue - distance ? long.MinValue : now + distance)
             : (now > long.MaxValue - distance ? long.MaxValue : now + distance);

@@ -35,12 +35,12 @@ public sealed class GatewayServices
         FatalAnswers = new FatalAnswerLog(node, log, time);
         Access = new AccessControl(settings.Access, node, Audit);
         RequestMemory = new MemoryBudget(settings.Limits.EffectiveRequestMemory, BufferPool.BlockBytes(settings.Limits.MaxRequestBytes));
-        Forwarding = new ForwardingShare((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
+        Forwarding = new ForwardingBudget((RequestMemory.Limit - BufferPool.BlockBytes(settings.Limits.MaxRequestBytes)) / 2);
         AnswerMemory = new AnswerMemory(
             settings.Limits.MaxAnswerMemory, settings.Limits.AnswerMemoryGrace, settings.Limits.RequestMemoryPatience, time);
         Sessions = new FetchSessions(settings.Limits, time);
         ShareSessions = new ShareSessions(settings.Limits);
-        Quotas = new QuotaKeeper(node, time);
+        Quotas = new QuotaManager(node, time);
         metrics.Clients = Quotas;
     }
 
@@ -94,7 +94,7 @@ public sealed class GatewayServices
     internal MemoryBudget RequestMemory { get; }
 
     /// <summary>The share of <see cref="RequestMemory"/> for forwarded requests.</summary>
-    internal ForwardingShare Forwarding { get; }
+    internal ForwardingBudget Forwarding { get; }
 
     /// <summary>For large decoded requests and large answers.</summary>
     internal AnswerMemory AnswerMemory { get; }
@@ -105,7 +105,7 @@ public sealed class GatewayServices
     internal ShareSessions ShareSessions { get; }
 
     /// <summary>Counts what clients use of their quotas.</summary>
-    internal QuotaKeeper Quotas { get; }
+    internal QuotaManager Quotas { get; }
 
     internal long NextConnectionId() => Interlocked.Increment(ref _lastConnectionId);
 

@@ -24,10 +24,10 @@ internal sealed class FetchItem(FetchKey key)
     public int LastFetchedEpoch { get; set; } = -1;
 
     /// <summary>The high watermark that the session last sent to the client.</summary>
-    public KafkaOffset ToldHighWatermark { get; set; } = KafkaOffset.Unknown;
+    public KafkaOffset SentHighWatermark { get; set; } = KafkaOffset.Unknown;
 
     /// <summary>The log start offset that the session last sent to the client.</summary>
-    public KafkaOffset ToldLogStart { get; set; } = KafkaOffset.Unknown;
+    public KafkaOffset SentLogStart { get; set; } = KafkaOffset.Unknown;
 }
 
 /// <summary>A fetch session (KIP-227): the node remembers what a client fetches, so the client sends only changes.</summary>

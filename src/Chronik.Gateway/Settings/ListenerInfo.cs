@@ -26,7 +26,7 @@ public sealed record ListenerInfo(string Name, ListenerProtocol Protocol)
     /// <summary>The name of a listener that was given none.</summary>
     public const string PlaintextName = "PLAINTEXT";
 
-    /// <summary>What a connection has come through that does not say.</summary>
+    /// <summary>The listener of a connection without this feature.</summary>
     public static readonly ListenerInfo Plaintext = new(PlaintextName, ListenerProtocol.Plaintext);
 
     /// <summary>

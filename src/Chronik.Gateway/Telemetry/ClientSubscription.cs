@@ -10,14 +10,14 @@ namespace Chronik.Gateway.Telemetry;
 /// <param name="Metrics">The beginnings of names; * alone for all; empty for none.</param>
 internal sealed record ClientSubscription(int Id, int IntervalMs, IReadOnlyList<string> Metrics)
 {
-    private const int UsualIntervalMs = 300_000;
+    private const int DefaultIntervalMs = 300_000;
     private const string All = "*";
 
     /// <param name="subscriptions">All of the cluster.</param>
     /// <param name="properties">The client's values of the properties in <see cref="ClientMatch"/>.</param>
     public static ClientSubscription Of(IEnumerable<MetricsSubscription> subscriptions, IReadOnlyDictionary<string, string> properties)
     {
-        int interval = UsualIntervalMs;
+        int interval = DefaultIntervalMs;
         SortedSet<string> metrics = new(StringComparer.Ordinal);
         foreach (MetricsSubscription subscription in subscriptions)
         {

@@ -50,7 +50,7 @@ internal sealed class MetricsCollector
         if (Interlocked.Increment(ref _waiting) > GatewayLimits.ClientMetricsWaiting)
         {
             Interlocked.Decrement(ref _waiting);
-            Complain($"{GatewayLimits.ClientMetricsWaiting} reports of clients wait for it already");
+            LogFailure($"{GatewayLimits.ClientMetricsWaiting} reports of clients wait for it already");
             return false;
         }
 
@@ -124,11 +124,11 @@ internal sealed class MetricsCollector
                 problem += $", and wants a pause of {pause.TotalSeconds:0} s";
             }
 
-            if (problem is not null) Complain(problem);
+            if (problem is not null) LogFailure(problem);
         }
         catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or IOException)
         {
-            Complain(failure is OperationCanceledException ? $"no answer within {_settings.Timeout.TotalSeconds} s" : ReasonOf(failure));
+            LogFailure(failure is OperationCanceledException ? $"no answer within {_settings.Timeout.TotalSeconds} s" : ReasonOf(failure));
         }
         finally
         {
@@ -140,7 +140,7 @@ internal sealed class MetricsCollector
     /// <summary>A failed TLS handshake only says "see inner exception".</summary>
     private static string ReasonOf(Exception failure) => failure.GetBaseException().Message;
 
-    private void Complain(string reason)
+    private void LogFailure(string reason)
     {
         long now = _time.GetTimestamp();
         long before = Interlocked.Read(ref _loggedAt);

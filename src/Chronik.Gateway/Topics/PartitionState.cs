@@ -13,8 +13,8 @@ internal readonly record struct PartitionState(
 
 /// <summary>Partitions as one client should see them.</summary>
 /// <param name="brokers">The client's view. While a cluster gets a new listener, some brokers lack it.</param>
-/// <param name="tellsOfListeners">Whether the client knows LISTENER_NOT_FOUND; otherwise it is told LEADER_NOT_AVAILABLE.</param>
-internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers, bool tellsOfListeners)
+/// <param name="knowsListenerNotFound">Whether the client knows LISTENER_NOT_FOUND; otherwise it is told LEADER_NOT_AVAILABLE.</param>
+internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers, bool knowsListenerNotFound)
 {
     private readonly HashSet<NodeId>? _without = brokers.WithoutListener();
 
@@ -28,7 +28,7 @@ internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers,
         bool isLed = location.Leader.IsSome && brokers.IsAvailable(location.Leader);
         bool isReached = isLed && _without?.Contains(location.Leader) != true;
         KafkaError error = isReached ? KafkaError.None
-            : isLed && tellsOfListeners ? KafkaError.ListenerNotFound
+            : isLed && knowsListenerNotFound ? KafkaError.ListenerNotFound
             : KafkaError.LeaderNotAvailable;
         PartitionState state = new(
             error, isReached ? location.Leader : NodeId.None, location.Epoch, Values(location.Replicas), Values(location.Isr),

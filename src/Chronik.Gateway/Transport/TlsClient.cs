@@ -10,7 +10,7 @@ namespace Chronik.Gateway.Tls;
 /// <param name="settings">Those of the listener on which brokers forward requests.</param>
 public sealed class TlsClient(CertificateStore certificates, TlsSettings settings)
 {
-    /// <summary>Shakes hands on a connection that was opened.</summary>
+    /// <summary>Performs the TLS handshake on an open connection.</summary>
     /// <param name="socket">The connection.</param>
     /// <param name="host">The name that the other end's certificate must have.</param>
     /// <param name="cancellation">Ends the handshake.</param>

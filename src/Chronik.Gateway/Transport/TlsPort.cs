@@ -40,7 +40,7 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
         IDuplexPipe plain = connection.Transport;
         DuplexStream stream = new(plain.Input.AsStream(leaveOpen: true), plain.Output.AsStream(leaveOpen: true));
         await using SslStream tls = new(stream);
-        if (!await ShakeHandsAsync(connection, tls).ConfigureAwait(false)) return;
+        if (!await HandshakeAsync(connection, tls).ConfigureAwait(false)) return;
         connection.Features.Set<ITlsConnectionFeature>(new TlsSession(tls.RemoteCertificate as X509Certificate2));
         Pipes secured = new(PipeReader.Create(tls, Reading), PipeWriter.Create(tls, Writing));
         connection.Transport = secured;
@@ -55,7 +55,7 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
         }
     }
 
-    private async Task<bool> ShakeHandsAsync(ConnectionContext connection, SslStream tls)
+    private async Task<bool> HandshakeAsync(ConnectionContext connection, SslStream tls)
     {
         string? refusal = null;
         using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
@@ -74,7 +74,7 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
         }
         catch (AuthenticationException e)
         {
-            Report(connection, refusal ?? WhyFailed(e));
+            Report(connection, refusal ?? FailureReason(e));
         }
         catch (OperationCanceledException) when (!connection.ConnectionClosed.IsCancellationRequested)
         {
@@ -101,7 +101,7 @@ public sealed class TlsPort(CertificateStore certificates, TlsSettings settings,
     }
 
     /// <summary>On Linux, OpenSSL's reason is in the innermost exception: error:0A000418:SSL routines::tlsv1 alert unknown ca.</summary>
-    private static string WhyFailed(AuthenticationException failure)
+    private static string FailureReason(AuthenticationException failure)
     {
         string reason = failure.GetBaseException().Message.ReplaceLineEndings(" ");
         reason = reason[(reason.LastIndexOf("::", StringComparison.Ordinal) + 1)..].TrimStart(':');

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Chronik.Gateway.Tls;
 
-/// <summary>What a connection knows of its TLS. Hangs on the connection as a feature.</summary>
+/// <summary>A connection's TLS state. It is a feature of the connection.</summary>
 /// <param name="client">The client's certificate, which was checked; null if it has none.</param>
 public sealed class TlsSession(X509Certificate2? client) : ITlsConnectionFeature
 {

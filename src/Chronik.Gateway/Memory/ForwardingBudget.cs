@@ -6,7 +6,7 @@ namespace Chronik.Gateway.Memory;
 /// Thread-safe; never blocks.
 /// </summary>
 /// <param name="limit">In bytes. A single request may hold more.</param>
-internal sealed class ForwardingShare(long limit)
+internal sealed class ForwardingBudget(long limit)
 {
     private readonly Lock _lock = new();
     private long _inUse;
@@ -22,7 +22,7 @@ internal sealed class ForwardingShare(long limit)
         }
     }
 
-    public void Give(long bytes)
+    public void Return(long bytes)
     {
         lock (_lock) _inUse -= bytes;
     }

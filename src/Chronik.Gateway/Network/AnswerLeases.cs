@@ -4,23 +4,23 @@ using Chronik.Model;
 namespace Chronik.Gateway.Network;
 
 /// <summary>
-/// The memory of a request that timed out while partitions still use its batches. Call <see cref="GiveBack"/> once, from any thread.
+/// The memory of a request that timed out while partitions still use its batches. Call <see cref="ReturnMemory"/> once, from any thread.
 /// </summary>
-internal sealed class RequestRemains(GatewayServices services, PooledBuffer? frame, MemoryLease lease, AnswerLease? decoded)
+internal sealed class DetachedMemory(GatewayServices services, PooledBuffer? frame, MemoryLease lease, AnswerLease? decoded)
 {
-    public void GiveBack()
+    public void ReturnMemory()
     {
-        if (decoded is not null) services.AnswerMemory.Give(decoded);
+        if (decoded is not null) services.AnswerMemory.Return(decoded);
         if (frame is null) return;
         frame.Release();
-        services.RequestMemory.Give(lease);
+        services.RequestMemory.Return(lease);
     }
 }
 
 /// <summary>A large request or answer finds no room. Its connection is closed.</summary>
-internal sealed class NoRoomException : Exception
+internal sealed class AnswerMemoryFullException : Exception
 {
-    public NoRoomException()
+    public AnswerMemoryFullException()
         : base("the memory for large requests and answers is full")
     {
     }
@@ -30,7 +30,7 @@ internal sealed class NoRoomException : Exception
 /// What a request holds of the answer memory: for its decoded message, its response, and answers of other nodes. Only its request has it:
 /// a copy would give the same memory back again.
 /// </summary>
-internal struct RequestMemory(KafkaConnection connection)
+internal struct AnswerLeases(KafkaConnection connection)
 {
     // Smaller requests and answers are not counted: they are nearly all, and the number of connections limits them.
     private const int CountedFrom = 64 << 10;
@@ -38,10 +38,10 @@ internal struct RequestMemory(KafkaConnection connection)
     private AnswerLease? _decoded;
     private List<AnswerLease>? _answers;
 
-    /// <exception cref="NoRoomException">The message is large, and the memory for large ones is full.</exception>
+    /// <exception cref="AnswerMemoryFullException">The message is large, and the memory for large ones is full.</exception>
     public void TakeDecoded(long bytes, bool waitsForClient) => _decoded = Take(bytes, waitsForClient);
 
-    /// <exception cref="NoRoomException">The answer is large, and the memory for large ones is full.</exception>
+    /// <exception cref="AnswerMemoryFullException">The answer is large, and the memory for large ones is full.</exception>
     public void TakeAnswer(long bytes)
     {
         if (Take(bytes, waitsForClient: true) is { } lease) (_answers ??= []).Add(lease);
@@ -56,14 +56,17 @@ internal struct RequestMemory(KafkaConnection connection)
     }
 
     /// <summary>Idempotent.</summary>
-    public void GiveBack()
+    public void ReturnMemory()
     {
-        if (DetachDecoded() is { } decoded) connection.Services.AnswerMemory.Give(decoded);
-        foreach (AnswerLease answer in _answers ?? []) connection.Services.AnswerMemory.Give(answer);
+        if (DetachDecoded() is { } decoded) connection.Services.AnswerMemory.Return(decoded);
+        foreach (AnswerLease answer in _answers ?? []) connection.Services.AnswerMemory.Return(answer);
         _answers = null;
     }
 
-    private readonly AnswerLease? Take(long bytes, bool waitsForClient) => bytes < CountedFrom
-        ? null
-        : connection.Services.AnswerMemory.TryTake(bytes, waitsForClient, connection.CloseForAnswerMemory) ?? throw new NoRoomException();
+    private readonly AnswerLease? Take(long bytes, bool waitsForClient)
+    {
+        if (bytes < CountedFrom) return null;
+        return connection.Services.AnswerMemory.TryTake(bytes, waitsForClient, connection.CloseForAnswerMemory)
+            ?? throw new AnswerMemoryFullException();
+    }
 }

@@ -8,7 +8,7 @@ using Chronik.Security;
 namespace Chronik.Gateway.Topics;
 
 /// <summary>Creates topics that a request needs, although it does not ask for that. The client's permissions and quota count.</summary>
-internal sealed class MissingTopics(GatewayServices services)
+internal sealed class AutoTopicCreation(GatewayServices services)
 {
     // Short, because the connection's next requests wait for this one. The client repeats the request.
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(1);

@@ -7,7 +7,7 @@ namespace Chronik.Gateway.Access;
 /// <summary>
 /// Counts what clients use of this node's quotas. Reads the quotas for each request, so a change takes effect at once. Thread-safe.
 /// </summary>
-internal sealed class QuotaKeeper(IBrokerNode node, TimeProvider time)
+internal sealed class QuotaManager(IBrokerNode node, TimeProvider time)
 {
     /// <summary>A fetch gets no more than this many seconds of its quota at once, as in Kafka. Otherwise it could never be sent.</summary>
     private const int FetchSeconds = 10;
@@ -47,5 +47,5 @@ internal sealed class QuotaKeeper(IBrokerNode node, TimeProvider time)
             : maxBytes;
 
     /// <summary>The clients that use most of a quota, the busiest first.</summary>
-    public IReadOnlyList<ClientUsage> Busiest(string key, int most) => _clients.Busiest(key, most, NowMs);
+    public IReadOnlyList<ClientUsage> Busiest(string key, int max) => _clients.Busiest(key, max, NowMs);
 }
