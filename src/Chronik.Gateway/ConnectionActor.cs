@@ -105,8 +105,8 @@ internal sealed class ConnectionActor : UntypedActor
 
         _connection.Quota.End();
         if (_closing) AbandonRequests();
-        if (_inputEnded && !_sender.InFlight && (_closing || (_waiting.Count == 0 && _running.Count == 0 && _unsent == 0)))
-            Context.Stop(Self);
+        bool isAllSent = _waiting.Count == 0 && _running.Count == 0 && _unsent == 0;
+        if (_inputEnded && !_sender.InFlight && (_closing || isAllSent)) Context.Stop(Self);
     }
 
     // A client that has closed its side no longer waits for a long poll or a join. Batches that it has sent are still appended.

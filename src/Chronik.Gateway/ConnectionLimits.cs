@@ -38,10 +38,10 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
             int others = _open.GetValueOrDefault(host);
             if (others < max)
             {
-                if (services.Quotas.CountConnection(host) is > 0 and var wait)
-                    return Admission.Refused(TimeSpan.FromMilliseconds(Math.Min(wait, LongestWait.TotalMilliseconds)));
+                long waitMs = services.Quotas.CountConnection(host);
+                if (waitMs > 0) return Admission.Refused(TimeSpan.FromMilliseconds(Math.Min(waitMs, LongestWait.TotalMilliseconds)));
                 _open[host] = others + 1;
-                return new Admission(true, TimeSpan.Zero, host);
+                return new Admission(IsServed: true, TimeSpan.Zero, host);
             }
         }
 
@@ -99,7 +99,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 /// <param name="Host">The address that the connection counts for; null when it counts for none.</param>
 internal readonly record struct Admission(bool IsServed, TimeSpan Wait, string? Host)
 {
-    public static readonly Admission Unlimited = new(true, TimeSpan.Zero, null);
+    public static readonly Admission Unlimited = new(IsServed: true, TimeSpan.Zero, Host: null);
 
-    public static Admission Refused(TimeSpan wait) => new(false, wait, null);
+    public static Admission Refused(TimeSpan wait) => new(IsServed: false, wait, Host: null);
 }

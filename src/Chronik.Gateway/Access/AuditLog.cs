@@ -32,7 +32,8 @@ public sealed partial class AuditLog(ILogger log, TimeProvider time)
         Client client, AclOperation operation, AclResourceType type, string name, TReason reason, bool isOnlyLogged)
     {
         if (!log.IsEnabled(LogLevel.Warning)) return;
-        (string principal, string shown) = (Sanitize(client.Principal.Text, NameMax), Sanitize(name, NameMax));
+        string principal = Sanitize(client.Principal.Text, NameMax);
+        string shown = Sanitize(name, NameMax);
         lock (_lock)
         {
             if (time.GetElapsedTime(_since) >= Interval)

@@ -144,8 +144,11 @@ public sealed class GatewayMetrics : IDisposable
         // Produce and Fetch are listed from the start. The other APIs, about 70, are listed once used: most never are,
         // and would clutter charts.
         for (int api = 0; api < _requests.Length; api++)
-            if (Volatile.Read(ref _requests[api]) is long count && (count > 0 || api is (int)ApiKey.Produce or (int)ApiKey.Fetch))
-                yield return new Measurement<long>(count, _apiTags[api]);
+        {
+            long count = Volatile.Read(ref _requests[api]);
+            bool isAlwaysListed = api is (int)ApiKey.Produce or (int)ApiKey.Fetch;
+            if (count > 0 || isAlwaysListed) yield return new Measurement<long>(count, _apiTags[api]);
+        }
     }
 
     /// <summary>Counts partitions by error code; one atomic add each.</summary>

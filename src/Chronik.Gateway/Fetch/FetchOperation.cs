@@ -111,11 +111,13 @@ internal sealed class FetchOperation(
         TimeSpan requested = TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs));
         TimeSpan followerMax = services.Limits.FollowerFetchWait;
         bool isEnough = Reader.MustAnswer || Reader.Bytes >= body.MinBytes;
-        TimeSpan wait = isEnough ? TimeSpan.Zero : Reader.HasOtherLeader && requested > followerMax ? followerMax : requested;
+        TimeSpan wait = isEnough ? TimeSpan.Zero : requested;
+        if (Reader.HasOtherLeader && wait > followerMax) wait = followerMax;
         if (Reader.Unconfirmed is null) return wait;
         TimeSpan grace = services.Limits.FollowerFetchGrace;
         bool isStarving = request.Connection.LeftUnconfirmed is { } left && Reader.Unconfirmed.Overlaps(left);
-        if (isStarving || (!Reader.MustAnswer && Reader.Bytes == 0) || grace > followerMax) grace = followerMax;
+        bool hasNothingToSend = !Reader.MustAnswer && Reader.Bytes == 0;
+        if (isStarving || hasNothingToSend || grace > followerMax) grace = followerMax;
         return grace > wait ? grace : wait;
     }
 

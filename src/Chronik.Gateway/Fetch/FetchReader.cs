@@ -111,8 +111,8 @@ internal sealed class FetchReader(FetchOperation operation)
         }
 
         Describe(view, data);
-        bool diverges = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0
-            && Diverges(item, view, data, out error);
+        bool canCompareEpochs = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0;
+        bool diverges = canCompareEpochs && Diverges(item, view, data, out error);
         if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
         if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (diverges) MustAnswer = true;
@@ -136,8 +136,8 @@ internal sealed class FetchReader(FetchOperation operation)
     private static KafkaError CheckRange(KafkaOffset offset, PartitionView view)
     {
         if (offset >= view.LogStartOffset && offset <= view.LogEndOffset) return KafkaError.None;
-        return view.IsLeader || (offset < view.LogStartOffset && !view.Config.IsRemote)
-            ? KafkaError.OffsetOutOfRange : KafkaError.OffsetNotAvailable;
+        bool isDeleted = offset < view.LogStartOffset && !view.Config.IsRemote;
+        return view.IsLeader || isDeleted ? KafkaError.OffsetOutOfRange : KafkaError.OffsetNotAvailable;
     }
 
     // KIP-595: the client sends the epoch of its last record. If that epoch ended earlier in this log, the logs have diverged.
@@ -243,11 +243,12 @@ internal sealed class FetchReader(FetchOperation operation)
         foreach (NodeId replica in view.Isr.Concat(Services.Node.Metadata.Standbys))
         {
             if (replica == Services.Node.Id || !Services.Node.CanServeReads(replica)) continue;
-            if (!Services.Node.Metadata.Brokers.TryGetValue(replica, out BrokerImage? broker) || !broker.IsIn(rack)
-                || broker.EndpointOf(Request.Connection.Listener.Name) is null) continue;
+            if (!Services.Node.Metadata.Brokers.TryGetValue(replica, out BrokerImage? broker)) continue;
+            if (!broker.IsIn(rack) || broker.EndpointOf(Request.Connection.Listener.Name) is null) continue;
             KafkaOffset end = partition.EndOf(replica);
             if (end < item.Offset || (best.IsSome && end <= bestEnd)) continue;
-            (best, bestEnd) = (replica, end);
+            best = replica;
+            bestEnd = end;
         }
 
         return item.Offset >= view.LogStartOffset ? best : NodeId.None;
@@ -264,9 +265,7 @@ internal sealed class FetchReader(FetchOperation operation)
 
     private FetchResult Refuse(int index, FetchItem item, FetchResponse.PartitionData data, KafkaError error)
     {
-        PartitionLocation? location = !PartitionLookup.HintsAtLeader(error) ? null
-            : Request.Version >= FetchOperation.FirstVersionWithTopicIds ? Services.Node.Locate(item.Key.Id, item.Key.Partition)
-            : Services.Node.Locate(item.Key.Name, item.Key.Partition);
+        PartitionLocation? location = PartitionLookup.HintsAtLeader(error) ? Locate(item.Key) : null;
         if (error == KafkaError.NotLeaderOrFollower && location is not null
             && Forwarded.Read(index, item, data, location.Leader) is { } forwarded) return forwarded;
         MustAnswer = true;
@@ -276,6 +275,10 @@ internal sealed class FetchReader(FetchOperation operation)
         data.CurrentLeader = new() { LeaderId = broker.Id.Value, LeaderEpoch = location.Epoch.Value };
         return result with { Leader = broker };
     }
+
+    private PartitionLocation? Locate(FetchKey key) => Request.Version >= FetchOperation.FirstVersionWithTopicIds
+        ? Services.Node.Locate(key.Id, key.Partition)
+        : Services.Node.Locate(key.Name, key.Partition);
 
     private sealed class Confirmation(FetchOperation operation, Partition partition) : IReadSink
     {

@@ -128,8 +128,12 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
     {
         List<FetchResponse.PartitionData> all = answer?.Response is FetchResponse { ErrorCode: 0 } response
             ? [.. response.Responses.SelectMany(topic => topic.Partitions)] : [];
+        bool isAnswered = all.Count == results.Length;
         for (int i = 0; i < results.Length; i++)
-            results[i].Complete(all.Count == results.Length ? all[i] : null, i == 0 && answer is not null ? answer.Bytes : 0);
+        {
+            int bytes = i == 0 && answer is not null ? answer.Bytes : 0; // The first result counts the memory of the whole answer.
+            results[i].Complete(isAnswered ? all[i] : null, bytes);
+        }
     }
 
     private void CountResultMemory()

@@ -108,8 +108,9 @@ internal sealed class ForwardLink : IDisposable
     private async Task LogInAsync(SaslCredentials login, CancellationToken cancellation)
     {
         Stream stream = _tls ?? new NetworkStream(_socket);
-        if (await SaslLogin.LogInAsync(stream, login, Forwarder.ClientIdOf(_services.Node.Id), cancellation).ConfigureAwait(false)
-            is { } refusal) throw new IOException($"{_leader.Host}:{_leader.Port} refuses the login of {login}: {refusal}");
+        string clientId = Forwarder.ClientIdOf(_services.Node.Id);
+        string? refusal = await SaslLogin.LogInAsync(stream, login, clientId, cancellation).ConfigureAwait(false);
+        if (refusal is not null) throw new IOException($"{_leader.Host}:{_leader.Port} refuses the login of {login}: {refusal}");
     }
 
     private async Task WriteAsync()

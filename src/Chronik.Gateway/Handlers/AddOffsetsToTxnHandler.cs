@@ -40,8 +40,9 @@ internal sealed class AddOffsetsToTxnHandler(GatewayServices services)
                 },
             ],
         };
-        if (await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, add, AddVersion).ConfigureAwait(false)
-            is not AddPartitionsToTxnResponse added) return Answer(KafkaError.NotCoordinator);
+        IResponseMessage? answer =
+            await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, add, AddVersion).ConfigureAwait(false);
+        if (answer is not AddPartitionsToTxnResponse added) return Answer(KafkaError.NotCoordinator);
         KafkaError error = (KafkaError)added.ResultsByTransaction[0].TopicResults[0].ResultsByPartition[0].PartitionErrorCode;
         return Answer(TransactionResponses.ForClient(error, request.Version, FencedSince));
     }

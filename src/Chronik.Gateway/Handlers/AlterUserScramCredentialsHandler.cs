@@ -35,9 +35,9 @@ internal sealed class AlterUserScramCredentialsHandler(GatewayServices services)
         foreach (UserResult result in await SubmitAsync(changes, request.Connection).ConfigureAwait(false))
         {
             CredentialChange change = changes.First(one => one.User.Name == result.User);
-            UserResult answer = result.Error == KafkaError.None && change.Credential is not null
-                ? await EndFirstPasswordAsync(change.User, request.Connection).ConfigureAwait(false) ?? result
-                : result;
+            UserResult answer = result;
+            bool isPasswordSet = result.Error == KafkaError.None && change.Credential is not null;
+            if (isPasswordSet) answer = await EndFirstPasswordAsync(change.User, request.Connection).ConfigureAwait(false) ?? result;
             response.Results.Add(Describe(answer.User, answer.Error, answer.Message));
         }
 

@@ -91,7 +91,9 @@ internal abstract class ApiHandler<TRequest, TResponse>(GatewayServices services
         if (access is not null && (access.Answer is not null || access.Refusal != KafkaError.None || access.IsEmpty))
         {
             // The handler has nothing to do.
-            Finish(access.Answer ?? Failure(body, request, access.Refusal), request, access.Refusal == KafkaError.None ? access : null);
+            TResponse? refusal = access.Answer ?? Failure(body, request, access.Refusal);
+            bool isWholeRequestRefused = access.Refusal != KafkaError.None;
+            Finish(refusal, request, isWholeRequestRefused ? null : access);
             return;
         }
 

@@ -17,7 +17,8 @@ internal sealed class DescribeDelegationTokenHandler(GatewayServices services)
         foreach ((string id, DelegationToken token) in Services.Node.Metadata.Security.Tokens.OrderBy(one => one.Value.IssuedMs))
         {
             if (token.ExpiresMs < NowMs || owners?.Contains(token.Owner) == false || !MayDescribe(client, id, token)) continue;
-            (Principal owner, Principal requester) = (Principal.Parse(token.Owner), Principal.Parse(token.Requester));
+            Principal owner = Principal.Parse(token.Owner);
+            Principal requester = Principal.Parse(token.Requester);
             response.Tokens.Add(new()
             {
                 PrincipalType = owner.Type,

@@ -29,14 +29,20 @@ internal sealed class DescribeUserScramCredentialsHandler(GatewayServices servic
 
         foreach (IGrouping<string, string> user in body.Users.Select(user => user.Name).GroupBy(name => name, StringComparer.Ordinal))
         {
-            response.Results.Add(
-                user.Skip(1).Any() ? Refused(
-                    user.Key, KafkaError.DuplicateResource,
-                    $"Cannot describe SCRAM credentials for the same user twice in a single request: {user.Key}")
-                : known.Contains(user.Key) ? Describe(user.Key)
-                : Refused(
-                    user.Key, KafkaError.ResourceNotFound,
-                    $"Attempt to describe a user credential that does not exist: {user.Key}"));
+            if (user.Skip(1).Any())
+            {
+                string message = $"Cannot describe SCRAM credentials for the same user twice in a single request: {user.Key}";
+                response.Results.Add(Refused(user.Key, KafkaError.DuplicateResource, message));
+            }
+            else if (!known.Contains(user.Key))
+            {
+                string message = $"Attempt to describe a user credential that does not exist: {user.Key}";
+                response.Results.Add(Refused(user.Key, KafkaError.ResourceNotFound, message));
+            }
+            else
+            {
+                response.Results.Add(Describe(user.Key));
+            }
         }
 
         return new(response);

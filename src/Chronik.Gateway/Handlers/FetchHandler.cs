@@ -122,7 +122,7 @@ internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandle
         item.LastFetchedEpoch = from.LastFetchedEpoch;
     }
 
-    private static bool UsesTopicIds(short version) => version >= 13;
+    private static bool UsesTopicIds(short version) => version >= FetchOperation.FirstVersionWithTopicIds;
 
     private static void Refuse(Request request, KafkaError error) => request.Complete(new FetchResponse { ErrorCode = (short)error });
 }

@@ -75,8 +75,9 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
         // Clients give up on this error.
         if (Services.Node.Metadata.Level < FeatureLevel.Compacting) return Refused(KafkaError.TransactionalIdAuthorizationFailed);
         if (body.TransactionalId!.Length == 0) return Refused(KafkaError.InvalidRequest);
-        if (await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version).ConfigureAwait(false)
-            is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
+        IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version)
+            .ConfigureAwait(false);
+        if (answer is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
         response.ErrorCode = (short)TransactionResponses.ForClient((KafkaError)response.ErrorCode, version, FencedSince);
         return response;
     }

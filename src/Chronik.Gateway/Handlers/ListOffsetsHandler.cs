@@ -1,5 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Fetch;
 using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
@@ -75,7 +76,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             error = version >= 5 ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
         if (error != KafkaError.None) return Refused(asked, error);
 
-        KafkaOffset end = isolation == 1 ? view.LastStableOffset : view.HighWatermark;
+        KafkaOffset end = isolation == FetchOperation.ReadCommitted ? view.LastStableOffset : view.HighWatermark;
         switch (asked.Timestamp)
         {
             case Latest:
@@ -85,8 +86,9 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             case EarliestLocal:
                 KafkaOffset local = view.Log.LogStartOffset > view.LogStartOffset ? view.Log.LogStartOffset : view.LogStartOffset;
                 return Found(asked, local, NoTimestamp, EpochAt(view, local));
-            case LatestTiered when view.Remote.Ranges is [.., { Next: var next }]:
-                return Found(asked, new KafkaOffset(next.Value - 1), NoTimestamp, EpochAt(view, new KafkaOffset(next.Value - 1)));
+            case LatestTiered when view.Remote.Ranges is [.., { } newest]:
+                KafkaOffset last = new(newest.Next.Value - 1);
+                return Found(asked, last, NoTimestamp, EpochAt(view, last));
             case EarliestPendingUpload when FirstPending(view) is { } pending:
                 return Found(asked, pending, NoTimestamp, EpochAt(view, pending));
             case LatestTiered or EarliestPendingUpload:

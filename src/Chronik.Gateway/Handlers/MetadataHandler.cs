@@ -56,8 +56,9 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         List<string> missing = new();
         foreach (MetadataRequest.MetadataRequestTopic topic in body.Topics!)
         {
-            if (topic.Name is { } name && topic.TopicId == Guid.Empty && !image.Topics.ContainsKey(name) && TopicNames.Refusal(name) is null
-                && !TopicNames.IsInternal(name) && !missing.Contains(name)) missing.Add(name);
+            if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.Topics.ContainsKey(name)) continue;
+            bool mayBeCreated = TopicNames.Refusal(name) is null && !TopicNames.IsInternal(name);
+            if (mayBeCreated && !missing.Contains(name)) missing.Add(name);
         }
 
         return missing;

@@ -14,10 +14,13 @@ internal sealed class PushTelemetryHandler(GatewayServices services, ClientTelem
 {
     protected override void Authorize(PushTelemetryRequest body, RequestAccess<PushTelemetryResponse> access) => access.None();
 
-    protected override ValueTask<PushTelemetryResponse> HandleAsync(PushTelemetryRequest body, Request request) =>
-        new(Failure(body, request, telemetry.Push(
-            TelemetryClient.Of(body.ClientInstanceId, request), Services.Node.Metadata, body.SubscriptionId, body.Terminating,
-            (CompressionType)body.CompressionType, body.Metrics)));
+    protected override ValueTask<PushTelemetryResponse> HandleAsync(PushTelemetryRequest body, Request request)
+    {
+        TelemetryClient client = TelemetryClient.Of(body.ClientInstanceId, request);
+        CompressionType compression = (CompressionType)body.CompressionType;
+        KafkaError error = telemetry.Push(client, Services.Node.Metadata, body.SubscriptionId, body.Terminating, compression, body.Metrics);
+        return new(new PushTelemetryResponse { ErrorCode = (short)error });
+    }
 
     protected override PushTelemetryResponse Failure(PushTelemetryRequest body, Request request, KafkaError error) =>
         new() { ErrorCode = (short)error };

@@ -31,11 +31,13 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
-        if ((body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf).Select(RefusalOf).OfType<string>().FirstOrDefault() is { } reason)
+        IEnumerable<string> topics = (body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf);
+        string? reason = topics.Select(RefusalOf).OfType<string>().FirstOrDefault();
+        if (reason is not null)
             return new() { ErrorCode = (short)KafkaError.StreamsInvalidTopology, ErrorMessage = reason, Status = [] };
         StreamsGroupHeartbeatResponse response = await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
-        if (response.Status?.Find(one => one.StatusCode == MissingInternalTopics) is not { } status
-            || !_creating.TryAdd(body.GroupId, true)) return response;
+        if (response.Status?.Find(one => one.StatusCode == MissingInternalTopics) is not { } status) return response;
+        if (!_creating.TryAdd(body.GroupId, true)) return response;
         try
         {
             if (await CreateTopicsAsync(body.GroupId, request).ConfigureAwait(false) is { } problem) status.StatusDetail += $"; {problem}";

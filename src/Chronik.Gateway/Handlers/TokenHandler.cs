@@ -21,11 +21,9 @@ internal abstract class TokenHandler<TRequest, TResponse>(GatewayServices servic
     {
         TRequest body = request.Decode<TRequest>();
         bool isProved = request.Connection.Principal != Principal.Anonymous && request.Connection.Login?.IsByToken != true;
-        KafkaError refusal = !isProved ? KafkaError.DelegationTokenRequestNotAllowed
-            : Services.Settings.Tokens is null ? KafkaError.DelegationTokenAuthDisabled
-            : KafkaError.None;
-        if (refusal == KafkaError.None) _ = AnswerAsync(body, request);
-        else request.Complete(Failure(refusal));
+        if (!isProved) request.Complete(Failure(KafkaError.DelegationTokenRequestNotAllowed));
+        else if (Services.Settings.Tokens is null) request.Complete(Failure(KafkaError.DelegationTokenAuthDisabled));
+        else _ = AnswerAsync(body, request);
     }
 
     protected abstract Task<TResponse> ServeAsync(TRequest body, Client client);

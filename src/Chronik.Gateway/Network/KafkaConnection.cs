@@ -162,9 +162,14 @@ internal sealed class KafkaConnection
     /// How long the current request has been arriving while it holds memory. Zero when no request is arriving, or when
     /// it waits for memory itself.
     /// </summary>
-    public TimeSpan Arriving => Volatile.Read(ref _arrivingSinceMs) is > 0 and var since && !_waitsForRoom
-        ? TimeSpan.FromMilliseconds(Environment.TickCount64 - since)
-        : TimeSpan.Zero;
+    public TimeSpan Arriving
+    {
+        get
+        {
+            long sinceMs = Volatile.Read(ref _arrivingSinceMs);
+            return sinceMs > 0 && !_waitsForRoom ? TimeSpan.FromMilliseconds(Environment.TickCount64 - sinceMs) : TimeSpan.Zero;
+        }
+    }
 
     /// <summary>Resets <see cref="Idle"/>.</summary>
     public void Touch() => Volatile.Write(ref _lastActivityMs, Environment.TickCount64);
@@ -319,8 +324,10 @@ internal sealed class KafkaConnection
     {
         using CancellationTokenSource over =
             CancellationTokenSource.CreateLinkedTokenSource(_closing.Token, _context.ConnectionClosed, Stopping);
-        while (!over.IsCancellationRequested && PauseLeft is var left && left > TimeSpan.Zero)
+        while (!over.IsCancellationRequested)
         {
+            TimeSpan left = PauseLeft;
+            if (left <= TimeSpan.Zero) return;
             TimeSpan milliseconds = TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
             await Task.Delay(milliseconds, Services.Time, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

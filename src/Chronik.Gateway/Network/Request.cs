@@ -108,7 +108,8 @@ internal sealed class Request : IDeadLetterSuppression
         KafkaReader reader = new(Frame.Memory[..Size], Connection.Services.Limits.MaxRequestElements);
         ClientId = RequestDecoder.ReadHeader(ref reader).ClientId ?? "";
         TRequest body = TRequest.Read(ref reader, Version);
-        _memory.TakeDecoded((long)reader.Elements * BytesPerElement, Api is ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup);
+        bool waitsForClient = Api is ApiKey.Fetch or ApiKey.JoinGroup or ApiKey.SyncGroup;
+        _memory.TakeDecoded((long)reader.Elements * BytesPerElement, waitsForClient);
         return body;
     }
 

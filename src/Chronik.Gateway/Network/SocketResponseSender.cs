@@ -28,7 +28,7 @@ internal sealed partial class SocketResponseSender : ResponseSender
     private readonly Socket _socket;
     private readonly BufferPool _buffers;
     private readonly Action _progress;
-    private readonly SocketAsyncEventArgs _args = new(true);
+    private readonly SocketAsyncEventArgs _args = new(unsafeSuppressExecutionContextFlow: true);
     private readonly Queue<Request> _queue = new();
     private List<ArraySegment<byte>>? _gathered;
     private PooledBuffer? _refill;

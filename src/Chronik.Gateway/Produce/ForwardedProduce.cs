@@ -32,8 +32,9 @@ internal sealed class ForwardedProduce(
         Forwarder forwarder = request.Connection.Forwarder;
         bool isLedHere = partition is { View.IsLeader: true };
         if (isLedHere && !forwarder.HasRoutes) return null;
-        TopicId id = request.Version >= ProduceOperation.FirstVersionWithTopicIds ? new TopicId(topic.TopicId)
-            : services.Node.Metadata.Topics.TryGetValue(topic.Name, out Metadata.TopicImage? image) ? image.Id : default;
+        TopicId id = default;
+        if (request.Version >= ProduceOperation.FirstVersionWithTopicIds) id = new TopicId(topic.TopicId);
+        else if (services.Node.Metadata.Topics.TryGetValue(topic.Name, out Metadata.TopicImage? image)) id = image.Id;
         partitionId = new PartitionId(id, index);
         return services.Node.Locate(id, index) is { } location ? forwarder.RouteOf(partitionId, isLedHere, location.Leader) : null;
     }

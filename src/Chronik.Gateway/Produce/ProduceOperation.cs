@@ -150,7 +150,7 @@ internal sealed class ProduceOperation(
 
     private KafkaError CheckRequest()
     {
-        if (access is { Refusal: not KafkaError.None and var refusal }) return refusal;
+        if (access is { Refusal: not KafkaError.None }) return access.Refusal;
         if (IsTransactional && services.Node.Metadata.Level < FeatureLevel.Compacting) return KafkaError.InvalidTxnState;
         return body.Acks is >= (short)RequiredAcks.All and <= (short)RequiredAcks.Leader ? KafkaError.None : KafkaError.InvalidRequiredAcks;
     }
@@ -177,7 +177,8 @@ internal sealed class ProduceOperation(
             ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
             : services.Node.FindHere(topic.Name, data.Index);
         bool mayForward = services.Settings.Forward && !_isForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
-        if (mayForward && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId partitionId) is { } link)
+        if (mayForward
+            && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId partitionId) is { } link)
         {
             _toForward ??= new ForwardedProduce(services, body, request, _slots, CompletePending);
             _toForward.Add(slot, partitionId, topic, data, link);

@@ -71,8 +71,9 @@ internal static class ProducedBatch
         return found;
     }
 
-    private static long AddSaturating(long now, long distance) =>
-        distance < 0
-            ? (now < long.MinValue - distance ? long.MinValue : now + distance)
-            : (now > long.MaxValue - distance ? long.MaxValue : now + distance);
+    private static long AddSaturating(long now, long distance)
+    {
+        if (distance < 0) return now < long.MinValue - distance ? long.MinValue : now + distance;
+        return now > long.MaxValue - distance ? long.MaxValue : now + distance;
+    }
 }

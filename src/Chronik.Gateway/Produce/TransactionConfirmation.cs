@@ -7,6 +7,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
 
 namespace Chronik.Gateway.Produce;
 
@@ -72,8 +73,9 @@ internal sealed class TransactionConfirmation(
             ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
             : services.Node.FindHere(topic.Name, data.Index);
         BufferSlice records = request.SliceOf(data.Records);
-        if (partition is not { View: { IsLeader: true } view } || records.Length < RecordBatchView.HeaderSize
-            || TopicNames.IsInternal(partition.Name.Topic)) return null;
+        if (partition is null) return null;
+        PartitionView view = partition.View;
+        if (!view.IsLeader || records.Length < RecordBatchView.HeaderSize || TopicNames.IsInternal(partition.Name.Topic)) return null;
         RecordBatchView batch = new(records.Span);
         if (!batch.IsTransactional || view.Transactions.IsOpen(batch.ProducerId, batch.ProducerEpoch)) return null;
 

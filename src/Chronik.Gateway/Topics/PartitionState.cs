@@ -27,9 +27,8 @@ internal readonly struct PartitionStates(IBrokerNode node, BrokerLookup brokers,
         // Do not name a leader whose broker is missing from the response: the client could not connect to it.
         bool isLed = location.Leader.IsSome && brokers.IsAvailable(location.Leader);
         bool isReached = isLed && _without?.Contains(location.Leader) != true;
-        KafkaError error = isReached ? KafkaError.None
-            : isLed && knowsListenerNotFound ? KafkaError.ListenerNotFound
-            : KafkaError.LeaderNotAvailable;
+        KafkaError error = KafkaError.None;
+        if (!isReached) error = isLed && knowsListenerNotFound ? KafkaError.ListenerNotFound : KafkaError.LeaderNotAvailable;
         PartitionState state = new(
             error, isReached ? location.Leader : NodeId.None, location.Epoch, Values(location.Replicas), Values(location.Isr),
             Values(location.Offline));
