@@ -1,5 +1,6 @@
 using System.Net;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Security;
 using Microsoft.AspNetCore.Connections;
 
@@ -31,20 +32,20 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
         if (IsFull(connection, open)) return Admission.Refused(TimeSpan.Zero);
         if (IsExempt(connection) || connection.RemoteEndPoint is not IPEndPoint { Address: { } address }) return Admission.Unlimited;
         string host = Client.HostOf(address.GetAddressBytes());
-        int most = Settings.MaxOf(host);
+        int max = Settings.MaxOf(host);
         lock (_lock)
         {
             int others = _open.GetValueOrDefault(host);
-            if (others < most)
+            if (others < max)
             {
-                if (services.Quotas.CountConnection(host) is > 0 and var wait)
-                    return Admission.Refused(TimeSpan.FromMilliseconds(Math.Min(wait, LongestWait.TotalMilliseconds)));
+                long waitMs = services.Quotas.CountConnection(host);
+                if (waitMs > 0) return Admission.Refused(TimeSpan.FromMilliseconds(Math.Min(waitMs, LongestWait.TotalMilliseconds)));
                 _open[host] = others + 1;
-                return new Admission(true, TimeSpan.Zero, host);
+                return new Admission(IsServed: true, TimeSpan.Zero, host);
             }
         }
 
-        Warn(connection, most);
+        Warn(connection, max);
         return Admission.Refused(TimeSpan.Zero);
     }
 
@@ -64,22 +65,22 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 
     private bool IsFull(ConnectionContext connection, long open)
     {
-        int most = services.Limits.MaxConnections;
-        (string Key, int Most, int Limit) lowest = (GatewayLimits.MaxConnectionsKey, most, most);
-        if (files?.Invoke() is { } withFiles && withFiles < lowest.Most) lowest = ("ulimit -n", withFiles, openFiles);
-        if (Settings.Max < lowest.Most && !IsExempt(connection)) lowest = ("max.connections", Settings.Max, Settings.Max);
-        if (open <= lowest.Most)
+        int max = services.Limits.MaxConnections;
+        (string Key, int Max, int Limit) lowest = (GatewayLimits.MaxConnectionsKey, max, max);
+        if (files?.Invoke() is { } withFiles && withFiles < lowest.Max) lowest = ("ulimit -n", withFiles, openFiles);
+        if (Settings.Max < lowest.Max && !IsExempt(connection)) lowest = ("max.connections", Settings.Max, Settings.Max);
+        if (open <= lowest.Max)
         {
             if (_isFull) Volatile.Write(ref _isFull, false);
             return false;
         }
 
         if (!Interlocked.Exchange(ref _isFull, true))
-            Log.TooManyConnections(services.Log, connection.RemoteEndPoint, lowest.Most, lowest.Key, lowest.Limit);
+            Log.TooManyConnections(services.Log, connection.RemoteEndPoint, lowest.Max, lowest.Key, lowest.Limit);
         return true;
     }
 
-    private void Warn(ConnectionContext connection, int most)
+    private void Warn(ConnectionContext connection, int max)
     {
         lock (_lock)
         {
@@ -88,7 +89,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
             _warnedAt = now;
         }
 
-        Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, most);
+        Log.TooManyOfAddress(services.Log, connection.RemoteEndPoint, max);
     }
 }
 
@@ -98,7 +99,7 @@ internal sealed class ConnectionLimits(GatewayServices services, Func<int>? file
 /// <param name="Host">The address that the connection counts for; null when it counts for none.</param>
 internal readonly record struct Admission(bool IsServed, TimeSpan Wait, string? Host)
 {
-    public static readonly Admission Unlimited = new(true, TimeSpan.Zero, null);
+    public static readonly Admission Unlimited = new(IsServed: true, TimeSpan.Zero, Host: null);
 
-    public static Admission Refused(TimeSpan wait) => new(false, wait, null);
+    public static Admission Refused(TimeSpan wait) => new(IsServed: false, wait, Host: null);
 }

@@ -1,4 +1,6 @@
 using Akka.Actor;
+using Chronik.Gateway.Diagnostics;
+using Chronik.Gateway.Handlers;
 using Chronik.Gateway.Network;
 
 namespace Chronik.Gateway;
@@ -33,15 +35,16 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case KafkaConnection connection:
-                IActorRef actor = Context.ActorOf(Akka.Actor.Props.Create(typeof(ConnectionActor), connection), connection.Id.ToString());
+            case Accepted(KafkaConnection connection, ApiTable apis):
+                Props props = Akka.Actor.Props.Create(typeof(ConnectionActor), connection, apis);
+                IActorRef actor = Context.ActorOf(props, connection.Id.ToString());
                 _open.Add(Context.Watch(actor), connection);
                 break;
             case Terminated ended:
                 _open.Remove(ended.ActorRef);
                 break;
             case Sweep:
-                EndTheIdle();
+                CloseIdleAndSlow();
                 break;
             default:
                 Unhandled(message);
@@ -49,7 +52,7 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
         }
     }
 
-    private void EndTheIdle()
+    private void CloseIdleAndSlow()
     {
         GatewayLimits limits = _services.Limits;
         bool isShort = _services.RequestMemory.IsShort;
@@ -63,6 +66,9 @@ public sealed class ConnectionsActor : UntypedActor, IWithTimers
             open.Abort("the request arrived too slowly while memory was short");
         }
     }
+
+    /// <summary>A new connection needs its actor.</summary>
+    internal sealed record Accepted(KafkaConnection Connection, ApiTable Apis);
 
     private sealed class Sweep
     {

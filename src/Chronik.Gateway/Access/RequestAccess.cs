@@ -1,4 +1,3 @@
-using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -7,21 +6,21 @@ using Chronik.Security;
 namespace Chronik.Gateway.Access;
 
 /// <summary>
-/// What one request may do. Before a handler serves a request, it says here which rights the request needs. Exists only while rights are
-/// checked.
+/// What one request may do. Before a handler serves a request, it says here which permissions the request needs. Exists only while ACLs
+/// are checked.
 /// </summary>
-internal sealed class RequestAccess<TResponse>(GatewayServices services, Request request)
+internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataImage metadata, Client client, short version)
     where TResponse : class, IResponseMessage
 {
     private List<Action<TResponse>>? _changes;
     private List<object>? _denied;
 
-    public short Version => request.Version;
+    public short Version => version;
 
     /// <summary>The metadata at the time of the request.</summary>
-    public MetadataImage Metadata { get; } = services.Node.Metadata;
+    public MetadataImage Metadata => metadata;
 
-    /// <summary>False when the handler has not said which rights the request needs, which is a mistake.</summary>
+    /// <summary>False when the handler has not said which permissions the request needs, which is a mistake.</summary>
     public bool IsDecided { get; private set; }
 
     /// <summary>The error that refuses the whole request.</summary>
@@ -33,12 +32,10 @@ internal sealed class RequestAccess<TResponse>(GatewayServices services, Request
     /// <summary>True when the client may do nothing of what the request asks for.</summary>
     public bool IsEmpty { get; private set; }
 
-    private Client Client => request.Connection.Client;
-
     /// <summary>Every client may make this request.</summary>
     public void None() => IsDecided = true;
 
-    /// <summary>Refuses the whole request unless the client has a right.</summary>
+    /// <summary>Refuses the whole request unless the client has a permission.</summary>
     /// <returns>False when the request is refused.</returns>
     public bool Require(AclOperation operation, AclResource resource)
     {
@@ -61,18 +58,18 @@ internal sealed class RequestAccess<TResponse>(GatewayServices services, Request
         Answer = answer;
     }
 
-    /// <summary>Whether the client has a right.</summary>
+    /// <summary>Whether the client has a permission.</summary>
     /// <param name="operation">What it does.</param>
     /// <param name="resource">With what.</param>
-    /// <param name="isAudited">False when a refusal only means that another right is asked for, or that an answer is shorter.</param>
+    /// <param name="isAudited">False when a refusal only leads to another check, or to a shorter answer.</param>
     public bool Allows(AclOperation operation, in AclResource resource, bool isAudited = true)
     {
         IsDecided = true;
-        return services.Access.Allows(Client, operation, resource.Type, resource.Name, isAudited);
+        return control.Allows(client, operation, resource.Type, resource.Name, isAudited);
     }
 
     /// <summary>Whether the client may do something with at least one resource of a type that may exist.</summary>
-    public bool AllowsAny(AclOperation operation, AclResourceType type) => services.Access.AllowsAny(Client, operation, type);
+    public bool AllowsAny(AclOperation operation, AclResourceType type) => control.AllowsAny(client, operation, type);
 
     /// <summary>
     /// Takes the items out of a request that the client may not use, so that the handler never sees them, and adds them to the answer.

@@ -1,4 +1,4 @@
-using Chronik.Gateway.Network;
+using Chronik.Gateway.Lookups;
 using Chronik.Model;
 
 namespace Chronik.Gateway.Forwarding;
@@ -11,7 +11,8 @@ namespace Chronik.Gateway.Forwarding;
 /// The connections between nodes are not suitable: they drop messages that do not fit, because Raft sends again. Client batches need
 /// back-pressure, order and answers.
 /// </remarks>
-internal sealed class Forwarder(GatewayServices services, KafkaConnection connection) : IDisposable
+/// <param name="abort">Ends the client's connection, with a reason.</param>
+internal sealed class Forwarder(GatewayServices services, Action<string> abort) : IDisposable
 {
     private const string ClientIdPrefix = "chronik-forwarded-by-";
 
@@ -39,11 +40,11 @@ internal sealed class Forwarder(GatewayServices services, KafkaConnection connec
     /// the leader has changed, so that no batch overtakes another. Otherwise it is a link to the leader. Null when this node
     /// leads, or when no leader is known.
     /// </summary>
-    public ForwardLink? RouteOf(PartitionId group, bool isLedHere, NodeId leader)
+    public ForwardLink? RouteOf(PartitionId partitionId, bool isLedHere, NodeId leader)
     {
         lock (_routes)
         {
-            if (_routes.TryGetValue(group, out Route? route)) return route.Link;
+            if (_routes.TryGetValue(partitionId, out Route? route)) return route.Link;
         }
 
         return isLedHere ? null : LinkTo(leader);
@@ -52,29 +53,30 @@ internal sealed class Forwarder(GatewayServices services, KafkaConnection connec
     /// <summary>Null when the node is this one, or unknown, or has no known address.</summary>
     public ForwardLink? LinkTo(NodeId leader)
     {
-        if (leader == services.Node.Id || services.FindForForwarding(leader) is not { } address) return null;
-        if (_links.TryGetValue(leader, out ForwardLink? link) && !link.IsOver) return link;
-        link = new ForwardLink(services, address, () => connection.Abort("batches with acks=0 were forwarded to a leader that was lost"));
+        if (leader == services.Node.Id) return null;
+        if (BrokerLookup.FindPeer(services.Node, leader, services.Settings.InterBrokerListener) is not { } address) return null;
+        if (_links.TryGetValue(leader, out ForwardLink? link) && !link.HasEnded) return link;
+        link = new ForwardLink(services, address, () => abort("batches with acks=0 were forwarded to a leader that was lost"));
         _links[leader] = link;
         return link;
     }
 
     /// <summary>Counts a batch that was sent.</summary>
-    public void Sent(PartitionId group, ForwardLink link)
+    public void Sent(PartitionId partitionId, ForwardLink link)
     {
         lock (_routes)
         {
-            if (_routes.TryGetValue(group, out Route? route)) route.Batches++;
-            else _routes.Add(group, new Route(link) { Batches = 1 });
+            if (_routes.TryGetValue(partitionId, out Route? route)) route.Batches++;
+            else _routes.Add(partitionId, new Route(link) { Batches = 1 });
         }
     }
 
     /// <summary>Counts a batch that was answered. Any thread.</summary>
-    public void Answered(PartitionId group)
+    public void Answered(PartitionId partitionId)
     {
         lock (_routes)
         {
-            if (--_routes[group].Batches == 0) _routes.Remove(group);
+            if (--_routes[partitionId].Batches == 0) _routes.Remove(partitionId);
         }
     }
 

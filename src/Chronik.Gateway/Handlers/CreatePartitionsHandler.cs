@@ -20,11 +20,11 @@ internal sealed class CreatePartitionsHandler(GatewayServices services)
     protected override async ValueTask<CreatePartitionsResponse> HandleAsync(CreatePartitionsRequest body, Request request)
     {
         (IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> topics,
-            IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> throttled) = Services.Quotas.CountChanges(
+            IReadOnlyList<CreatePartitionsRequest.CreatePartitionsTopic> throttled) = request.Connection.Quota.CountChanges(
                 request, body.Topics, topic => body.ValidateOnly ? 0 : NewPartitions(topic), FirstVersionWithQuota);
         CreatePartitions command = new([.. topics.Select(Read)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results =
-            await Services.Node.SubmitAsync(command, Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
+            await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeoutFor(body.TimeoutMs)).ConfigureAwait(false);
         CreatePartitionsResponse response = new();
         for (int i = 0; i < results.Count; i++) response.Results.Add(Describe(topics[i], results[i].Error, results[i].Message));
         foreach (CreatePartitionsRequest.CreatePartitionsTopic topic in throttled)

@@ -24,7 +24,7 @@ internal sealed class DeleteTopicsHandler(GatewayServices services)
             return;
         }
 
-        // Without the right to see a topic, a client does not learn whether its name exists.
+        // Without the permission to see a topic, a client does not learn whether its name exists.
         Filter(body.Topics, AclOperation.Describe, topic => topic.Name is { } name ? AclResource.Topic(name) : null, topic => topic.Name);
         Filter(
             body.Topics, AclOperation.Delete, topic => topic.Name is { } name ? AclResource.Topic(name) : access.Topic(topic.TopicId),
@@ -43,9 +43,9 @@ internal sealed class DeleteTopicsHandler(GatewayServices services)
     protected override async ValueTask<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest body, Request request)
     {
         (IReadOnlyList<TopicReference> topics, IReadOnlyList<TopicReference> throttled) =
-            Services.Quotas.CountChanges(request, References(body, request.Version), PartitionsOf, FirstVersionWithQuota);
-        IReadOnlyList<ItemResult> results =
-            await Services.Node.SubmitAsync(new DeleteTopics([.. topics]), Services.Limits.Bound(body.TimeoutMs)).ConfigureAwait(false);
+            request.Connection.Quota.CountChanges(request, References(body, request.Version), PartitionsOf, FirstVersionWithQuota);
+        TimeSpan timeout = Services.Limits.AdminTimeoutFor(body.TimeoutMs);
+        IReadOnlyList<ItemResult> results = await Services.Node.SubmitAsync(new DeleteTopics([.. topics]), timeout).ConfigureAwait(false);
         DeleteTopicsResponse response = new();
         for (int i = 0; i < topics.Count; i++)
         {

@@ -1,5 +1,6 @@
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Topics;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -24,12 +25,12 @@ internal sealed class DescribeTopicPartitionsHandler(GatewayServices services)
     {
         MetadataImage image = Services.Node.Metadata;
         IEnumerable<string> asked = body.Topics.Count == 0
-            ? image.Topics.Keys.Where(name => Sees(request, AclResource.Topic(name)))
+            ? image.Topics.Keys.Where(name => MayDescribe(request, AclResource.Topic(name)))
             : body.Topics.Select(topic => topic.Name).Distinct(StringComparer.Ordinal);
         string first = body.Cursor?.TopicName ?? "";
         int room = Math.Clamp(body.ResponsePartitionLimit, 1, Services.Limits.DescribePartitions);
         DescribeTopicPartitionsResponse response = new();
-        PartitionStates states = new(Services, request.Connection.Listener, tellsOfListeners: true);
+        PartitionStates states = new(Services.Node, request.Connection.Brokers, knowsListenerNotFound: true);
         foreach (string name in asked.Where(name => string.CompareOrdinal(name, first) >= 0).Order(StringComparer.Ordinal))
         {
             if (!image.Topics.TryGetValue(name, out TopicImage? topic))

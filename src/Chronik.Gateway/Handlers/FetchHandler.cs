@@ -1,5 +1,7 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Fetch;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
@@ -9,7 +11,7 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>
 /// Fetch: finds out which partitions a request wants, with or without a session (KIP-227). <see cref="FetchOperation"/> does the rest.
 /// </summary>
-internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<FetchRequest, FetchResponse>(services, ApiKey.Fetch)
+internal sealed class FetchHandler(GatewayServices services) : AuthorizingHandler<FetchRequest, FetchResponse>(services, ApiKey.Fetch)
 {
     private const int NoSession = 0;
     private const int FinalEpoch = -1;
@@ -20,7 +22,7 @@ internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<Fe
 
     protected override void Serve(FetchRequest body, Request request, RequestAccess<FetchResponse>? access)
     {
-        Services.Quotas.Bound(body, request);
+        ApplyQuota(body, request);
 
         // A long poll must not hold request memory. The body does not point into the frame.
         request.ReleaseFrame();
@@ -94,6 +96,14 @@ internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<Fe
         new FetchOperation(Services, body, request, items, session, isIncremental: session is not null, access).Start();
     }
 
+    private static void ApplyQuota(FetchRequest body, Request request)
+    {
+        int maxBytes = request.Connection.Quota.LimitFetch(request, body.MaxBytes);
+        if (maxBytes == body.MaxBytes) return;
+        body.MaxBytes = maxBytes;
+        body.MinBytes = Math.Min(body.MinBytes, maxBytes);
+    }
+
     private static void Update(FetchSession session, FetchRequest body)
     {
         foreach (FetchRequest.ForgottenTopic topic in body.ForgottenTopicsData)
@@ -112,7 +122,7 @@ internal sealed class FetchHandler(GatewayServices services) : CheckedHandler<Fe
         item.LastFetchedEpoch = from.LastFetchedEpoch;
     }
 
-    private static bool UsesTopicIds(short version) => version >= 13;
+    private static bool UsesTopicIds(short version) => version >= FetchOperation.FirstVersionWithTopicIds;
 
     private static void Refuse(Request request, KafkaError error) => request.Complete(new FetchResponse { ErrorCode = (short)error });
 }

@@ -24,8 +24,8 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
     private const short FencedSince = 4;
 
     /// <summary>How long to wait for a new controller: less than a client waits for an answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly SemaphoreSlim _refill = new(1, 1);
     private readonly Lock _lock = new();
@@ -47,7 +47,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest body, Request request)
     {
-        if (body.TransactionalId is not null) return await TakeOverAsync(body, request.Version).ConfigureAwait(false);
+        if (body.TransactionalId is not null) return await InitTransactionalAsync(body, request.Version).ConfigureAwait(false);
         if (TryTake() is { } id) return Granted(id);
         long began = Services.Time.GetTimestamp();
         await _refill.WaitAsync().ConfigureAwait(false);
@@ -70,13 +70,14 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
 
     protected override InitProducerIdResponse Failure(InitProducerIdRequest body, Request request, KafkaError error) => Refused(error);
 
-    private async Task<InitProducerIdResponse> TakeOverAsync(InitProducerIdRequest body, short version)
+    private async Task<InitProducerIdResponse> InitTransactionalAsync(InitProducerIdRequest body, short version)
     {
         // Clients give up on this error.
         if (Services.Node.Metadata.Level < FeatureLevel.Compacting) return Refused(KafkaError.TransactionalIdAuthorizationFailed);
         if (body.TransactionalId!.Length == 0) return Refused(KafkaError.InvalidRequest);
-        if (await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version).ConfigureAwait(false)
-            is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
+        IResponseMessage? answer = await Services.Node.AskTransactionCoordinatorAsync(body.TransactionalId, body, version)
+            .ConfigureAwait(false);
+        if (answer is not InitProducerIdResponse response) return Refused(KafkaError.NotCoordinator);
         response.ErrorCode = (short)TransactionResponses.ForClient((KafkaError)response.ErrorCode, version, FencedSince);
         return response;
     }
@@ -87,7 +88,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
     /// </summary>
     private async Task<IReadOnlyList<ItemResult>?> AllocateAsync(long began)
     {
-        for (TimeSpan left = Patience; left > TimeSpan.Zero; left = Patience - Services.Time.GetElapsedTime(began))
+        for (TimeSpan left = ControllerTimeout; left > TimeSpan.Zero; left = ControllerTimeout - Services.Time.GetElapsedTime(began))
         {
             try
             {
@@ -95,7 +96,7 @@ internal sealed class InitProducerIdHandler(GatewayServices services)
             }
             catch (Exception e) when (e is TimeoutException or AskTimeoutException or MetadataAppendException)
             {
-                await Task.Delay(Pause, Services.Time).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, Services.Time).ConfigureAwait(false);
             }
         }
 

@@ -1,5 +1,7 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Topics;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -39,7 +41,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
 
     protected override MetadataResponse Failure(MetadataRequest body, Request request, KafkaError error)
     {
-        MetadataResponse response = Shell(body, request);
+        MetadataResponse response = ResponseWithBrokers(body, request);
         response.ErrorCode = (short)error;
         foreach (MetadataRequest.MetadataRequestTopic topic in body.Topics ?? [])
             response.Topics.Add(Refused(topic.Name ?? "", new TopicId(topic.TopicId), error, request.Version));
@@ -54,8 +56,9 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         List<string> missing = new();
         foreach (MetadataRequest.MetadataRequestTopic topic in body.Topics!)
         {
-            if (topic.Name is { } name && topic.TopicId == Guid.Empty && !image.Topics.ContainsKey(name) && TopicNames.Refusal(name) is null
-                && !TopicNames.IsInternal(name) && !missing.Contains(name)) missing.Add(name);
+            if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.Topics.ContainsKey(name)) continue;
+            bool mayBeCreated = TopicNames.Refusal(name) is null && !TopicNames.IsInternal(name);
+            if (mayBeCreated && !missing.Contains(name)) missing.Add(name);
         }
 
         return missing;
@@ -64,20 +67,20 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     private async ValueTask<MetadataResponse> CreateAndAnswerAsync(MetadataRequest body, Request request, List<string> missing)
     {
         NewTopic[] topics = [.. missing.Select(name => new NewTopic { Name = name })];
-        return Answer(body, request, await new MissingTopics(Services).CreateAsync(request, topics).ConfigureAwait(false));
+        return Answer(body, request, await new AutoTopicCreation(Services).CreateAsync(request, topics).ConfigureAwait(false));
     }
 
     private MetadataResponse Answer(MetadataRequest body, Request request, IReadOnlyDictionary<string, ItemResult>? refused)
     {
         MetadataImage image = Services.Node.Metadata;
-        MetadataResponse response = Shell(body, request);
+        MetadataResponse response = ResponseWithBrokers(body, request);
         bool operations = body.IncludeTopicAuthorizedOperations;
-        PartitionStates states = new(Services, request.Connection.Listener, request.Version >= FirstVersionWithListenerNotFound);
+        PartitionStates states = new(Services.Node, request.Connection.Brokers, request.Version >= FirstVersionWithListenerNotFound);
         if (body.Topics is null || (request.Version == 0 && body.Topics.Count == 0))
         {
             response.Topics = new List<MetadataResponse.MetadataResponseTopic>(image.Topics.Count);
             foreach (TopicImage topic in image.Topics.Values)
-                if (Sees(request, AclResource.Topic(topic.Name))) response.Topics.Add(Describe(topic, request, operations, states));
+                if (MayDescribe(request, AclResource.Topic(topic.Name))) response.Topics.Add(Describe(topic, request, operations, states));
             return response;
         }
 
@@ -102,17 +105,17 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
         return Refused(name, id, refused?.GetValueOrDefault(name)?.Error ?? error, request.Version);
     }
 
-    private MetadataResponse Shell(MetadataRequest body, Request request)
+    private MetadataResponse ResponseWithBrokers(MetadataRequest body, Request request)
     {
         MetadataResponse response = new()
         {
             ClusterId = Services.Node.ClusterId,
-            ControllerId = Services.ControllerFor(request.Connection).Value,
+            ControllerId = request.Connection.Brokers.Controller.Value,
             ClusterAuthorizedOperations = body.IncludeClusterAuthorizedOperations
                 ? ClusterOperationsOf(request)
-                : NotAsked,
+                : OperationsOmitted,
         };
-        foreach (BrokerAddress broker in Services.BrokersFor(request.Connection))
+        foreach (BrokerAddress broker in request.Connection.Brokers.All())
             response.Brokers.Add(new() { NodeId = broker.Id.Value, Host = broker.Host, Port = broker.Port, Rack = broker.Rack });
         return response;
     }
@@ -125,7 +128,7 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
             Name = topic.Name,
             TopicId = topic.Id.Value,
             IsInternal = TopicNames.IsInternal(topic.Name),
-            TopicAuthorizedOperations = operations ? OperationsOf(request, AclResource.Topic(topic.Name)) : NotAsked,
+            TopicAuthorizedOperations = operations ? OperationsOf(request, AclResource.Topic(topic.Name)) : OperationsOmitted,
             Partitions = new List<MetadataResponse.MetadataResponsePartition>(topic.Partitions.Length),
         };
         for (int i = 0; i < topic.Partitions.Length; i++)

@@ -27,7 +27,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             body.Groups, AclOperation.Describe, group => AclResource.Group(group.GroupId),
             (answer, group, error) => answer.Groups.Add(new() { GroupId = group.GroupId, ErrorCode = (short)error }));
         if (body.Groups.Exists(group => group.Topics is null)) access.Change(answer => HideTopics(answer, access));
-        for (int place = 0; place < body.Groups.Count; place++) AuthorizeTopics(body.Groups[place], place, access);
+        for (int index = 0; index < body.Groups.Count; index++) AuthorizeTopics(body.Groups[index], index, access);
     }
 
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest body, Request request)
@@ -56,7 +56,7 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     {
         if (body.Topics is null)
         {
-            access.Change(answer => answer.Topics.RemoveAll(topic => !Sees(access, topic.Name)));
+            access.Change(answer => answer.Topics.RemoveAll(topic => !MayDescribe(access, topic.Name)));
             return;
         }
 
@@ -83,12 +83,12 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     private static void HideTopics(OffsetFetchResponse answer, RequestAccess<OffsetFetchResponse> access)
     {
         foreach (OffsetFetchResponse.OffsetFetchResponseGroup group in answer.Groups)
-            group.Topics.RemoveAll(topic => topic.Name.Length > 0 && !Sees(access, topic.Name));
+            group.Topics.RemoveAll(topic => topic.Name.Length > 0 && !MayDescribe(access, topic.Name));
     }
 
     // The group has the same place in the request and in the answer.
     private static void AuthorizeTopics(
-        OffsetFetchRequest.OffsetFetchRequestGroup group, int place, RequestAccess<OffsetFetchResponse> access)
+        OffsetFetchRequest.OffsetFetchRequestGroup group, int index, RequestAccess<OffsetFetchResponse> access)
     {
         if (group.Topics is null) return;
         bool hasIds = access.Version >= FirstVersionWithTopicIds;
@@ -97,11 +97,11 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
             .ConvertAll(denied => Refused(denied.Item, denied.Error));
         access.Change(answer =>
         {
-            if (answer.Groups.ElementAtOrDefault(place) is { ErrorCode: (short)KafkaError.None } part) part.Topics.AddRange(refused);
+            if (answer.Groups.ElementAtOrDefault(index) is { ErrorCode: (short)KafkaError.None } part) part.Topics.AddRange(refused);
         });
     }
 
-    private static bool Sees(RequestAccess<OffsetFetchResponse> access, string topic) =>
+    private static bool MayDescribe(RequestAccess<OffsetFetchResponse> access, string topic) =>
         access.Allows(AclOperation.Describe, AclResource.Topic(topic), isAudited: false);
 
     // Sets the names of known topics, and removes unknown ones from the request.

@@ -1,5 +1,6 @@
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
+using Chronik.Gateway.Produce;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -12,7 +13,7 @@ namespace Chronik.Gateway.Handlers;
 /// Produce: versions 0 to 2 are advertised, as in Kafka (KAFKA-18659), but refused, because their message formats are not supported.
 /// </summary>
 internal sealed class ProduceHandler(GatewayServices services)
-    : CheckedHandler<ProduceRequest, ProduceResponse>(services, ApiKey.Produce)
+    : AuthorizingHandler<ProduceRequest, ProduceResponse>(services, ApiKey.Produce)
 {
     public override short MinAdvertisedVersion => 0;
 
@@ -37,8 +38,17 @@ internal sealed class ProduceHandler(GatewayServices services)
     protected override void Serve(ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
     {
         ProduceOperation operation = new(Services, body, request, access);
-        if (operation.IsTransactional) request.Connection.TransactionalProduces.Add(operation);
-        else operation.Start();
+        if (!operation.IsTransactional)
+        {
+            operation.Start();
+            return;
+        }
+
+        // A request that waits for its coordinator also holds up the later ones, so that batches stay in order.
+        OrderedWork waiting = request.Connection.TransactionalProduces;
+        Task confirmed = operation.ConfirmAsync();
+        if (waiting.IsEmpty && confirmed.IsCompleted) operation.Start();
+        else waiting.Add(operation, confirmed);
     }
 
     private static bool HasTransaction(ProduceRequest.PartitionProduceData data) =>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -20,11 +21,9 @@ internal abstract class TokenHandler<TRequest, TResponse>(GatewayServices servic
     {
         TRequest body = request.Decode<TRequest>();
         bool isProved = request.Connection.Principal != Principal.Anonymous && request.Connection.Login?.IsByToken != true;
-        KafkaError refusal = !isProved ? KafkaError.DelegationTokenRequestNotAllowed
-            : Services.Settings.Tokens is null ? KafkaError.DelegationTokenAuthDisabled
-            : KafkaError.None;
-        if (refusal == KafkaError.None) _ = AnswerAsync(body, request);
-        else request.Complete(Failure(refusal));
+        if (!isProved) request.Complete(Failure(KafkaError.DelegationTokenRequestNotAllowed));
+        else if (Services.Settings.Tokens is null) request.Complete(Failure(KafkaError.DelegationTokenAuthDisabled));
+        else _ = AnswerAsync(body, request);
     }
 
     protected abstract Task<TResponse> ServeAsync(TRequest body, Client client);
@@ -54,14 +53,4 @@ internal abstract class TokenHandler<TRequest, TResponse>(GatewayServices servic
 
         request.Complete(response);
     }
-}
-
-/// <summary>How delegation tokens are made.</summary>
-/// <param name="Secret">The key from which their passwords are computed. Key: <c>delegation.token.secret.key</c>.</param>
-/// <param name="MaxLifetimeMs">Key: <c>delegation.token.max.lifetime.ms</c>.</param>
-/// <param name="ExpiryMs">How long a token holds without renewal. Key: <c>delegation.token.expiry.time.ms</c>.</param>
-public sealed record TokenSettings(string Secret, long MaxLifetimeMs, long ExpiryMs)
-{
-    /// <summary>Shows no secret, so that a log cannot.</summary>
-    public override string ToString() => nameof(TokenSettings);
 }

@@ -5,12 +5,13 @@ using System.Net.Sockets;
 using System.Net;
 using Akka.Actor;
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.Forwarding;
-using Chronik.Gateway.Handlers;
-using Chronik.Gateway.Logins;
-using Chronik.Gateway.Quotas;
-using Chronik.Gateway.Shares;
+using Chronik.Gateway.Lookups;
+using Chronik.Gateway.Memory;
+using Chronik.Gateway.Sessions;
 using Chronik.Gateway.Tls;
+using Chronik.Gateway.Transport;
 using Chronik.Model;
 using Chronik.Security;
 using Microsoft.AspNetCore.Connections.Features;
@@ -43,7 +44,7 @@ internal sealed class KafkaConnection
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _closing = new();
     private Forwarder? _forwarder;
-    private TransactionalProduces? _transactionalProduces;
+    private OrderedWork? _transactionalProduces;
     private PooledBuffer? _body;
     private MemoryLease _lease;
     private volatile bool _waitsForRoom;
@@ -69,7 +70,7 @@ internal sealed class KafkaConnection
         Quota = new ConnectionQuota(this);
     }
 
-    /// <summary>Unique in this process.</summary>
+    /// <summary>Unique on this node.</summary>
     public long Id { get; }
 
     public GatewayServices Services { get; }
@@ -118,23 +119,23 @@ internal sealed class KafkaConnection
 
     public InFlightGate Gate { get; }
 
+    /// <summary>The brokers as this client sees them.</summary>
+    public BrokerLookup Brokers => new(Services.Node, Services.Settings, Listener, Local);
+
     /// <summary>For the connection actor's thread.</summary>
     public ConnectionQuota Quota { get; }
 
     /// <summary>Created on first use. For the connection actor's thread.</summary>
-    public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, this);
+    public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);
 
-    /// <summary>Created on first use. For the connection actor's thread.</summary>
-    public TransactionalProduces TransactionalProduces => _transactionalProduces ??= new TransactionalProduces(this);
+    /// <summary>Produce requests that wait for a transaction coordinator. Created on first use, on the connection actor's thread.</summary>
+    public OrderedWork TransactionalProduces => _transactionalProduces ??= new OrderedWork(this);
 
     /// <summary>
     /// Partitions that the latest fetch left out because their leaders did not confirm in time how far they may be read; null for none. The
     /// next fetch waits for them. For the connection actor's thread.
     /// </summary>
-    public HashSet<FetchKey>? LeftUnsettled { get; set; }
-
-    /// <summary>What the client reads as a member of a share group; null if it is none. For the connection actor's thread.</summary>
-    public ShareSession? ShareSession { get; set; }
+    public HashSet<FetchKey>? LeftUnconfirmed { get; set; }
 
     public EndPoint? Remote => _context.RemoteEndPoint;
 
@@ -161,9 +162,14 @@ internal sealed class KafkaConnection
     /// How long the current request has been arriving while it holds memory. Zero when no request is arriving, or when
     /// it waits for memory itself.
     /// </summary>
-    public TimeSpan Arriving => Volatile.Read(ref _arrivingSinceMs) is > 0 and var since && !_waitsForRoom
-        ? TimeSpan.FromMilliseconds(Environment.TickCount64 - since)
-        : TimeSpan.Zero;
+    public TimeSpan Arriving
+    {
+        get
+        {
+            long sinceMs = Volatile.Read(ref _arrivingSinceMs);
+            return sinceMs > 0 && !_waitsForRoom ? TimeSpan.FromMilliseconds(Environment.TickCount64 - sinceMs) : TimeSpan.Zero;
+        }
+    }
 
     /// <summary>Resets <see cref="Idle"/>.</summary>
     public void Touch() => Volatile.Write(ref _lastActivityMs, Environment.TickCount64);
@@ -175,7 +181,7 @@ internal sealed class KafkaConnection
     public void Finish()
     {
         _forwarder?.Dispose();
-        Services.ShareSessions.Close(this);
+        Services.ShareSessions.Close(Id);
         _finished.TrySetResult();
     }
 
@@ -318,8 +324,10 @@ internal sealed class KafkaConnection
     {
         using CancellationTokenSource over =
             CancellationTokenSource.CreateLinkedTokenSource(_closing.Token, _context.ConnectionClosed, Stopping);
-        while (!over.IsCancellationRequested && PauseLeft is var left && left > TimeSpan.Zero)
+        while (!over.IsCancellationRequested)
         {
+            TimeSpan left = PauseLeft;
+            if (left <= TimeSpan.Zero) return;
             TimeSpan milliseconds = TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
             await Task.Delay(milliseconds, Services.Time, over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -373,7 +381,7 @@ internal sealed class KafkaConnection
         {
             smaller.Span[.._received].CopyTo(larger.Span);
             smaller.Release();
-            memory.Give(_lease);
+            memory.Return(_lease);
         }
 
         _body = larger;
@@ -404,6 +412,6 @@ internal sealed class KafkaConnection
         if (_body is not { } body) return;
         _body = null;
         body.Release();
-        Services.RequestMemory.Give(_lease);
+        Services.RequestMemory.Return(_lease);
     }
 }

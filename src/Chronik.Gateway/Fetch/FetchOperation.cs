@@ -1,0 +1,227 @@
+using Akka.Actor;
+using Akka.Event;
+using Chronik.Broker.Partitions;
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Network;
+using Chronik.Gateway.Sessions;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Gateway.Fetch;
+
+/// <summary>
+/// One fetch, from its start to its answer. Reads the available records. If the client wants more, waits for a partition's high watermark,
+/// the confirmation of a follower read, or the timeout, and reads again.
+/// </summary>
+/// <remarks>Runs on its connection's thread. Only <see cref="Wake"/> is called on others, and just posts a message.</remarks>
+internal sealed class FetchOperation(
+    GatewayServices services, FetchRequest body, Request request, List<FetchItem> items, FetchSession? session, bool isIncremental,
+    RequestAccess<FetchResponse>? access)
+    : IFetchWaiter, IConnectionWork, IDisposable, IDeadLetterSuppression
+{
+    public const sbyte ReadCommitted = 1;
+    public const short FirstVersionWithTopicIds = 13;
+
+    private readonly bool[]? _denied = access is null ? null : FetchAuthorization.FindDenied(access, body, items);
+    private readonly List<FetchResult> _results = new(items.Count);
+    private FetchReader? _reader;
+    private ICancelable? _timer;
+    private TimeSpan _timerDue;
+    private int _woken;
+    private bool _isWaiting;
+    private bool _hasEnded;
+
+    public GatewayServices Services => services;
+
+    public FetchRequest Body => body;
+
+    public Request Request => request;
+
+    public List<FetchItem> Items => items;
+
+    public long StartedAt { get; } = services.Time.GetTimestamp();
+
+    private FetchReader Reader => _reader ??= new FetchReader(this);
+
+    /// <summary>Whether the client may not read a partition.</summary>
+    /// <param name="index">The index in <see cref="Items"/>.</param>
+    public bool IsDenied(int index) => _denied?[index] == true;
+
+    /// <summary>Answers at once if there are enough records, or if the client does not want to wait.</summary>
+    public void Start()
+    {
+        if (TryAnswer()) return;
+        request.Operation = this;
+    }
+
+    public void Wake()
+    {
+        if (Interlocked.Exchange(ref _woken, 1) == 0) request.Connection.Post(this);
+    }
+
+    public void Run()
+    {
+        if (_hasEnded) return;
+        Interlocked.Exchange(ref _woken, 0); // Reset first: a wake-up from now on needs another look.
+        StopWaiting();
+        TryAnswer();
+    }
+
+    public void Dispose() => End();
+
+    private bool TryAnswer()
+    {
+        _results.Clear();
+        Reader.ReadAll(_results);
+        if (Reader.IsForwarding)
+        {
+            // The link wakes this fetch when the leader has answered or was lost.
+            foreach (FetchResult result in _results) result.Data.Records?.Dispose();
+            return false;
+        }
+
+        TimeSpan left = MaxWait() - services.Time.GetElapsedTime(StartedAt);
+        if (left > TimeSpan.Zero)
+        {
+            Wait(left);
+            return false;
+        }
+
+        // If this fetch has waited for the full time, the next one must not: the partition may have no leader.
+        bool hasWaitedFully = services.Time.GetElapsedTime(StartedAt) >= services.Limits.FollowerFetchWait;
+        request.Connection.LeftUnconfirmed = hasWaitedFully ? null : Reader.Unconfirmed;
+        End();
+        request.Complete(request.Connection.Quota.MaySend(request, Reader.Bytes) ? Respond() : RespondWithPause());
+        return true;
+    }
+
+    // The client asks again after its pause, then also for a session: it takes no session from an answer without partitions.
+    private FetchResponse RespondWithPause()
+    {
+        foreach (FetchResult result in _results) result.Data.Records?.Dispose();
+        if (session is null || isIncremental) return new FetchResponse { SessionId = session?.Id ?? 0 };
+        services.Sessions.Close(session.Id);
+        return new FetchResponse();
+    }
+
+    // How long after its start the fetch is answered with the records found now. A pending confirmation is worth a wait beyond the client's
+    // limit: it takes one round trip, and without it some partitions would never return records.
+    private TimeSpan MaxWait()
+    {
+        TimeSpan requested = TimeSpan.FromMilliseconds(Math.Max(0, body.MaxWaitMs));
+        TimeSpan followerMax = services.Limits.FollowerFetchWait;
+        bool isEnough = Reader.MustAnswer || Reader.Bytes >= body.MinBytes;
+        TimeSpan wait = isEnough ? TimeSpan.Zero : requested;
+        if (Reader.HasOtherLeader && wait > followerMax) wait = followerMax;
+        if (Reader.Unconfirmed is null) return wait;
+        TimeSpan grace = services.Limits.FollowerFetchGrace;
+        bool isStarving = request.Connection.LeftUnconfirmed is { } left && Reader.Unconfirmed.Overlaps(left);
+        bool hasNothingToSend = !Reader.MustAnswer && Reader.Bytes == 0;
+        if (isStarving || hasNothingToSend || grace > followerMax) grace = followerMax;
+        return grace > wait ? grace : wait;
+    }
+
+    // Wakes this fetch when a partition has more than was just read; at once if it has more already.
+    private void Wait(TimeSpan left)
+    {
+        _isWaiting = true;
+        foreach (FetchResult result in _results)
+        {
+            result.Data.Records?.Dispose();
+            result.Partition?.Waiters.Add(this, result.HighWatermark);
+        }
+
+        TimeSpan due = services.Time.GetElapsedTime(StartedAt) + left;
+        if (_timer is not null && _timerDue <= due) return;
+        _timer?.Cancel();
+        _timerDue = due;
+        TimeSpan later = TimeSpan.FromMilliseconds(Math.Ceiling(left.TotalMilliseconds));
+        _timer = services.Scheduler.ScheduleTellOnceCancelable(
+            later, request.Connection.Actor, new TimerFired(this), ActorRefs.NoSender);
+    }
+
+    private void StopWaiting()
+    {
+        if (!_isWaiting) return;
+        _isWaiting = false;
+        foreach (FetchResult result in _results) result.Partition?.Waiters.Remove(this);
+    }
+
+    private void End()
+    {
+        _hasEnded = true;
+        StopWaiting();
+        _timer?.Cancel();
+        _timer = null;
+        request.Operation = null;
+    }
+
+    private FetchResponse Respond()
+    {
+        foreach (FetchResult result in _results) services.Metrics.Fetched(result.Data.ErrorCode);
+        FetchResponse response = new() { SessionId = session?.Id ?? 0 };
+        if (session is null)
+        {
+            foreach (FetchResult result in _results) Add(response, result);
+        }
+        else
+        {
+            lock (session.Gate)
+            {
+                foreach (FetchResult result in _results)
+                    if (HasChanged(result) || !isIncremental) Add(response, result);
+            }
+        }
+
+        AddLeaders(response);
+        return response;
+    }
+
+    // In a session, partitions without changes are left out of the response.
+    private bool HasChanged(FetchResult result)
+    {
+        if (result.IsPending) return false;
+        FetchItem item = result.Item;
+        FetchResponse.PartitionData data = result.Data;
+        bool hasRecords = data.Records is { Length: > 0 };
+        bool hasChanged = hasRecords || data.ErrorCode != 0 || result.Diverges || data.PreferredReadReplica >= 0
+            || data.HighWatermark != item.SentHighWatermark.Value || data.LogStartOffset != item.SentLogStart.Value;
+        if (data.ErrorCode == 0)
+        {
+            item.SentHighWatermark = new KafkaOffset(data.HighWatermark);
+            item.SentLogStart = new KafkaOffset(data.LogStartOffset);
+        }
+
+        if (hasRecords) session!.MoveToEnd(item);
+        return hasChanged;
+    }
+
+    private void Add(FetchResponse response, FetchResult result)
+    {
+        if (result.FollowerPolicy is { } policy) services.Metrics.FollowerRead(policy);
+        FetchKey key = result.Item.Key;
+        List<FetchResponse.FetchableTopicResponse> topics = response.Responses;
+        if (topics.Count == 0 || topics[^1].TopicId != key.Id.Value || topics[^1].Topic != key.Name)
+            topics.Add(new() { Topic = key.Name, TopicId = key.Id.Value });
+        topics[^1].Partitions.Add(result.Data);
+    }
+
+    // KIP-951: a response that names another leader includes that leader's address.
+    private void AddLeaders(FetchResponse response)
+    {
+        foreach (FetchResult result in _results)
+        {
+            if (result.Leader is not { } leader || response.NodeEndpoints.Exists(known => known.NodeId == leader.Id.Value)) continue;
+            response.NodeEndpoints.Add(new() { NodeId = leader.Id.Value, Host = leader.Host, Port = leader.Port, Rack = leader.Rack });
+        }
+    }
+
+    private sealed class TimerFired(FetchOperation operation) : IConnectionWork, IDeadLetterSuppression
+    {
+        public void Run()
+        {
+            operation._timer = null;
+            operation.Run();
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Gateway.Sessions;
+
+/// <summary>A share session (KIP-932): the partitions that a member reads on one connection, so that it sends only changes.</summary>
+internal sealed class ShareSession(string groupId, ShareMember member)
+{
+    private readonly Dictionary<PartitionId, LinkedListNode<PartitionId>> _nodes = [];
+    private readonly LinkedList<PartitionId> _partitions = [];
+    private readonly HashSet<Partition> _acquiredFrom = []; // Also its lock.
+    private bool _hasEnded;
+
+    public string GroupId => groupId;
+
+    public ShareMember Member => member;
+
+    /// <summary>The epoch that the next request must have.</summary>
+    public int NextEpoch { get; private set; } = 1;
+
+    /// <summary>Partitions that had records last are at the end, so that none starves.</summary>
+    public IReadOnlyCollection<PartitionId> Partitions => _partitions;
+
+    public void Add(PartitionId partition)
+    {
+        if (!_nodes.ContainsKey(partition)) _nodes.Add(partition, _partitions.AddLast(partition));
+    }
+
+    public void Remove(PartitionId partition)
+    {
+        if (_nodes.Remove(partition, out LinkedListNode<PartitionId>? node)) _partitions.Remove(node);
+    }
+
+    public void MoveToEnd(PartitionId partition)
+    {
+        if (!_nodes.TryGetValue(partition, out LinkedListNode<PartitionId>? node)) return;
+        _partitions.Remove(node);
+        _partitions.AddLast(node);
+    }
+
+    public void Restart()
+    {
+        _nodes.Clear();
+        _partitions.Clear();
+        NextEpoch = 1;
+    }
+
+    /// <summary>Wraps to 1, because epoch 0 opens a session.</summary>
+    public void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+
+    /// <summary>The member has acquired records of a partition. They are released when the session ends. Thread-safe.</summary>
+    public void TrackAcquired(Partition partition)
+    {
+        lock (_acquiredFrom)
+        {
+            _acquiredFrom.Add(partition);
+            if (_hasEnded) Release(partition);
+        }
+    }
+
+    /// <summary>Releases all records that the member has acquired. Call once, from any thread.</summary>
+    public void End()
+    {
+        lock (_acquiredFrom)
+        {
+            _hasEnded = true;
+            foreach (Partition partition in _acquiredFrom) Release(partition);
+        }
+    }
+
+    private void Release(Partition partition) => partition.Share(new ReleaseShares(groupId, member));
+}
