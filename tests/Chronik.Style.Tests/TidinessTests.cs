@@ -14,7 +14,7 @@ public sealed partial class TidinessTests
         string solution = Repository.Read("Chronik.Akka.sln").Replace('\\', '/');
         IEnumerable<string> missing = Code.SelectMany(f => Repository.Files(f, ".csproj"))
             .Where(p => !solution.Contains($"\"{p}\"", StringComparison.Ordinal));
-        Repository.Empty(missing, "Projects that `dotnet sln Chronik.Akka.sln add` should be told of:");
+        Repository.Empty(missing, "Add these projects with `dotnet sln Chronik.Akka.sln add`:");
         IEnumerable<string> gone = SolutionProject().Matches(solution).Select(m => m.Groups[1].Value).Where(p => !Repository.Exists(p));
         Repository.Empty(gone, "The solution names projects that are not there:");
     }
@@ -54,7 +54,7 @@ public sealed partial class TidinessTests
             where type.Type != "Program" // Its other part contains the top-level statements.
             where !GeneratesCode().IsMatch(Repository.Read(type.File))
             select $"{type.File}: {type.Type}";
-        Repository.Empty(wrong, "Classes with two jobs? What is partial is to become several classes, or one file:");
+        Repository.Empty(wrong, "Make each of these partial types one file, or several types:");
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed partial class TidinessTests
             }
         }
 
-        Repository.Empty(wrong, "Links to nowhere:");
+        Repository.Empty(wrong, "Broken links:");
     }
 
     [Fact]

@@ -9,29 +9,30 @@ internal sealed class ExternalTool
     private readonly string _name;
 
     /// <param name="name">The program's name.</param>
-    /// <param name="harmless">An argument with which it does nothing.</param>
-    /// <param name="whereFrom">Where people can get it.</param>
-    public ExternalTool(string name, string harmless, string whereFrom)
+    /// <param name="probeArgument">An argument with which it does nothing.</param>
+    /// <param name="installHint">Where people can get it.</param>
+    public ExternalTool(string name, string probeArgument, string installHint)
     {
         _name = name;
         try
         {
-            Run("", harmless);
+            Run("", probeArgument);
         }
         catch (Win32Exception)
         {
-            WhyNot = $"{name} is not installed ({whereFrom})";
+            WhyNot = $"{name} is not installed ({installHint})";
         }
     }
 
     /// <summary>Why the program cannot run; null where it can.</summary>
     public string? WhyNot { get; }
 
-    /// <summary>Runs the program with a text as its input; returns the exit code and the output.</summary>
+    /// <summary>Runs the program in the repository's root with a text as its input; returns the exit code and the output.</summary>
     public (int Code, string Said) Run(string input, params string[] arguments)
     {
         ProcessStartInfo start = new(_name, arguments)
         {
+            WorkingDirectory = Repository.Root,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
@@ -40,8 +41,8 @@ internal sealed class ExternalTool
         Task<string> errors = process.StandardError.ReadToEndAsync();
         process.StandardInput.Write(input);
         process.StandardInput.Close();
-        string said = process.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();
+        string output = process.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();
         process.WaitForExit();
-        return (process.ExitCode, said);
+        return (process.ExitCode, output);
     }
 }
