@@ -10,10 +10,21 @@ permissions:
   contents: write
 
 jobs:
+  tag:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: .ci/check-tag "$GITHUB_REF_NAME"
+
   test:
+    needs: tag
     uses: ./.github/workflows/test.yml
 
   nightly:
+    needs: tag
     uses: ./.github/workflows/nightly.yml
 
   publish:
