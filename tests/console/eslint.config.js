@@ -1,13 +1,11 @@
-// Paths start at the root of the repository, because ESLint checks no files above its working directory.
+// For all JavaScript of the repository. .ci/lint chooses the files; paths start at the root.
 import js from '@eslint/js';
 import globals from 'globals';
 
-const web = 'src/Chronik.Server/Page/Web';
+const browser = '**/Web/**/*.{js,mjs}';
 
 export default [
-  {
-    ...js.configs.recommended,
-    files: ['tests/console/*.js', `${web}/{domOrder,domProps,hooks,html,htmlParser,render,scheduler}.js`],
-    languageOptions: { globals: globals.browser },
-  },
+  js.configs.recommended,
+  { files: [browser, 'tests/console/*.js'], languageOptions: { globals: globals.browser } },
+  { ignores: [browser], languageOptions: { globals: globals.node } },
 ];
