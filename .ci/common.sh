@@ -25,6 +25,20 @@ run_tests() { # LIMIT OPTIONS...
     --blame-hang-timeout "$1" --blame-hang-dump-type none "${@:2}"
 }
 
+# Builds the solution while the programs for the tests are installed. Without a build no test can run, so a failure ends the script.
+build_and_install_tools() {
+  say 'tools'
+  dotnet build -c Release -v q >"$work/build.log" 2>&1 &
+  local build=$!
+  # shellcheck source=.ci/tools.sh
+  source .ci/tools.sh
+  say 'build'
+  wait "$build" && return
+  cat "$work/build.log"
+  printf 'FAILED: build\n0 passed, 1 failed\n'
+  exit 1
+}
+
 # Prints this machine's runtime identifier, such as linux-x64.
 this_system() { dotnet msbuild src/Chronik.Server -getProperty:NETCoreSdkPortableRuntimeIdentifier; }
 
@@ -57,7 +71,7 @@ report() {
   outcome Failed | sed -E 's/^[^>]* testName="([^"]*)".*<Message>([^<]{0,900}).*/FAILED: \1: \2/'
   [ ${#failed_steps[@]} = 0 ] || printf 'FAILED: %s\n' "${failed_steps[@]}"
   passed=$(outcome Passed | wc -l) failed=$(outcome Failed | wc -l)
-  # A step can also fail without a failed test: a build error, wrong formatting, a crashed test host.
+  # A step can also fail without a failed test: a release build, a linter, a crashed test host.
   [ "$failed" -gt 0 ] || failed=${#failed_steps[@]}
   echo "$passed passed, $failed failed"
   [ "$failed" = 0 ] && [ "$passed" -gt 0 ]

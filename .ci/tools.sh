@@ -26,7 +26,16 @@ if ! { command -v helm && command -v actionlint; } >/dev/null && command -v micr
   micromamba create -y -q -p "$work/conda" -c conda-forge kubernetes-helm actionlint >"$work/conda.log" 2>&1 || tail -3 "$work/conda.log"
   export PATH="$work/conda/bin:$PATH"
 fi
+# Only when .ci/lint has a file for them. Last in PATH, because the folder also has a Python.
+if grep -q '^python ' <<<"$(.ci/lint --list)" && ! { command -v ruff && command -v mypy; } >/dev/null && command -v micromamba >/dev/null; then
+  micromamba create -y -q -p "$work/python" -c conda-forge ruff mypy >"$work/python.log" 2>&1 || tail -3 "$work/python.log"
+  export PATH="$PATH:$work/python/bin"
+fi
 if command -v npm >/dev/null; then
   npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.1 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"
   export NODE_PATH="$work/node_modules${NODE_PATH:+:$NODE_PATH}"
 fi
+# Kafka's jars may be in a folder beside the checkout.
+for peers in "$root"/../*/peers "$root"/*/peers; do
+  [ -d "$peers/kafka/libs" ] && export CHRONIK_KAFKA_HOME="${CHRONIK_KAFKA_HOME:-$(cd "$peers/kafka" && pwd)}"
+done
