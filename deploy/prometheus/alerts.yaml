@@ -31,7 +31,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: '{{ $labels.instance }} refuses to be produced to: its disk has reached the reserve'
+          summary: '{{ $labels.instance }} refuses writes: its disk has reached the reserve'
           runbook: docs/troubleshooting.md#produce-is-refused-for-lack-of-room
 
       - alert: ChronikDiskFillsUp
@@ -63,7 +63,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: '{{ $value }} partitions have no leader that is known'
+          summary: '{{ $value }} partitions have no known leader'
           runbook: docs/troubleshooting.md#a-partition-has-no-leader
 
       - alert: ChronikReplicaStopped
@@ -103,7 +103,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: 'Every hundredth sync on {{ $labels.instance }} takes {{ $value }} s or more'
+          summary: '1 % of the fsyncs on {{ $labels.instance }} take {{ $value }} s or more'
           runbook: docs/troubleshooting.md#syncs-are-slow
 
       - alert: ChronikWalGrows
@@ -127,7 +127,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: '{{ $labels.instance }} lets clients wait for memory'
+          summary: '{{ $labels.instance }} makes clients wait for memory'
           runbook: docs/troubleshooting.md#clients-are-throttled
 
       - alert: ChronikDispatcherSaturated

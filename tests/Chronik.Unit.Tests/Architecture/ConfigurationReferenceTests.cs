@@ -60,7 +60,7 @@ public sealed partial class ConfigurationReferenceTests
 
         Assert.True(
             Repository.Exists(Page) && Repository.Read(Page) == made,
-            $"{Page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it anew");
+            $"{Page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it again");
     }
 
     [Fact]

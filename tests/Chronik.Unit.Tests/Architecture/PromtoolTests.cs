@@ -9,7 +9,7 @@ public sealed class PromtoolTests
     [InlineData("config", "prometheus.yaml")]
     public void Prometheus_accepts_our_files(string kind, string file)
     {
-        (int code, string? said) = Promtool.Run("", "check", kind, Path.Combine(Repository.Root, "deploy/prometheus", file));
-        Assert.True(code == 0, said);
+        (int code, string? output) = Promtool.Run("", "check", kind, Path.Combine(Repository.Root, "deploy/prometheus", file));
+        Assert.True(code == 0, output);
     }
 }
