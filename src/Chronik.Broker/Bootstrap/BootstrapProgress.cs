@@ -28,14 +28,18 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, MetNodes me
             + (_unresolved.TryGetValue(address, out string? why) ? $" ({why})" : "")));
         string differing = string.Concat(others.Where(facts => facts.Expect != setup.Expect)
             .Select(facts => $"; node {facts.Id} was told to wait for {facts.Expect}"));
-        int missing = Math.Max(0, setup.Expect - others.Count - 1);
+        setup.Progress($"{DescribeWait(self, others, knowsWhoIsThere)}; {seen}{unheard}{differing}");
+    }
+
+    private string DescribeWait(NodeFacts self, List<NodeFacts> others, bool knowsWhoIsThere)
+    {
         NodeFacts? formed = others.Find(facts => facts.IsFormed);
-        string what = formed is not null && founding.StandsAgainst(formed.ClusterId, formed.MetadataVoters) is { } standing
-            ? $"{Founding.WaitingFor(standing)}, before cluster {formed.ClusterId} is joined"
-            : missing > 0 ? $"waiting for {missing} of {setup.Expect} nodes"
-            : knowsWhoIsThere ? founding.WhyNotYet([self, .. met.Facts]) ?? $"forming a cluster of {setup.Expect} nodes"
-            : "waiting for a seed node to answer";
-        setup.Progress($"{what}; {seen}{unheard}{differing}");
+        if (formed is not null && founding.StandsAgainst(formed.ClusterId, formed.MetadataVoters) is { } standing)
+            return $"{Founding.WaitingFor(standing)}, before cluster {formed.ClusterId} is joined";
+        int missing = setup.Expect - others.Count - 1;
+        if (missing > 0) return $"waiting for {missing} of {setup.Expect} nodes";
+        if (!knowsWhoIsThere) return "waiting for a seed node to answer";
+        return founding.WhyNotYet([self, .. met.Facts]) ?? $"forming a cluster of {setup.Expect} nodes";
     }
 
     /// <summary>Resolves the names of silent seed nodes, only to report errors: each connection resolves the name again.</summary>

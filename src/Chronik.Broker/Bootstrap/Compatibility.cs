@@ -91,10 +91,11 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
             met.All.Where(node => setup.Seeds.Contains(node.Key) && node.Value.OtherCluster is not null).Select(node => node.Value);
         if (strangers.GroupBy(node => node.OtherCluster!).MaxBy(cluster => cluster.Count()) is not { } largest) return null;
         int own = 1 + met.Facts.Count(facts => facts.IsFormed);
-        bool goes = largest.Any(node => !node.NamesThis)
-            || largest.Count() > own
-            || (largest.Count() == own && own == 1 && string.CompareOrdinal(largest.Key, Identity.ClusterId) < 0);
-        return goes ? $"the data directory belongs to cluster {Identity.ClusterId}, the seed nodes to {largest.Key}" : null;
+        bool isUninvited = largest.Any(node => !node.NamesThis);
+        bool isOutnumbered = largest.Count() > own;
+        bool losesTie = largest.Count() == own && own == 1 && string.CompareOrdinal(largest.Key, Identity.ClusterId) < 0;
+        bool exits = isUninvited || isOutnumbered || losesTie;
+        return exits ? $"the data directory belongs to cluster {Identity.ClusterId}, the seed nodes to {largest.Key}" : null;
     }
 
     private static string TooOld(NodeId node, ProtocolVersions speaks, int level) =>

@@ -130,18 +130,22 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
         // Only the listed participants accept. This node is not one if it has another data directory than the list says.
         MetadataVoter voter = new(Identity.NodeId, Identity.DirectoryId);
         IReadOnlyList<MetadataVoter> participants = proposal.Participants ?? proposal.MetadataVoters;
-        if (!participants.Contains(voter) && (proposal.Participants is not null || participants.Any(known => known.Id == voter.Id)))
-            return false;
+        bool mustBeListed = proposal.Participants is not null || participants.Any(known => known.Id == voter.Id);
+        if (mustBeListed && !participants.Contains(voter)) return false;
         if (WhyTooFew(participants.Select(participant => participant.Id)) is not null) return false;
         FoundingPromise promise = PromiseOf(proposal);
         if (Promises.Any(known => known.ClusterId == promise.ClusterId)) return true;
 
         // A new proposal of the same node replaces its earlier one, even if this node missed the withdrawal.
         List<FoundingPromise> others = [.. Promises.Where(known => known.Proposer != promise.Proposer)];
-        return Promises.All(known => known.Proposer == promise.Proposer
-                ? known.Round < promise.Round
-                : met.Find(known.Proposer) is null && known.IsBefore(promise) && known.EndsWith(participants))
-            && Promise([.. others, promise]);
+        return Promises.All(MayBeSuperseded) && Promise([.. others, promise]);
+
+        bool MayBeSuperseded(FoundingPromise known)
+        {
+            if (known.Proposer == promise.Proposer) return known.Round < promise.Round;
+            bool isProposerAbsent = met.Find(known.Proposer) is null;
+            return isProposerAbsent && known.IsBefore(promise) && known.EndsWith(participants);
+        }
     }
 
     private static FoundingPromise PromiseOf(Propose proposal) =>
@@ -165,9 +169,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     {
         if (_proposed is not { Missing.Count: 0 } complete) return;
         // The highest level that all present nodes support.
-        int level = met.All.Values.Min(node => node.Facts?.Protocol.Max) is { } others
-            ? Math.Min(setup.Protocol.Max, others)
-            : setup.Protocol.Max;
+        int? others = met.All.Values.Min(node => node.Facts?.Protocol.Max);
+        int level = Math.Min(setup.Protocol.Max, others ?? int.MaxValue);
         if (!self.TryJoin(complete.Message.ClusterId, complete.Message.MetadataVoters, level)) return;
         Formed formed = new(complete.Message.ClusterId, complete.Message.MetadataVoters) { Level = level };
         foreach (Address address in Greeted) self.Tell(address, formed);

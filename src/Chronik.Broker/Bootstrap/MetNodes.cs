@@ -29,8 +29,9 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
         get
         {
             (MetadataImage Image, KafkaOffset End) read = setup.Node.Metadata.Read;
-            if (!ReferenceEquals(read.Image, _ownImage) || read.End != _own.End)
-                (_ownImage, _own) = (read.Image, ClusterMembers.Of(read, setup.Self));
+            if (ReferenceEquals(read.Image, _ownImage) && read.End == _own.End) return _own;
+            _own = ClusterMembers.Of(read, setup.Self);
+            _ownImage = read.Image;
             return _own;
         }
     }

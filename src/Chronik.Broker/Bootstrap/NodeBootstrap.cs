@@ -305,7 +305,11 @@ internal sealed class NodeBootstrap : IFounder
         }
 
         if (Address.TryParse(rejected.From.Address, out Address address) && Met.Find(address) is { } node)
-            (node.OtherCluster, node.NamesThis) = (rejected.From.ClusterId, NamesThis(rejected.From));
+        {
+            node.OtherCluster = rejected.From.ClusterId;
+            node.NamesThis = NamesThis(rejected.From);
+        }
+
         LeaveIfElsewhere();
     }
 

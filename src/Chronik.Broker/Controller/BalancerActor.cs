@@ -134,15 +134,15 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         (BalancerScope scope, string state, string? reason) = Scope(input);
         BalancerPlan rest = _rest.Count(Image, input);
         int left = rest.Moves.Count(move => move.MovesReplica);
-        bool hasMore = rest.Moves.Count > 0;
-        if (_isStopped) (state, reason) = ("stopped", "an operator stopped it; chronik cluster balance starts it again");
-        else if (Image.Level < FeatureLevel.Operable)
-            (state, reason) = ("off", $"moving needs {FeatureLevel.Name} {FeatureLevel.Operable}, the cluster is at {Image.Level}");
-        else if (_refusal is not null) (state, reason) = ("paused", _refusal);
-        else if (_tracker.Count > 0) state = "moving";
-        else if (scope == BalancerScope.All && !hasMore) state = "balanced";
-        else if (scope != BalancerScope.All && !hasMore && state == "waiting") (state, reason) = ("balanced", null);
-        return new BalancerStatus(_setup.Balances, state, reason, left, _tracker.SecondsLeft(left));
+        if (_isStopped) return Status("stopped", "an operator stopped it; chronik cluster balance starts it again");
+        if (Image.Level < FeatureLevel.Operable)
+            return Status("off", $"moving needs {FeatureLevel.Name} {FeatureLevel.Operable}, the cluster is at {Image.Level}");
+        if (_refusal is not null) return Status("paused", _refusal);
+        if (_tracker.Count > 0) return Status("moving", reason);
+        bool isBalanced = rest.Moves.Count == 0 && (scope == BalancerScope.All || state == "waiting");
+        return isBalanced ? Status("balanced", why: null) : Status(state, reason);
+
+        BalancerStatus Status(string shown, string? why) => new(_setup.Balances, shown, why, left, _tracker.SecondsLeft(left));
     }
 
     private void LookAround()
@@ -251,7 +251,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         {
             foreach ((string topic, int partition) in hopeless)
                 _logger.Warning("the move of {0}-{1} is cancelled: a target broker is lost", topic, partition);
-            Submit(new AlterReassignments([.. hopeless.Select(move => new Reassignment(move.Topic, move.Partition, null))], true));
+            Submit(new AlterReassignments(
+                [.. hopeless.Select(move => new Reassignment(move.Topic, move.Partition, null))], AllowFactorChange: true));
             return;
         }
 
@@ -265,7 +266,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             if (_tracker.Count > 0 || !isQuiet) return;
             bool isPaused = Balancer.WhyPaused(Image, input) is not null;
             if (isPaused && _downSince.Count == 0) return;
-            (_settledVersion, _settledAt) = (Image.Version, _setup.Node.Time.GetTimestamp());
+            _settledVersion = Image.Version;
+            _settledAt = _setup.Node.Time.GetTimestamp();
             _isStarted &= isPaused;
             return;
         }

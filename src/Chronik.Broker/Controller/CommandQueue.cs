@@ -79,9 +79,14 @@ internal sealed class CommandQueue(
             return;
         }
 
-        if (decision.Records.Count > 0) setup.OperatorMoves.Note(submit.Command, metadata.Image);
-        if (decision.Records.Count == 0) submitter.Tell(new CommandDone(metadata.Next, decision.Results));
-        else Append(decision, new Asked(submitter, submit.Timeout));
+        if (decision.Records.Count == 0)
+        {
+            submitter.Tell(new CommandDone(metadata.Next, decision.Results));
+            return;
+        }
+
+        setup.OperatorMoves.Note(submit.Command, metadata.Image);
+        Append(decision, new Asked(submitter, submit.Timeout));
     }
 
     /// <summary>

@@ -89,7 +89,8 @@ internal sealed class MetadataFollower(
             return true;
         }
 
-        (Leads, Epoch) = (view.IsLeader, view.Epoch);
+        Leads = view.IsLeader;
+        Epoch = view.Epoch;
         Log.Waiters.Add(_waiter, view.HighWatermark);
         if (ReferenceEquals(Log.Published, published)) return true;
         Stop();

@@ -77,9 +77,7 @@ internal sealed class MoveTracker(TimeProvider time)
             PartitionImage partition = topic.Partitions[group.Partition];
             long left = move.Last is { } last ? Math.Max(0, last.Total - last.Done) : -1;
             moves.Add(new MoveStatus(
-                topic.Name, group.Partition, partition.Origin, partition.Target,
-                move.Last is { } known ? known.Total == 0 ? 1 : Math.Clamp((double)known.Done / known.Total, 0, 1) : null,
-                left, SecondsOf(move, left)));
+                topic.Name, group.Partition, partition.Origin, partition.Target, FractionDone(move.Last), left, SecondsOf(move, left)));
         }
 
         return [.. moves.OrderBy(move => move.Topic, StringComparer.Ordinal).ThenBy(move => move.Partition)];
@@ -88,11 +86,22 @@ internal sealed class MoveTracker(TimeProvider time)
     /// <summary>
     /// The estimated time for the current moves and <paramref name="more"/> others; null before the first move has ended.
     /// </summary>
-    public double? SecondsLeft(int more) => _completed == 0 || (Count == 0 && (more == 0 || !HasPace))
-        ? null
-        : time.GetElapsedTime(_began).TotalSeconds / _completed * (Count + more);
+    public double? SecondsLeft(int more)
+    {
+        if (_completed == 0) return null;
+        bool isIdle = Count == 0 && (more == 0 || !HasPace);
+        if (isIdle) return null;
+        double secondsPerMove = time.GetElapsedTime(_began).TotalSeconds / _completed;
+        return secondsPerMove * (Count + more);
+    }
 
     private bool HasPace => time.GetElapsedTime(_movedAt) < Pause;
+
+    private static double? FractionDone(MoveProgress? progress)
+    {
+        if (progress is null) return null;
+        return progress.Total == 0 ? 1 : Math.Clamp((double)progress.Done / progress.Total, 0, 1);
+    }
 
     private double? SecondsOf(Move move, long left)
     {

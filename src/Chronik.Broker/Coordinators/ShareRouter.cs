@@ -50,9 +50,10 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
                 : await calls.AskAsync(leader.Key, message).ConfigureAwait(false) as SharesOrdered;
             for (int i = 0; i < places.Length; i++)
             {
-                answers[places[i]] = answer is not null && i < answer.Results.Count && answer.Results[i] is var (error, start, epoch, open)
-                    ? new ShareAnswer(error, start, epoch, open)
-                    : new ShareAnswer(WhyNot(order.Partitions[places[i]]));
+                OrderResult? result = answer?.Results.ElementAtOrDefault(i);
+                answers[places[i]] = result is null
+                    ? new ShareAnswer(WhyNot(order.Partitions[places[i]]))
+                    : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open);
             }
         })).ConfigureAwait(false);
         return answers;

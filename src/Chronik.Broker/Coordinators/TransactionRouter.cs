@@ -52,10 +52,9 @@ internal sealed class TransactionRouter(
         if (PartitionOf(join.TransactionalId) is not var (topic, partition)) return Refused(KafkaError.CoordinatorNotAvailable);
         NodeId leader = locator.LeaderOf(new PartitionId(topic.Id, partition));
         if (leader == node.Self) return (await JoinHereAsync(join).ConfigureAwait(false)).Errors;
-        return await calls.AskAsync(leader, join).ConfigureAwait(false) is TransactionJoined joined
-            && joined.Errors.Count == join.Partitions.Count
-            ? joined.Errors
-            : Refused(KafkaError.CoordinatorNotAvailable);
+        object? answer = await calls.AskAsync(leader, join).ConfigureAwait(false);
+        if (answer is TransactionJoined joined && joined.Errors.Count == join.Partitions.Count) return joined.Errors;
+        return Refused(KafkaError.CoordinatorNotAvailable);
     }
 
     /// <summary>As <see cref="JoinAsync"/>, for a transaction that this node coordinates.</summary>

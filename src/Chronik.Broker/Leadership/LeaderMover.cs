@@ -22,7 +22,8 @@ internal sealed class LeaderMover(
             Dictionary<NodeId, List<int>> byLeader = [];
             for (int i = 0; i < moves.Count; i++)
             {
-                if (results[i] is not null || (results[i] = Refusal(moves[i])) is not null) continue;
+                results[i] ??= Refusal(moves[i]);
+                if (results[i] is not null) continue;
                 NodeId leader = LeaderOf(moves[i]);
                 if (!byLeader.TryGetValue(leader, out List<int>? items)) byLeader.Add(leader, items = []);
                 items.Add(i);

@@ -46,9 +46,12 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
     public void Answered(TransferAnswer answer)
     {
         if (answer.Error == KafkaError.None || !_underWay.Remove(answer.Group, out PendingMove? move)) return;
-        string reason = answer.Error == KafkaError.PreferredLeaderNotAvailable
-            ? move.To.IsSome ? $"node {move.To} is not in sync, or about to stop" : "no other replica is in sync"
-            : $"node {setup.Node.Self} is not ready to transfer the leadership";
+        string reason = answer.Error switch
+        {
+            KafkaError.PreferredLeaderNotAvailable when move.To.IsSome => $"node {move.To} is not in sync, or about to stop",
+            KafkaError.PreferredLeaderNotAvailable => "no other replica is in sync",
+            _ => $"node {setup.Node.Self} is not ready to transfer the leadership",
+        };
         move.Ended(answer.Error, reason);
     }
 
@@ -73,9 +76,10 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
         {
             NodeId leader = setup.Locator.LeaderOf(move.Group);
             bool isGone = !ReferenceEquals(setup.Partitions.Find(move.Group), move.Partition);
-            if (!isGone && (!leader.IsSome || leader == setup.Node.Self) && !HasWaited(setup.Patience * 4)) return;
+            bool hasOtherLeader = leader.IsSome && leader != setup.Node.Self;
+            if (!isGone && !hasOtherLeader && !HasWaited(setup.Patience * 4)) return;
             _underWay.Remove(move.Group);
-            if (leader.IsSome && leader != setup.Node.Self && (leader == move.To || !move.To.IsSome)) move.Ended(KafkaError.None, null);
+            if (hasOtherLeader && (leader == move.To || !move.To.IsSome)) move.Ended(KafkaError.None, null);
             else move.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} lost the leadership during the transfer");
             return;
         }

@@ -53,7 +53,9 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         bool isStuck = synced is null ? running >= limits.SyncTime : running >= limits.StuckAfter && running > synced;
         if ((isStuck ? running : synced) is not { } own)
         {
-            if (!Report.IsSlow && time.GetElapsedTime(_measuredAt, now) >= limits.ForgetAfter) (Report, _differing) = (default, 0);
+            if (Report.IsSlow || time.GetElapsedTime(_measuredAt, now) < limits.ForgetAfter) return;
+            Report = default;
+            _differing = 0;
             return;
         }
 

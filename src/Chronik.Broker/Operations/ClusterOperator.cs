@@ -179,17 +179,10 @@ public sealed class ClusterOperator
         bool isReachable = _setup.Node.Peers.IsAlive(broker.Id);
         bool isStopping = _setup.Node.Peers.IsStopping(broker.Id);
         BrokerEndpoint kafka = broker.Endpoints[0];
-        Address? akka = _setup.Others.Find(broker.Id)?.Address;
         return new NodeStatus
         {
             Id = broker.Id,
-            State = broker.IsLeaving ? "leaving"
-                : broker.IsStandby ? "standby"
-                : broker.IsDraining ? "draining"
-                : !broker.IsLive ? "down"
-                : !isReachable ? "unreachable"
-                : isStopping ? "stopping"
-                : "live",
+            State = StateOf(broker, isReachable, isStopping),
             IsLive = broker.IsLive,
             IsReachable = isReachable,
             IsDraining = broker.IsDraining,
@@ -198,7 +191,7 @@ public sealed class ClusterOperator
             Rack = broker.Rack,
             DataCenter = broker.DataCenter,
             Kafka = $"{kafka.Host}:{kafka.Port}",
-            Akka = broker.Id == Self ? _address() : akka is null ? null : $"{akka.Host}:{akka.Port}",
+            Akka = AkkaAddressOf(broker.Id),
             Version = facts?.Version,
             NewestLevel = broker.Protocol.Max,
             Leaders = census.LeadersOf(broker.Id),
@@ -211,6 +204,22 @@ public sealed class ClusterOperator
         };
     }
 
+    private static string StateOf(BrokerImage broker, bool isReachable, bool isStopping)
+    {
+        if (broker.IsLeaving) return "leaving";
+        if (broker.IsStandby) return "standby";
+        if (broker.IsDraining) return "draining";
+        if (!broker.IsLive) return "down";
+        if (!isReachable) return "unreachable";
+        return isStopping ? "stopping" : "live";
+    }
+
+    private string? AkkaAddressOf(NodeId node)
+    {
+        if (node == Self) return _address();
+        return _setup.Others.Find(node)?.Address is { } akka ? $"{akka.Host}:{akka.Port}" : null;
+    }
+
     private async Task<QuorumStatus?> DescribeQuorumAsync()
     {
         try
@@ -219,8 +228,8 @@ public sealed class ClusterOperator
             if (!state.Leader.IsSome) return null;
             return new QuorumStatus(state.Leader, state.Epoch.Value, [.. state.Voters.Select(Voter), .. state.Observers.Select(Observer)]);
 
-            QuorumMemberStatus Voter(QuorumReplica member) => new(member.Node, true, Lag(member));
-            QuorumMemberStatus Observer(QuorumReplica member) => new(member.Node, false, Lag(member));
+            QuorumMemberStatus Voter(QuorumReplica member) => new(member.Node, IsVoter: true, Lag(member));
+            QuorumMemberStatus Observer(QuorumReplica member) => new(member.Node, IsVoter: false, Lag(member));
             long Lag(QuorumReplica member) =>
                 member.LogEndOffset.Value < 0 ? -1 : Math.Max(0, state.HighWatermark.Value - member.LogEndOffset.Value);
         }

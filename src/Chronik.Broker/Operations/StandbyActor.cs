@@ -36,7 +36,9 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
 
     public StandbyActor(NodeContext node, LocalPartitions partitions, CommandRouter router)
     {
-        (_node, _partitions, _router) = (node, partitions, router);
+        _node = node;
+        _partitions = partitions;
+        _router = router;
         _meter = node.Storage.Meters.Create(PartitionMeters.MeterName);
         _meter.CreateObservableGauge(
             "chronik.standby.lag.time", () => Measured(node.CopyAge?.TotalSeconds), "s",

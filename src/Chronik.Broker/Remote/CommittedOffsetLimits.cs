@@ -44,8 +44,11 @@ internal static class CommittedOffsetLimits
         return count > 0 ? [batch.Build()] : [];
     }
 
-    private static bool IsCommit(ReadOnlySpan<byte> key) =>
-        CoordinatorRecords.TypeOf(key) is var type && (type == OffsetCommitKey.RecordType || type == LegacyOffsetCommitKey.RecordType);
+    private static bool IsCommit(ReadOnlySpan<byte> key)
+    {
+        short type = CoordinatorRecords.TypeOf(key);
+        return type == OffsetCommitKey.RecordType || type == LegacyOffsetCommitKey.RecordType;
+    }
 
     private static TopicPartition PartitionOf(byte[] key)
     {

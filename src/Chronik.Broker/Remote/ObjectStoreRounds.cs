@@ -137,7 +137,8 @@ internal sealed class ObjectStoreRounds : IDisposable
             if (!view.IsLeader || view.Failure is not null) continue;
             RangeUpload.Waiting waiting = _upload.Look(partition, view);
             bytes += waiting.Bytes;
-            if (waiting.Bytes > 0 && _node.Time.GetElapsedTime(waiting.Since) is var waited && waited > age) age = waited;
+            TimeSpan waited = waiting.Bytes > 0 ? _node.Time.GetElapsedTime(waiting.Since) : TimeSpan.Zero;
+            if (waited > age) age = waited;
             if (waiting.Bytes > 0 && _upload.IsDue(waiting, view)) due.Add(new Work(partition, view, WorkKind.Upload));
             else if (_cleaning.IsDue(partition, view)) due.Add(new Work(partition, view, WorkKind.Clean));
         }

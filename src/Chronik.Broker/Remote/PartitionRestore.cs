@@ -233,7 +233,8 @@ internal sealed class PartitionRestore(
                     ? RangeObject.Open(content, partition.Id, found).Aborts : null;
             }
 
-            bool isCommit = aborts?.Any(abort => abort.ProducerId == producerId && abort.First <= first && abort.Last >= first) == false;
+            bool isCommit = aborts is not null
+                && !aborts.Any(abort => abort.ProducerId == producerId && abort.First <= first && abort.Last >= first);
             yield return TransactionMarkers.Build(producerId, epoch, isCommit, FirstCoordinatorEpoch, node.NowMs);
         }
     }

@@ -22,7 +22,8 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
         {
             delete();
             if (_trouble is not null) logger.Info("the object store deletes objects again");
-            (_failedAt, _trouble) = (null, null);
+            _failedAt = null;
+            _trouble = null;
             return true;
         }
         catch (Exception refused) when (refused is ObjectStoreException or InvalidDataException)

@@ -27,8 +27,9 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     public void Start()
     {
         RaftCore core = group.Core;
-        _isWanted = IsUnderWay || (machine.IsAhead && group.Node.Level() < FeatureLevel.Operable)
-            || core.AppliedIndex > core.DurableIndex || IsInstalling;
+        bool awaitsEntries = machine.IsAhead && group.Node.Level() < FeatureLevel.Operable;
+        bool awaitsWal = core.AppliedIndex > core.DurableIndex;
+        _isWanted = IsUnderWay || awaitsEntries || awaitsWal || IsInstalling;
         if (_isWanted) return;
         IsUnderWay = true;
         _receivedBytes = 0;

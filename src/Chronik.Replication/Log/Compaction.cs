@@ -27,7 +27,8 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
     /// <summary>The object store must have both the old and the new record, or a restored cluster might have neither.</summary>
     private KafkaOffset MayReplaceTo()
     {
-        (KafkaOffset stable, KafkaOffset copied) = (view.Current.LastStableOffset, machine.Remote.End);
+        KafkaOffset stable = view.Current.LastStableOffset;
+        KafkaOffset copied = machine.Remote.End;
         bool isCopied = group.Config is { IsRemote: true, IsCopyDisabled: false } && !group.Has(ReplicaFault.CompactUncopied);
         return isCopied && copied < stable ? copied : stable;
     }

@@ -46,7 +46,14 @@ internal sealed class ProducerState
         _batches[^1].IsMarker ? _batches[^1].BaseOffset : KafkaOffset.Unknown;
 
     /// <summary>The time of its last applied marker; -1 if there is none.</summary>
-    public long LastMarkerMs => FindLastMarker() is var at and >= 0 ? _batches[at].TimestampMs : -1;
+    public long LastMarkerMs
+    {
+        get
+        {
+            int at = FindLastMarker();
+            return at < 0 ? -1 : _batches[at].TimestampMs;
+        }
+    }
 
     /// <summary>The epoch of the coordinator that last ended a transaction; -1 before.</summary>
     public int CoordinatorEpoch { get; private set; } = -1;

@@ -42,15 +42,18 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
     /// <param name="target">The membership that the group should have next.</param>
     public MemberStep Next(RaftCore core, WantMembers wanted, bool isConfirmed, out Membership target)
     {
-        Membership now = target = core.Membership;
+        Membership now = core.Membership;
+        target = now;
         if (!core.IsMembershipCommitted) return MemberStep.Wait;
-        bool isThere = now.Voters.Length == wanted.Voters.Length && now.Voters.All(wanted.Voters.Contains);
-        bool replaces = !isThere && CanVote(core, wanted);
-        ImmutableArray<NodeId> voters = isThere || replaces ? wanted.Voters : now.Voters;
-        IEnumerable<NodeId> learners = replaces || isThere ? wanted.Learners : wanted.Learners.Union(wanted.Voters);
+        bool hasWantedVoters = now.Voters.Length == wanted.Voters.Length && now.Voters.All(wanted.Voters.Contains);
+        bool mayVote = hasWantedVoters || CanVote(core, wanted);
+        ImmutableArray<NodeId> voters = mayVote ? wanted.Voters : now.Voters;
+        IEnumerable<NodeId> learners = mayVote ? wanted.Learners : wanted.Learners.Union(wanted.Voters);
         target = new Membership(voters, learners: [.. learners.Except(voters)]);
-        bool isReached = isThere && target == now;
-        if (!isConfirmed && !(isReached && !wanted.IsMove)) return MemberStep.Claim;
+
+        bool isReached = hasWantedVoters && target == now;
+        bool changesOrReports = !isReached || wanted.IsMove;
+        if (changesOrReports && !isConfirmed) return MemberStep.Claim;
         if (target != now) return MemberStep.Change;
         return isReached ? MemberStep.Reached : MemberStep.Wait;
     }

@@ -36,8 +36,7 @@ public sealed record PartitionView
     public bool IsRestoring { get; init; }
 
     /// <summary>Where read_committed stops: all transactions before it have ended.</summary>
-    public KafkaOffset LastStableOffset =>
-        Transactions.StableBelow(HighWatermark) is var stable && stable > LogStartOffset ? stable : LogStartOffset;
+    public KafkaOffset LastStableOffset => new(Math.Max(Transactions.StableBelow(HighWatermark).Value, LogStartOffset.Value));
 
     /// <summary>The offset after the last appended record, committed or not.</summary>
     public required KafkaOffset LogEndOffset { get; init; }

@@ -27,8 +27,9 @@ internal sealed class ReadIndex(GroupContext group, IStepper raft)
         foreach (ReadGrant grant in effects.ReadsGranted)
             if (grant.Id == _question)
                 _mustApply = grant.Index;
-        if (effects.ReadsRefused.Contains(_question)) Answer(false);
-        else if (_mustApply <= group.Core.AppliedIndex || (_mustApply.HasValue && group.Has(ReplicaFault.ReadBeforeApplied))) Answer(true);
+        bool isApplied = _mustApply <= group.Core.AppliedIndex;
+        if (effects.ReadsRefused.Contains(_question)) Answer(isCurrent: false);
+        else if (isApplied || (_mustApply.HasValue && group.Has(ReplicaFault.ReadBeforeApplied))) Answer(isCurrent: true);
     }
 
     private void Answer(bool isCurrent)

@@ -63,7 +63,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
 
     public void End()
     {
-        foreach (Read read in _asked.Concat(_waiting)) read.Reader.Confirmed(false);
+        foreach (Read read in _asked.Concat(_waiting)) read.Reader.Confirmed(isCurrent: false);
         _asked.Clear();
         _waiting.Clear();
     }
@@ -91,7 +91,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
         foreach (Read read in _asked)
         {
             meters.ReadConfirmedAfter(time.GetElapsedTime(read.AskedAt));
-            read.Reader.Confirmed(true);
+            read.Reader.Confirmed(isCurrent: true);
         }
 
         _asked.Clear();
@@ -125,7 +125,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
         while (late < reads.Count && time.GetElapsedTime(reads[late].AskedAt) >= limits.ReadIndexTimeout)
         {
             meters.ReadTimedOut();
-            reads[late++].Reader.Confirmed(false);
+            reads[late++].Reader.Confirmed(isCurrent: false);
         }
 
         reads.RemoveRange(0, late);

@@ -13,19 +13,23 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
     /// <summary>Why the replica has failed; null if it has not.</summary>
     public string? Failure { get; set; }
 
-    public void Publish() => group.Outside.Publish(_current = MakeView());
+    public void Publish()
+    {
+        _current = MakeView();
+        group.Outside.Publish(_current);
+    }
 
     private PartitionView MakeView()
     {
         RaftCore core = group.Core;
         bool isLeader = leadership.IsServing;
         NodeId leader = core.Leader == group.Self && !isLeader ? NodeId.None : core.Leader;
-        NodeId last = leadership.LastLeader;
+        NodeId lastOtherLeader = leadership.LastLeader == group.Self ? NodeId.None : leadership.LastLeader;
         return new PartitionView
         {
             IsLeader = isLeader,
             Leader = leader,
-            LeaderHint = leader.IsSome ? leader : last == group.Self ? NodeId.None : last,
+            LeaderHint = leader.IsSome ? leader : lastOtherLeader,
             Epoch = core.Term.ToLeaderEpoch(),
             LogStartOffset = machine.LogStartOffset,
             HighWatermark = machine.Log.NextOffset,

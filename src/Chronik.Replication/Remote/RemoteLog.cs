@@ -47,7 +47,11 @@ public sealed class RemoteLog
     internal bool IsEmpty => Ranges.IsEmpty && End == KafkaOffset.Zero && !IsRestored;
 
     /// <summary>The range that holds an offset, or the next one after it; null if there is none.</summary>
-    public RemoteRange? FindFrom(KafkaOffset offset) => IndexOf(offset) is var at && at < Ranges.Count ? Ranges[at] : null;
+    public RemoteRange? FindFrom(KafkaOffset offset)
+    {
+        int at = IndexOf(offset);
+        return at < Ranges.Count ? Ranges[at] : null;
+    }
 
     /// <summary>The ranges from an offset on, up to the first gap.</summary>
     internal IReadOnlyList<RemoteRange> CoveringFrom(KafkaOffset offset)

@@ -115,7 +115,9 @@ internal sealed class RecordLocks
         ShareMember member, IReadOnlyList<FoundBatch> found, int most, bool isExact, long nowMs)
     {
         List<ShareRange> taken = []; // At first also batches without records, which are finished.
-        (long count, long inFlight, int at) = (0, InFlight, 0);
+        long count = 0;
+        long inFlight = InFlight;
+        int at = 0;
         foreach (FoundBatch batch in found)
         {
             if (count >= most) break;
@@ -125,11 +127,11 @@ internal sealed class RecordLocks
             else if (!Choose(batch, at, taken, ref count, most, isExact) || !isWhole) break;
         }
 
-        Change(taken, (part, range) => !part.IsFree ? part : range.IsFinished ? part.Finish() : part with
+        Change(taken, (part, range) =>
         {
-            Holder = member,
-            Deliveries = range.Deliveries,
-            LockedUntilMs = nowMs + Terms.LockMs,
+            if (!part.IsFree) return part;
+            if (range.IsFinished) return part.Finish();
+            return part with { Holder = member, Deliveries = range.Deliveries, LockedUntilMs = nowMs + Terms.LockMs };
         });
         taken.RemoveAll(range => range.IsFinished);
         return taken;
@@ -253,7 +255,8 @@ internal sealed class RecordLocks
             {
                 while (at < ranges.Count && ranges[at].Next <= rest.First) at++;
                 bool isIn = at < ranges.Count && ranges[at].First <= rest.First;
-                KafkaOffset end = at == ranges.Count ? rest.Next : isIn ? ranges[at].Next : ranges[at].First;
+                KafkaOffset end = rest.Next;
+                if (at < ranges.Count) end = isIn ? ranges[at].Next : ranges[at].First;
                 if (end > rest.Next) end = rest.Next;
                 Part part = rest with { Next = end };
                 Add(isIn ? change(part, ranges[at]) : part);

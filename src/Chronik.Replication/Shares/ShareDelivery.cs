@@ -197,7 +197,9 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
 
         bool isDelete = order.Kind == ShareOrderKind.Delete;
-        if (isDelete ? known is not null : order.Kind == ShareOrderKind.Reset || known is null || group.Has(ReplicaFault.BeginAgain))
+        bool starts = order.Kind == ShareOrderKind.Reset || known is null || group.Has(ReplicaFault.BeginAgain);
+        bool replacesState = isDelete ? known is not null : starts;
+        if (replacesState)
         {
             KafkaOffset start = order.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : order.Start;
             if (known is not null)

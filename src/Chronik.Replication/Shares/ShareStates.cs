@@ -20,13 +20,15 @@ public sealed class ShareStates
     {
         ShareChangeKind.Start => new(Groups.SetItem(change.GroupId, new ShareState(change.Epoch, change.Start, []))),
         ShareChangeKind.Delete => new(Groups.Remove(change.GroupId)),
-        _ => Find(change.GroupId) is { } state
-            ? new(Groups.SetItem(change.GroupId, state.With(change.Start, change.Ranges) with
-            {
-                Epoch = change.Epoch.Value > state.Epoch.Value ? change.Epoch : state.Epoch,
-            }))
-            : this,
+        _ => Updated(change),
     };
+
+    private ShareStates Updated(ShareChange change)
+    {
+        if (Find(change.GroupId) is not { } state) return this;
+        LeaderEpoch epoch = change.Epoch.Value > state.Epoch.Value ? change.Epoch : state.Epoch;
+        return new(Groups.SetItem(change.GroupId, state.With(change.Start, change.Ranges) with { Epoch = epoch }));
+    }
 
     internal void WriteTo(BinaryWriter writer)
     {
@@ -70,7 +72,8 @@ public sealed class ShareStates
         ShareRange[] ranges = new ShareRange[reader.ReadInt32()];
         for (int i = 0; i < ranges.Length; i++)
         {
-            (KafkaOffset first, KafkaOffset next) = (new(reader.ReadInt64()), new(reader.ReadInt64()));
+            KafkaOffset first = new(reader.ReadInt64());
+            KafkaOffset next = new(reader.ReadInt64());
             ranges[i] = new ShareRange(first, next, reader.ReadInt16(), reader.ReadBoolean());
         }
 

@@ -28,7 +28,9 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
         using BinaryWriter writer = new(bytes);
         bool lacksTombstones = TombstonesTo > KafkaOffset.Zero;
         bool isStored = Stored.Count > 0;
-        writer.Write(isStored ? VersionWithStored : lacksTombstones ? VersionWithTombstones : Version);
+        if (isStored) writer.Write(VersionWithStored);
+        else if (lacksTombstones) writer.Write(VersionWithTombstones);
+        else writer.Write(Version);
         writer.Write(ClusterId);
         writer.Write(From.Value);
         writer.Write(Ranges.Count);

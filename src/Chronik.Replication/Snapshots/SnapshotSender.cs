@@ -59,9 +59,16 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 
     private bool IsOld => _order.Level < FeatureLevel.Operable;
 
-    private bool HasWindow =>
-        _underWay.Count == 0
-        || (!IsOld && _bytesUnderWay + _node.SnapshotChunkBytes <= _node.Snapshots.ShareOf(_order.To) + _inTransit.Bytes);
+    private bool HasWindow
+    {
+        get
+        {
+            if (_underWay.Count == 0) return true;
+            if (IsOld) return false;
+            long window = _node.Snapshots.ShareOf(_order.To) + _inTransit.Bytes;
+            return _bytesUnderWay + _node.SnapshotChunkBytes <= window;
+        }
+    }
 
     /// <summary>Where the batches of the snapshot end.</summary>
     private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _order.Log.NextOffset;

@@ -74,7 +74,7 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
         _unsent.Clear();
         foreach (NodeId to in unsent)
         {
-            if (!_sending.ContainsKey(to)) raft.Step(RaftInput.SnapshotSent(to, false));
+            if (!_sending.ContainsKey(to)) raft.Step(RaftInput.SnapshotSent(to, ok: false));
         }
     }
 

@@ -39,14 +39,15 @@ internal sealed class SnapshotTransfers : IDisposable
         _duration = _meter.CreateHistogram<double>(
             "chronik.snapshot.duration", "s", "Seconds that sending or receiving a snapshot took, without the wait for its turn.");
         _meter.CreateObservableGauge(
-            "chronik.snapshot.running", () => new Measurement<int>[] { new(Running(true), Sent), new(Running(false), Received) },
+            "chronik.snapshot.running",
+            () => new Measurement<int>[] { new(Running(isSending: true), Sent), new(Running(isSending: false), Received) },
             "{transfer}", "Snapshots that are being sent or received.");
         _meter.CreateObservableGauge(
             "chronik.snapshot.waiting", () => All.Count(transfer => transfer.IsWaiting), "{transfer}",
             "Snapshots that wait until this node has sent others.");
         _meter.CreateObservableGauge(
             "chronik.snapshot.remaining.bytes",
-            () => new Measurement<long>[] { new(Remaining(true), Sent), new(Remaining(false), Received) }, "By",
+            () => new Measurement<long>[] { new(Remaining(isSending: true), Sent), new(Remaining(isSending: false), Received) }, "By",
             "Bytes that running snapshots still have to transfer, as far as known.");
         _meter.CreateObservableGauge(
             "chronik.snapshot.remaining.seconds",

@@ -96,7 +96,8 @@ internal sealed class StoreFilling(
             {
                 _isWaiting = _next is null;
                 if (_next is not { } next) return default;
-                (_batches, _next) = (next, null);
+                _batches = next;
+                _next = null;
                 Ask();
             }
 

@@ -234,7 +234,9 @@ internal sealed class GroupCheck
         _committed.RemoveRange(kept, _committed.Count - kept);
         _committedIn.RemoveRange(kept, _committedIn.Count - kept);
         Records.TakenOver(CommittedEnd, readsOn, entries.Count > 0 ? entries[^1].Index : checkpoint);
-        (_acknowledgedEnd, _readEnd, _deletedEnd) = (Math.Min(_acknowledgedEnd, CommittedEnd), Math.Min(_readEnd, CommittedEnd), 0);
+        _acknowledgedEnd = Math.Min(_acknowledgedEnd, CommittedEnd);
+        _readEnd = Math.Min(_readEnd, CommittedEnd);
+        _deletedEnd = 0;
         Elections.Clear();
         Standby = null;
     }

@@ -121,7 +121,8 @@ internal sealed class RecordBooks
     /// <param name="last">The standby's last entry.</param>
     public void TakenOver(long kept, long lost, LogIndex last)
     {
-        (_lostEnd, _takenAt) = (lost, last);
+        _lostEnd = lost;
+        _takenAt = last;
         _transactions.Lose(kept);
         foreach (long marker in _markers.Keys.Where(marker => marker >= kept).ToArray()) _markers.Remove(marker);
         for (int record = 0; record < _offsetOf.Count; record++)
@@ -170,7 +171,8 @@ internal sealed class RecordBooks
         if (isNew && _records.Count == 0) return; // The batch fills a gap of unused offsets.
         if (isNew && start < _lostEnd) throw Wrong($"offset {start} is given out again, the lost cluster had come to {_lostEnd}");
         if (!isRestored && entry.NextOffset.Value != start + _records.Count) throw Wrong($"entry {entry.Index} ends at {entry.NextOffset}");
-        if (Batches.TransactionOf(payload) is >= 0 and var producer) _transactions.Write(producer, [.. _records.Select(one => one.Offset)]);
+        long producer = Batches.TransactionOf(payload);
+        if (producer >= 0) _transactions.Write(producer, [.. _records.Select(one => one.Offset)]);
         for (int i = 0; i < _records.Count; i++)
         {
             int key = (int)_records[i].Record;

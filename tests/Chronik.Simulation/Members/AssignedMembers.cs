@@ -97,7 +97,8 @@ internal sealed class SimStreamsThread(GroupClients clients, string process) : A
     protected override (short Error, int Epoch, IEnumerable<Work>? Assigned) Read(IResponseMessage answer)
     {
         StreamsGroupHeartbeatResponse heard = (StreamsGroupHeartbeatResponse)answer;
-        return (heard.ErrorCode, heard.MemberEpoch, Tasks(heard.ActiveTasks, false)?.Concat(Tasks(heard.StandbyTasks, true)!));
+        IEnumerable<Work>? active = Tasks(heard.ActiveTasks, areStandbys: false);
+        return (heard.ErrorCode, heard.MemberEpoch, active?.Concat(Tasks(heard.StandbyTasks, areStandbys: true)!));
 
         static IEnumerable<Work>? Tasks(List<StreamsGroupHeartbeatResponse.TaskIds>? tasks, bool areStandbys) =>
             tasks?.SelectMany(part => part.Partitions).Select(partition => new Work(Guid.Empty, partition, areStandbys));

@@ -57,7 +57,8 @@ internal sealed class GroupBooks(GroupClients clients)
         if (host != _newest && clients.IsMixed) _groups.Remove(SimConsumer.Group); // A change of its kind may not be in the log.
         bool hasLooked = host == _newest && _hasTopics;
         _hasTopics = host.Topics is not null;
-        (_newest, _changes) = (host, host.Changes);
+        _newest = host;
+        _changes = host.Changes;
         if (host.Topics is null) return;
         foreach ((string id, Described? group) in Questions.Select(question => Read(host.Get(question))))
         {
@@ -85,8 +86,9 @@ internal sealed class GroupBooks(GroupClients clients)
         {
             bool hasIt = other != member && other.Owned.ContainsKey(work);
             bool isSameProcess = member is SimStreamsThread thread && ((SimStreamsThread)other).Process == thread.Process;
-            if (isSameProcess ? hasIt || other.Owned.ContainsKey(work with { IsStandby = !work.IsStandby }) : hasIt && !work.IsStandby)
-                throw new SimulationFailure($"{work} has two owners: {member}; {other}");
+            bool hasOtherRole = other.Owned.ContainsKey(work with { IsStandby = !work.IsStandby });
+            bool conflicts = isSameProcess ? hasIt || hasOtherRole : hasIt && !work.IsStandby;
+            if (conflicts) throw new SimulationFailure($"{work} has two owners: {member}; {other}");
         }
     }
 
@@ -242,7 +244,8 @@ internal sealed class GroupBooks(GroupClients clients)
         Look(host);
         OffsetCommitRequest.OffsetCommitRequestPartition partition = commit.Topics[0].Partitions[0];
         int epoch = commit.GenerationIdOrMemberEpoch;
-        (bool mustPass, bool mustFail) = (false, false);
+        bool mustPass = false;
+        bool mustFail = false;
         if (host == _newest && host.Topics?.FindTopic(GroupClients.Orders) is { } orders
             && _groups.GetValueOrDefault(commit.GroupId) is { } group && group.Members.GetValueOrDefault(commit.MemberId) is { } member)
         {
@@ -257,7 +260,8 @@ internal sealed class GroupBooks(GroupClients clients)
         return answer =>
         {
             KafkaError error = (KafkaError)((OffsetCommitResponse)answer).Topics[0].Partitions[0].ErrorCode;
-            if (error == KafkaError.None ? mustFail : mustPass && error is KafkaError.StaleMemberEpoch or KafkaError.IllegalGeneration)
+            bool isFenced = error is KafkaError.StaleMemberEpoch or KafkaError.IllegalGeneration;
+            if ((mustFail && error == KafkaError.None) || (mustPass && isFenced))
                 throw new SimulationFailure($"{commit.MemberId} commits partition {partition.PartitionIndex} at epoch {epoch}: {error}");
             if (error == KafkaError.None) _offsets[partition.PartitionIndex] = partition.CommittedOffset;
         };

@@ -183,17 +183,20 @@ internal sealed class GroupClients
     {
         if (_sim.Leader(0) is not { } controller) return;
         if (controller.Metadata!.Image.Topics.ContainsKey(Orders)) Topics = controller.Metadata.Image;
+        if (NextTopicChange() is { } command) controller.Node.Do(() => controller.Commands.Submit(command));
+    }
+
+    private MetadataCommand? NextTopicChange()
+    {
         int orders = Topics.FindTopic(Orders)?.PartitionCount ?? 0;
         int? changelog = Topics.FindTopic(Changelog)?.PartitionCount;
-        MetadataCommand? command = orders == 0 ? Create(Orders, 4)
-            : changelog is null ? Create(Changelog, orders)
-            : changelog != orders ? new DeleteTopics([TopicReference.ByName(Changelog)])
-            : IsCalm ? null
-            : Random.Chance(0.03) ? new CreatePartitions([new MorePartitions(Orders, Math.Min(orders + 1, 9))])
-            : !Random.Chance(0.1) ? null
-            : Topics.FindTopic(Returns) is null ? Create(Returns, 2)
-            : new DeleteTopics([TopicReference.ByName(Returns)]);
-        if (command is not null) controller.Node.Do(() => controller.Commands.Submit(command));
+        if (orders == 0) return Create(Orders, 4);
+        if (changelog is null) return Create(Changelog, orders);
+        if (changelog != orders) return new DeleteTopics([TopicReference.ByName(Changelog)]);
+        if (IsCalm) return null;
+        if (Random.Chance(0.03)) return new CreatePartitions([new MorePartitions(Orders, Math.Min(orders + 1, 9))]);
+        if (!Random.Chance(0.1)) return null;
+        return Topics.FindTopic(Returns) is null ? Create(Returns, 2) : new DeleteTopics([TopicReference.ByName(Returns)]);
 
         static CreateTopics Create(string name, int partitions) => new([new NewTopic { Name = name, PartitionCount = partitions }]);
     }
@@ -214,10 +217,9 @@ internal sealed class GroupClients
         if (Topics.FindTopic(Orders) is not { } orders) return SimConsumer.Group;
         IEnumerable<Work> tasks = Enumerable.Range(0, orders.PartitionCount).SelectMany(
             partition => (Work[])[new(Guid.Empty, partition), new(Guid.Empty, partition, IsStandby: true)]);
-        return !Has(SimConsumer.Group, Subscription.SelectMany(PartitionsOf)) ? SimConsumer.Group
-            : !Has(SimStreamsThread.Group, tasks) ? SimStreamsThread.Group
-            : !Has(ShareClient.GroupId, PartitionsOf(Simulation.TopicName)) ? ShareClient.GroupId
-            : null;
+        if (!Has(SimConsumer.Group, Subscription.SelectMany(PartitionsOf))) return SimConsumer.Group;
+        if (!Has(SimStreamsThread.Group, tasks)) return SimStreamsThread.Group;
+        return Has(ShareClient.GroupId, PartitionsOf(Simulation.TopicName)) ? null : ShareClient.GroupId;
 
         bool Has(string group, IEnumerable<Work> all) =>
             Running.Where(member => member.GroupId == group).SelectMany(member => member.Owned.Keys).ToHashSet().SetEquals(all);

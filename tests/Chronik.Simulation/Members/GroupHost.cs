@@ -109,7 +109,8 @@ internal sealed class GroupHost : CoordinatorHost
         Later(TopicsEvery, FollowTopics);
         NodeMetadata metadata = Replica.Node.Metadata;
         if (metadata.KnownTo < _clients.TopicsKnownTo || ReferenceEquals(metadata.Followed, Topics)) return;
-        (Topics, _clients.TopicsKnownTo) = (metadata.Followed, metadata.KnownTo);
+        Topics = metadata.Followed;
+        _clients.TopicsKnownTo = metadata.KnownTo;
         Changes++;
         Step(() => _core.SetTopics(Topics));
         _clients.Books.Look(this);
@@ -122,7 +123,8 @@ internal sealed class GroupHost : CoordinatorHost
         input();
         foreach (CoordinatorWrite write in effects.Writes)
         {
-            (Writes, Changes) = (write.Id, Changes + 1);
+            Writes = write.Id;
+            Changes++;
             GroupBooks.Writes(write.Records, Topics);
             Append(write.Id, Pack(write.Records));
         }

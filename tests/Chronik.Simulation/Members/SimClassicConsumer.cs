@@ -23,7 +23,9 @@ internal sealed class SimClassicConsumer(GroupClients clients) : SimMember(clien
     {
         if (_joined is null || (_joined.Leader == Id && _partitions != Partitions))
         {
-            (_joined, _isSynced, _partitions) = (null, false, Partitions);
+            _joined = null;
+            _isSynced = false;
+            _partitions = Partitions;
             Owned.Clear();
             byte[] subscription = Bytes(new ConsumerProtocolSubscription { Topics = Clients.Subscription });
             return (
@@ -55,14 +57,21 @@ internal sealed class SimClassicConsumer(GroupClients clients) : SimMember(clien
         });
         switch (error, answer)
         {
-            case (KafkaError.None, JoinGroupResponse joined): (_joined, Id, Epoch) = (joined, joined.MemberId, joined.GenerationId); break;
+            case (KafkaError.None, JoinGroupResponse joined):
+                _joined = joined;
+                Id = joined.MemberId;
+                Epoch = joined.GenerationId;
+                break;
             case (KafkaError.None, SyncGroupResponse synced):
                 _isSynced = true;
                 Take(Read(synced.Assignment));
                 break;
             case (KafkaError.None, _): break;
             case (KafkaError.MemberIdRequired, JoinGroupResponse named): Id = named.MemberId; break;
-            case (KafkaError.UnknownMemberId, _): (_joined, Id) = (null, ""); break;
+            case (KafkaError.UnknownMemberId, _):
+                _joined = null;
+                Id = "";
+                break;
             case (KafkaError.RebalanceInProgress or KafkaError.IllegalGeneration, _): _joined = null; break;
             case (KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator, _):
                 if (!_isSynced) _joined = null;

@@ -109,12 +109,14 @@ internal abstract class AssignedMember : SimMember
         switch ((KafkaError)error)
         {
             case KafkaError.None:
-                (Epoch, _mustSayAll) = (epoch, false);
+                Epoch = epoch;
+                _mustSayAll = false;
                 _hasNews = assigned is not null && (AcknowledgesRepetitions || !assigned.All(Owned.ContainsKey));
                 if (assigned is not null) Take(_assigned = [.. assigned]);
                 break;
             case KafkaError.FencedMemberEpoch or KafkaError.UnknownMemberId:
-                (Epoch, _assigned) = (0, []);
+                Epoch = 0;
+                _assigned = [];
                 Owned.Clear();
                 break;
             case KafkaError.CoordinatorLoadInProgress or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator:
