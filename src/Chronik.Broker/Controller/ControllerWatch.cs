@@ -7,8 +7,8 @@ namespace Chronik.Broker.Controller;
 /// <see cref="Look"/>; any thread may read <see cref="Problem"/>.
 /// </summary>
 /// <param name="time">The clock.</param>
-/// <param name="patience">How long an election may take.</param>
-internal sealed class ControllerWatch(TimeProvider time, TimeSpan patience)
+/// <param name="timeout">How long an election may take.</param>
+internal sealed class ControllerWatch(TimeProvider time, TimeSpan timeout)
 {
     private long? _missedAt;
     private volatile string? _problem;
@@ -31,7 +31,7 @@ internal sealed class ControllerWatch(TimeProvider time, TimeSpan patience)
         }
 
         _missedAt ??= time.GetTimestamp();
-        if (time.GetElapsedTime(_missedAt.Value) < patience) return false;
+        if (time.GetElapsedTime(_missedAt.Value) < timeout) return false;
         NodeId[] missing = [.. voters.Where(voter => !isReachable(voter))];
         string reason = missing.Length == 0
             ? ""

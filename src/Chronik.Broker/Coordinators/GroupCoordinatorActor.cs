@@ -28,7 +28,7 @@ namespace Chronik.Broker.Coordinators;
 internal sealed class GroupCoordinatorActor : CoordinatorActor
 {
     private static readonly TimeSpan RefusalLogInterval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan UntilMetadataAreReadAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MetadataRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly TopicSource _topics;
     private readonly OrderShareLeaders _orderShares;
@@ -136,7 +136,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         if (read.Metadata is not { } image)
         {
-            Timers.StartSingleTimer(nameof(ReadTopics), ReadTopics.Instance, UntilMetadataAreReadAgain);
+            Timers.StartSingleTimer(nameof(ReadTopics), ReadTopics.Instance, MetadataRetryDelay);
             return;
         }
 

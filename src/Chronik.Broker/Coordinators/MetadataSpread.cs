@@ -16,7 +16,7 @@ internal sealed record MetadataShown : IRpcMessage;
 internal sealed class MetadataSpread(NodeContext node, LocalPartitions partitions, NodeCalls calls)
 {
     /// <summary>A slow node holds up the groups of all others for so long at most.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new();
     private (KafkaOffset End, Task Shown) _last = (KafkaOffset.Unknown, Task.CompletedTask); // All coordinators ask at the same time.
@@ -37,7 +37,7 @@ internal sealed class MetadataSpread(NodeContext node, LocalPartitions partition
     private async Task AskAllAsync(KafkaOffset end)
     {
         IEnumerable<Task> answers = node.Metadata.Image.Brokers.Keys.Select(broker =>
-            broker == node.Self ? node.Metadata.WaitForAsync(end, Patience) : calls.AskAsync(broker, new AwaitMetadata(end.Value)));
-        await Task.WhenAll(answers).WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            broker == node.Self ? node.Metadata.WaitForAsync(end, MaxWait) : calls.AskAsync(broker, new AwaitMetadata(end.Value)));
+        await Task.WhenAll(answers).WaitAsync(MaxWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

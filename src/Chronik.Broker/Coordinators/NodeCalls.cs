@@ -9,7 +9,7 @@ namespace Chronik.Broker.Coordinators;
 /// <summary>Asks other nodes on behalf of this node's coordinators. Thread-safe.</summary>
 internal sealed class NodeCalls(NodeContext node, PeerBook others)
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan LossInterval = TimeSpan.FromMilliseconds(50);
 
@@ -19,7 +19,7 @@ internal sealed class NodeCalls(NodeContext node, PeerBook others)
         if (!other.IsSome || !node.Peers.IsAlive(other) || others.Find(other) is not { } peer) return null;
         try
         {
-            Task<object> answer = peer.Rpc.Ask<object>(message, Patience);
+            Task<object> answer = peer.Rpc.Ask<object>(message, RequestTimeout);
             while (await Task.WhenAny(answer, Task.Delay(LossInterval)).ConfigureAwait(false) != answer)
             {
                 if (node.Peers.IsAlive(other)) continue;

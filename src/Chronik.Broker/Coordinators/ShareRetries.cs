@@ -10,7 +10,7 @@ namespace Chronik.Broker.Coordinators;
 internal static class ShareRetries
 {
     /// <summary>Longer than an election, and shorter than the console waits for an answer.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
@@ -23,7 +23,7 @@ internal static class ShareRetries
 
         // The coordinator repeats this order itself, and meanwhile assigns the other partitions.
         if (order.Kind == ShareOrderKind.Begin) return answers;
-        while (time.GetElapsedTime(began) < Patience)
+        while (time.GetElapsedTime(began) < RetryTimeout)
         {
             int[] open = [.. Enumerable.Range(0, answers.Length).Where(i => LacksLeader(answers[i]))];
             if (open.Length == 0) break;

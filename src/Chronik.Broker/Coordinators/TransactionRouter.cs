@@ -149,8 +149,8 @@ internal sealed class TransactionRouter(
     {
         try
         {
-            CommandDone done = await commands.SubmitAsync(new AllocateProducerIds(count), NodeCalls.Patience).ConfigureAwait(false);
-            await node.Metadata.WaitForAsync(done.End, NodeCalls.Patience).ConfigureAwait(false);
+            CommandDone done = await commands.SubmitAsync(new AllocateProducerIds(count), NodeCalls.RequestTimeout).ConfigureAwait(false);
+            await node.Metadata.WaitForAsync(done.End, NodeCalls.RequestTimeout).ConfigureAwait(false);
             return done.Results[0] is ProducerIdsResult { Error: KafkaError.None } ids ? (ids.First, ids.Count) : null;
         }
         catch (Exception e) when (e is TimeoutException or AskTimeoutException or MetadataAppendException)

@@ -65,8 +65,8 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         bool seemsSlow = !peers.Contains(null) && IsFarSlower(own, others);
         _differing = seemsSlow == Report.IsSlow ? 0 : _differing + 1;
         if (_differing == 1) _differsSince = now;
-        TimeSpan patience = Report.IsSlow ? limits.WellAfter : limits.SlowAfter;
-        bool changes = _differing >= limits.Measurements && time.GetElapsedTime(_differsSince, now) >= patience;
+        TimeSpan minDuration = Report.IsSlow ? limits.WellAfter : limits.SlowAfter;
+        bool changes = _differing >= limits.Measurements && time.GetElapsedTime(_differsSince, now) >= minDuration;
         if (changes) _differing = 0;
         bool isSlow = changes ? seemsSlow : Report.IsSlow;
         if (!isSlow) Report = new DiskReport(own);

@@ -71,7 +71,7 @@ internal sealed class NodeQuestions(NodeId self, PeerHub peers, PeerBook others,
 
     public async Task<MetadataShown> AnswerAsync(AwaitMetadata wait)
     {
-        Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataSpread.Patience);
+        Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataSpread.MaxWait);
         await shown.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The other node waits no longer either.
         return new MetadataShown();
     }

@@ -4,7 +4,7 @@ namespace Chronik.Replication;
 internal sealed class PutOffProducers
 {
     private const int Most = 1_000;
-    private const long ForgottenAfterMs = 120_000; // By then, Kafka's clients have given up the batch (delivery.timeout.ms).
+    private const long ExpirationMs = 120_000; // By then, Kafka's clients have given up the batch (delivery.timeout.ms).
 
     private readonly Dictionary<(long Id, short Epoch), (int Sequence, long AtMs)> _first = [];
 
@@ -20,7 +20,7 @@ internal sealed class PutOffProducers
     public bool IsBefore(in ProducerBatch batch, long nowMs)
     {
         if (_first.Count == 0 || !_first.TryGetValue((batch.ProducerId, batch.Epoch), out (int Sequence, long AtMs) first)) return false;
-        if (batch.FirstSequence > first.Sequence && nowMs - first.AtMs < ForgottenAfterMs) return true;
+        if (batch.FirstSequence > first.Sequence && nowMs - first.AtMs < ExpirationMs) return true;
         _first.Remove((batch.ProducerId, batch.Epoch));
         return false;
     }

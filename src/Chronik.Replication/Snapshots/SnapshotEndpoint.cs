@@ -7,7 +7,7 @@ internal enum SnapshotTask
 {
     Begin, // A sender's turn has come.
     GoOn, // Continue after a wait for time or room.
-    LookAgain, // Check whether the other end still answers.
+    CheckTimeout, // Check whether the other end still answers.
 }
 
 /// <summary>One end of a transfer, beside its replica, because checking a whole log takes long. One call at a time.</summary>

@@ -18,11 +18,11 @@ namespace Chronik.Replication;
 /// </remarks>
 internal sealed class SnapshotReceiver : SnapshotEndpoint
 {
-    private const int SilencesAllowed = 10;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private const int MaxTimeouts = 10;
+    private static readonly TimeSpan SenderTimeout = TimeSpan.FromSeconds(1);
 
     // A limit may be raised or lifted while the sender waits for it.
-    private static readonly TimeSpan UntilLimitsAreReadAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxThrottleDelay = TimeSpan.FromSeconds(1);
 
     private readonly SnapshotSource _source;
     private readonly ReplicaServices _node;
@@ -34,7 +34,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private KafkaOffset _acknowledged; // The part of _appended that the sender knows of.
     private KafkaOffset? _tombstonesTo; // Below it, tombstones may be missing in this log; null while it is empty.
     private uint _checksum;
-    private int _silences;
+    private int _timeouts;
     private bool _isThrottled; // The sender waits for an acknowledgement.
     private bool _isHandedOver;
     private StoreFilling? _filling; // Set while the object store is read. Messages of the sender are skipped then.
@@ -112,17 +112,17 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             case SnapshotTask.GoOn:
                 Acknowledge();
                 break;
-            case SnapshotTask.LookAgain when _isThrottled:
+            case SnapshotTask.CheckTimeout when _isThrottled:
                 HeardFromSender(); // This side holds the sender back.
                 break;
-            case SnapshotTask.LookAgain when _filling?.Waits() == true:
+            case SnapshotTask.CheckTimeout when _filling?.Waits() == true:
                 HeardFromSender(); // The sender was told to wait.
                 break;
-            case SnapshotTask.LookAgain when ++_silences > SilencesAllowed:
+            case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts:
                 _effects.Log($"{_source.Name}: node {_source.From} has stopped sending");
                 End();
                 break;
-            case SnapshotTask.LookAgain:
+            case SnapshotTask.CheckTimeout:
                 Ask();
                 break;
         }
@@ -271,7 +271,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     {
         TimeSpan wait = _effects.Throttle?.Take(0) ?? TimeSpan.Zero;
         _isThrottled = wait > TimeSpan.Zero;
-        if (_isThrottled) _effects.Schedule(SnapshotTask.GoOn, wait < UntilLimitsAreReadAgain ? wait : UntilLimitsAreReadAgain);
+        if (_isThrottled) _effects.Schedule(SnapshotTask.GoOn, wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return _isThrottled;
     }
 
@@ -281,13 +281,13 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         _filling = null;
         _streamAt = KafkaOffset.Unknown;
         Say(SnapshotPart.Ask, _end);
-        _effects.Schedule(SnapshotTask.LookAgain, Patience);
+        _effects.Schedule(SnapshotTask.CheckTimeout, SenderTimeout);
     }
 
     private void HeardFromSender()
     {
-        _silences = 0;
-        _effects.Schedule(SnapshotTask.LookAgain, Patience);
+        _timeouts = 0;
+        _effects.Schedule(SnapshotTask.CheckTimeout, SenderTimeout);
     }
 
     private void Refuse(string reason)

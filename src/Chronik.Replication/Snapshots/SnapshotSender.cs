@@ -20,14 +20,14 @@ namespace Chronik.Replication;
 /// </remarks>
 internal sealed class SnapshotSender : SnapshotEndpoint
 {
-    private const int SilencesAllowed = 40;
+    private const int MaxTimeouts = 40;
 
     // The member's replica may start a little later than its node.
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan UntilThereIsRoom = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan ReceiverTimeout = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SendRetryDelay = TimeSpan.FromMilliseconds(5);
 
     // A limit may be raised or lifted while a chunk waits for it.
-    private static readonly TimeSpan UntilLimitsAreReadAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxThrottleDelay = TimeSpan.FromSeconds(1);
 
     private readonly SnapshotOrder _order;
     private readonly ReplicaServices _node;
@@ -46,7 +46,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private KafkaOffset _tombstonesTo; // As named in the last manifest.
     private bool _isEndWanted;
     private bool _isEndSent;
-    private int _silences;
+    private int _timeouts;
 
     public SnapshotSender(SnapshotOrder order, ReplicaServices node, ISnapshotEffects effects)
     {
@@ -80,13 +80,13 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         switch (input)
         {
             case SnapshotMessage { Part: SnapshotPart.Ask } ask:
-                _silences = 0;
+                _timeouts = 0;
                 Acknowledge(ask.Offset);
                 GoOnAt(ask.Offset);
                 SendMore();
                 break;
             case SnapshotMessage { Part: SnapshotPart.Received } received:
-                _silences = 0;
+                _timeouts = 0;
                 Acknowledge(received.Offset);
                 SendMore();
                 break;
@@ -109,19 +109,19 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         switch (task)
         {
             case SnapshotTask.Begin:
-                _effects.Schedule(SnapshotTask.LookAgain, Patience);
+                _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
                 Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
             case SnapshotTask.GoOn:
                 _waits = false;
                 SendMore();
                 break;
-            case SnapshotTask.LookAgain when ++_silences > SilencesAllowed || !_node.Nodes.IsAlive(_order.To):
+            case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts || !_node.Nodes.IsAlive(_order.To):
                 End(isDone: false);
                 break;
-            case SnapshotTask.LookAgain:
-                _effects.Schedule(SnapshotTask.LookAgain, Patience);
-                if (_silences > 1) Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
+            case SnapshotTask.CheckTimeout:
+                _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
+                if (_timeouts > 1) Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
         }
     });
@@ -197,7 +197,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             _ready ??= Read();
             if (_ready is null)
             {
-                if (First < LogEnd) Wait(UntilThereIsRoom); // The log counts these batches already; they are readable in a moment.
+                if (First < LogEnd) Wait(SendRetryDelay); // The log counts these batches already; they are readable in a moment.
                 else SendEnd();
                 return;
             }
@@ -317,7 +317,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             return true;
         }
 
-        Wait(wait < UntilLimitsAreReadAgain ? wait : UntilLimitsAreReadAgain);
+        Wait(wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return false;
     }
 
@@ -325,7 +325,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool TrySend(SnapshotMessage message)
     {
         bool isSent = Send(message);
-        if (!isSent) Wait(UntilThereIsRoom);
+        if (!isSent) Wait(SendRetryDelay);
         return isSent;
     }
 

@@ -10,13 +10,13 @@ internal sealed class StoreFilling(
     SnapshotSource source, SnapshotPoint point, IReadOnlyList<RemoteRange> ranges, ReplicaServices node, ISnapshotEffects effects)
 {
     private const long WorthReading = 512 << 10; // Reading smaller objects takes longer than the leader.
-    private const int SilencesAllowed = 60;
+    private const int MaxTimeouts = 60;
 
     private ReadOnlyMemory<byte> _batches; // The rest of the object that is being appended.
     private ReadOnlyMemory<byte>? _next; // The next object, once it has arrived.
     private int _asked;
     private int _taken;
-    private int _silences;
+    private int _timeouts;
     private bool _isWaiting = true; // For an object; there is nothing to append.
     private bool _hasFailed;
 
@@ -31,12 +31,12 @@ internal sealed class StoreFilling(
     }
 
     /// <summary>Called now and then. False if the store has taken too long.</summary>
-    public bool Waits() => !_isWaiting || ++_silences < SilencesAllowed;
+    public bool Waits() => !_isWaiting || ++_timeouts < MaxTimeouts;
 
     /// <summary>Takes the requested object. True if the next piece waits for it.</summary>
     public bool Take(StoredBatches stored)
     {
-        _silences = 0;
+        _timeouts = 0;
         _taken++;
         if (stored.Batches.IsEmpty) _hasFailed = true;
         else _next = stored.Batches;

@@ -10,7 +10,7 @@ namespace Chronik.Simulation.Members;
 internal sealed class GroupHost : CoordinatorHost
 {
     private const long TopicsEvery = 50_000;
-    private const long OrderPatience = 1_000_000;
+    private const long ShareRequestTimeout = 1_000_000;
 
     private static readonly RequestOrigin Origin = new("simulated", "/127.0.0.1");
 
@@ -151,7 +151,7 @@ internal sealed class GroupHost : CoordinatorHost
     {
         ShareAnswer[] answers = [.. order.Partitions.Select(_ => new ShareAnswer(KafkaError.LeaderNotAvailable))];
         int open = answers.Length;
-        Later(OrderPatience, Report);
+        Later(ShareRequestTimeout, Report);
         foreach ((int i, SharePlace place) in order.Partitions.Index())
         {
             if (Sim.Leader(Sim.IndexOf(place.Partition)) is not { } leader) continue;

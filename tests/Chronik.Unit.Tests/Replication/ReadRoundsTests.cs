@@ -5,7 +5,7 @@ namespace Chronik.Replication.Tests;
 /// <summary>The rounds of linearizable reads by themselves: the test is the replica.</summary>
 public sealed class ReadRoundsTests : IReadEffects
 {
-    private static readonly TimeSpan Patience = new PartitionLimits().ReadIndexTimeout;
+    private static readonly TimeSpan ReadTimeout = new PartitionLimits().ReadIndexTimeout;
 
     private readonly List<ulong> _asked = [];
     private readonly List<ReadTask> _tasks = [];
@@ -45,7 +45,7 @@ public sealed class ReadRoundsTests : IReadEffects
     [Fact]
     public void An_answer_to_an_earlier_round_confirms_no_later_read()
     {
-        Reader late = Read(waited: Patience);
+        Reader late = Read(waited: ReadTimeout);
         ulong earlier = Begin();
         _rounds.TaskDue(ReadTask.Expire);
         Assert.False(late.IsCurrent);
