@@ -7,7 +7,7 @@ namespace Chronik.Broker.Controller;
 
 /// <summary>
 /// /user/chronik/controller/balancer: on the controller, carries out the plan of <see cref="Balancer"/>, a few partitions at a time, and
-/// removes brokers that leave the cluster. On every node, answers questions about that node.
+/// removes brokers that leave the cluster. On every node, answers requests about that node.
 /// </summary>
 /// <remarks>
 /// <code>

@@ -31,7 +31,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private static readonly TimeSpan MetadataRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly TopicSource _topics;
-    private readonly OrderShareLeaders _orderShares;
+    private readonly OrderShareLeaders _sendShareRequest;
     private readonly GroupCoordinator _core;
     private long _refusalLoggedAt;
     private MetadataImage _metadata = MetadataImage.Empty;
@@ -39,11 +39,11 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     public GroupCoordinatorActor(
         NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
-        Func<string, GroupConfig> configOf, OrderShareLeaders orderShares, long cutBytes)
+        Func<string, GroupConfig> configOf, OrderShareLeaders sendShareRequest, long cutBytes)
         : base(node, partition, cutBytes)
     {
         _topics = topics;
-        _orderShares = orderShares;
+        _sendShareRequest = sendShareRequest;
         _core = new GroupCoordinator(limits, Guid.NewGuid, () => NowMs) { ConfigOf = configOf };
     }
 
@@ -51,8 +51,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     public static Props Props(
         NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
-        Func<string, GroupConfig> configOf, OrderShareLeaders orderShares, long cutBytes = CoordinatorLog.CutBytes) =>
-        Akka.Actor.Props.Create(() => new GroupCoordinatorActor(node, partition, topics, limits, configOf, orderShares, cutBytes));
+        Func<string, GroupConfig> configOf, OrderShareLeaders sendShareRequest, long cutBytes = CoordinatorLog.CutBytes) =>
+        Akka.Actor.Props.Create(() => new GroupCoordinatorActor(node, partition, topics, limits, configOf, sendShareRequest, cutBytes));
 
     protected override void PostStop()
     {
@@ -150,8 +150,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         foreach (CoordinatorReply reply in _core.Effects.Replies)
             if (reply.Refusal is not null)
                 LogRefusal((GroupRequest)((Asked)reply.Token).Request, reply.Refusal);
-        foreach (ShareOrder order in _core.Effects.Orders)
-            _orderShares(order, Log.Epoch).PipeTo(Self, success: answers => new SharesAnswered(order.Id, answers));
+        foreach (ShareOrder request in _core.Effects.Orders)
+            _sendShareRequest(request, Log.Epoch).PipeTo(Self, success: answers => new SharesAnswered(request.Id, answers));
         foreach (TopicSearch search in _core.Effects.Searches) Task.Run(search.Find).PipeTo(Self, failure: _ => search);
         foreach (ExpressionCheck check in _core.Effects.Checks) Task.Run(check.Run).PipeTo(Self, failure: _ => check);
         base.CarryOut();
@@ -174,10 +174,10 @@ internal sealed record TopicSource(Func<Task<MetadataImage?>> Read, Func<Task> U
 /// <param name="IsCurrent">True if the metadata have everything that was committed when the coordinator started.</param>
 internal sealed record TopicsShown(MetadataImage Metadata, bool IsCurrent) : IDeadLetterSuppression;
 
-/// <summary>Passes an order to the leaders of its partitions. Returns an answer for each, and never fails.</summary>
-internal delegate Task<IReadOnlyList<ShareAnswer>> OrderShareLeaders(ShareOrder order, LeaderEpoch coordinatorEpoch);
+/// <summary>Passes a request to the leaders of its partitions. Returns an answer for each, and never fails.</summary>
+internal delegate Task<IReadOnlyList<ShareAnswer>> OrderShareLeaders(ShareOrder request, LeaderEpoch coordinatorEpoch);
 
-/// <summary>To a group coordinator, from itself: what the leaders have answered to an order.</summary>
+/// <summary>To a group coordinator, from itself: what the leaders have answered to a request.</summary>
 internal sealed record SharesAnswered(long Id, IReadOnlyList<ShareAnswer> Answers) : IDeadLetterSuppression;
 
 /// <summary>To a group coordinator, from itself: the metadata, or null when it could not be read.</summary>

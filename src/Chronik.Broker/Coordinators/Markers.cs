@@ -7,7 +7,7 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Coordinators;
 
-/// <summary>Orders a marker, which ends a transaction in one partition.</summary>
+/// <summary>Requests a marker, which ends a transaction in one partition.</summary>
 /// <param name="Topic">The topic's name.</param>
 /// <param name="Partition">The partition's number.</param>
 /// <param name="ProducerId">The producer.</param>
@@ -53,8 +53,8 @@ internal sealed record MarkersWritten(IReadOnlyList<KafkaError> Errors) : IRpcMe
 internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions, LocalCoordinators groups)
 {
     /// <summary>Completes when all markers are committed and applied, or have failed.</summary>
-    public async Task<MarkersWritten> WriteAsync(WriteMarkers order) =>
-        new(await Task.WhenAll(order.Markers.Select(WriteAsync)).ConfigureAwait(false));
+    public async Task<MarkersWritten> WriteAsync(WriteMarkers request) =>
+        new(await Task.WhenAll(request.Markers.Select(WriteAsync)).ConfigureAwait(false));
 
     private Task<KafkaError> WriteAsync(MarkerOrder marker)
     {

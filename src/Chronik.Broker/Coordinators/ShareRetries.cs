@@ -4,7 +4,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Coordinators;
 
 /// <summary>
-/// Repeats an administrator's order for partitions whose leader changes. Java's admin client does not retry the error of a partition: it
+/// Repeats an administrator's request for partitions whose leader changes. Java's admin client does not retry the error of a partition: it
 /// would describe or reset only the others.
 /// </summary>
 internal static class ShareRetries
@@ -16,19 +16,19 @@ internal static class ShareRetries
 
     /// <param name="send">Asks the present leaders once, and returns an answer for each partition.</param>
     public static async Task<IReadOnlyList<ShareAnswer>> SendAsync(
-        ShareOrder order, Func<ShareOrder, Task<IReadOnlyList<ShareAnswer>>> send, TimeProvider time)
+        ShareOrder request, Func<ShareOrder, Task<IReadOnlyList<ShareAnswer>>> send, TimeProvider time)
     {
         long began = time.GetTimestamp();
-        ShareAnswer[] answers = [.. await send(order).ConfigureAwait(false)];
+        ShareAnswer[] answers = [.. await send(request).ConfigureAwait(false)];
 
-        // The coordinator repeats this order itself, and meanwhile assigns the other partitions.
-        if (order.Kind == ShareOrderKind.Begin) return answers;
+        // The coordinator repeats this request itself, and meanwhile assigns the other partitions.
+        if (request.Kind == ShareOrderKind.Begin) return answers;
         while (time.GetElapsedTime(began) < RetryTimeout)
         {
             int[] open = [.. Enumerable.Range(0, answers.Length).Where(i => LacksLeader(answers[i]))];
             if (open.Length == 0) break;
             await Task.Delay(Backoff, time).ConfigureAwait(false);
-            ShareOrder rest = order with { Partitions = [.. open.Select(i => order.Partitions[i])] };
+            ShareOrder rest = request with { Partitions = [.. open.Select(i => request.Partitions[i])] };
             foreach ((int i, ShareAnswer answer) in open.Zip(await send(rest).ConfigureAwait(false))) answers[i] = answer;
         }
 

@@ -8,14 +8,14 @@ using Chronik.Storage;
 namespace Chronik.Broker.Coordinators;
 
 /// <summary>
-/// To /user/chronik/rpc: pass an order of a share group's coordinator to partitions that the receiver leads. Answered with
+/// To /user/chronik/rpc: pass a request of a share group's coordinator to partitions that the receiver leads. Answered with
 /// <see cref="SharesOrdered"/>.
 /// </summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
 internal sealed record OrderPartitionShares(string GroupId, ShareOrderKind Kind, int Epoch, IReadOnlyList<OrderedPartition> Partitions)
     : IRpcMessage;
 
-/// <summary>A partition in an order. The other fields are those of a <see cref="SharePlace"/>.</summary>
+/// <summary>A partition in a request. The other fields are those of a <see cref="SharePlace"/>.</summary>
 internal sealed record OrderedPartition(Guid Topic, int Partition, long Offset, long SinceMs);
 
 /// <summary>One result for each partition, after its commit.</summary>
@@ -24,27 +24,27 @@ internal sealed record SharesOrdered(IReadOnlyList<OrderResult> Results) : IRpcM
 /// <summary>The fields of a <see cref="ShareAnswer"/>.</summary>
 internal sealed record OrderResult(KafkaError Error, long Start, int Epoch, long Open);
 
-/// <summary>Passes orders of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
+/// <summary>Passes requests of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
 internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeCalls calls)
 {
     /// <summary>Returns one answer for each partition, and never fails.</summary>
-    public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder order, LeaderEpoch coordinatorEpoch) =>
-        ShareRetries.SendAsync(order, rest => SendOnceAsync(rest, coordinatorEpoch), node.Time);
+    public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder request, LeaderEpoch coordinatorEpoch) =>
+        ShareRetries.SendAsync(request, rest => SendOnceAsync(rest, coordinatorEpoch), node.Time);
 
-    /// <summary>Carries an order out in partitions that this node leads.</summary>
-    public async Task<SharesOrdered> OrderHereAsync(OrderPartitionShares order) =>
-        new(await Task.WhenAll(order.Partitions.Select(one => OrderAsync(order, one))).ConfigureAwait(false));
+    /// <summary>Applies a request in partitions that this node leads.</summary>
+    public async Task<SharesOrdered> OrderHereAsync(OrderPartitionShares request) =>
+        new(await Task.WhenAll(request.Partitions.Select(one => ApplyAsync(request, one))).ConfigureAwait(false));
 
-    private async Task<IReadOnlyList<ShareAnswer>> SendOnceAsync(ShareOrder order, LeaderEpoch coordinatorEpoch)
+    private async Task<IReadOnlyList<ShareAnswer>> SendOnceAsync(ShareOrder request, LeaderEpoch coordinatorEpoch)
     {
-        ShareAnswer[] answers = new ShareAnswer[order.Partitions.Count];
+        ShareAnswer[] answers = new ShareAnswer[request.Partitions.Count];
         ILookup<NodeId, int> byLeader =
-            Enumerable.Range(0, answers.Length).ToLookup(i => locator.LeaderOf(order.Partitions[i].Partition));
+            Enumerable.Range(0, answers.Length).ToLookup(i => locator.LeaderOf(request.Partitions[i].Partition));
         await Task.WhenAll(byLeader.Select(async leader =>
         {
             int[] places = [.. leader];
-            IReadOnlyList<OrderedPartition> ordered = [.. places.Select(i => Write(order.Partitions[i]))];
-            OrderPartitionShares message = new(order.GroupId, order.Kind, coordinatorEpoch.Value, ordered);
+            IReadOnlyList<OrderedPartition> requested = [.. places.Select(i => Write(request.Partitions[i]))];
+            OrderPartitionShares message = new(request.GroupId, request.Kind, coordinatorEpoch.Value, requested);
             SharesOrdered? answer = leader.Key == node.Self
                 ? await OrderHereAsync(message).ConfigureAwait(false)
                 : await calls.AskAsync(leader.Key, message).ConfigureAwait(false) as SharesOrdered;
@@ -52,7 +52,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
             {
                 OrderResult? result = answer?.Results.ElementAtOrDefault(i);
                 answers[places[i]] = result is null
-                    ? new ShareAnswer(WhyNot(order.Partitions[places[i]]))
+                    ? new ShareAnswer(WhyNot(request.Partitions[places[i]]))
                     : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open);
             }
         })).ConfigureAwait(false);
@@ -66,21 +66,21 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         ? KafkaError.LeaderNotAvailable
         : KafkaError.UnknownTopicOrPartition;
 
-    private async Task<OrderResult> OrderAsync(OrderPartitionShares order, OrderedPartition one)
+    private async Task<OrderResult> ApplyAsync(OrderPartitionShares request, OrderedPartition one)
     {
         if (partitions.Find(new PartitionId(new TopicId(one.Topic), one.Partition)) is not { View.IsLeader: true } partition)
             return new OrderResult(KafkaError.NotLeaderOrFollower, -1, 0, -1);
         KafkaError error = KafkaError.None;
-        if (order.Kind != ShareOrderKind.Describe)
+        if (request.Kind != ShareOrderKind.Describe)
         {
             TaskCompletionSource<KafkaError> answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
             KafkaOffset begin = StartOf(one, partition.View);
-            partition.Share(new CoordinatorOrder(order.GroupId, order.Kind, new LeaderEpoch(order.Epoch), begin, answer.SetResult));
+            partition.Share(new CoordinatorOrder(request.GroupId, request.Kind, new LeaderEpoch(request.Epoch), begin, answer.SetResult));
             error = await answer.Task.ConfigureAwait(false);
         }
 
         PartitionView view = partition.View;
-        if (view.Shares.Find(order.GroupId) is not { } state) return new OrderResult(error, -1, view.Epoch.Value, -1);
+        if (view.Shares.Find(request.GroupId) is not { } state) return new OrderResult(error, -1, view.Epoch.Value, -1);
         KafkaOffset start = state.Start > view.LogStartOffset ? state.Start : view.LogStartOffset;
         return new OrderResult(error, start.Value, view.Epoch.Value, state.CountOpen(view.LogStartOffset, view.HighWatermark));
     }

@@ -88,7 +88,7 @@ internal sealed class TransactionRouter(
     private async Task<IReadOnlyList<KafkaError>> WriteMarkersAsync(TransactionMarker marker, LeaderEpoch coordinatorEpoch)
     {
         KafkaError[] errors = new KafkaError[marker.Partitions.Count];
-        Dictionary<NodeId, List<(int Slot, MarkerOrder Order)>> byLeader = [];
+        Dictionary<NodeId, List<(int Slot, MarkerOrder Marker)>> byLeader = [];
         bool isFresh = false;
         for (int i = 0; i < errors.Length; i++)
         {
@@ -107,8 +107,9 @@ internal sealed class TransactionRouter(
                 continue;
             }
 
-            if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerOrder)>? orders)) byLeader.Add(location.Leader, orders = []);
-            orders.Add((i, new MarkerOrder(
+            if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerOrder)>? requests))
+                byLeader.Add(location.Leader, requests = []);
+            requests.Add((i, new MarkerOrder(
                 at.Topic, at.Partition, marker.ProducerId, marker.ProducerEpoch, marker.IsCommit, coordinatorEpoch.Value)
             {
                 IsRaised = marker.IsRaised,
@@ -120,10 +121,10 @@ internal sealed class TransactionRouter(
 
         await Task.WhenAll(byLeader.Select(async leader =>
         {
-            WriteMarkers order = new([.. leader.Value.Select(one => one.Order)]);
+            WriteMarkers request = new([.. leader.Value.Select(one => one.Marker)]);
             object? answer = leader.Key == node.Self
-                ? await markers.WriteAsync(order).ConfigureAwait(false)
-                : await calls.AskAsync(leader.Key, order).ConfigureAwait(false);
+                ? await markers.WriteAsync(request).ConfigureAwait(false)
+                : await calls.AskAsync(leader.Key, request).ConfigureAwait(false);
             MarkersWritten? written = answer as MarkersWritten;
             for (int i = 0; i < leader.Value.Count; i++)
             {

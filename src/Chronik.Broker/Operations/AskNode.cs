@@ -9,9 +9,9 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Operations;
 
-/// <summary>To /user/chronik/rpc of another node: asks for its part of the status page. Answered with <see cref="NodeAnswered"/>.</summary>
-/// <param name="Version">The version of the question's format.</param>
-/// <param name="Question">The question, in the caller's format.</param>
+/// <summary>To /user/chronik/rpc of another node: asks for its part of the console. Answered with <see cref="NodeAnswered"/>.</summary>
+/// <param name="Version">The version of the request's format.</param>
+/// <param name="Question">The request, in the caller's format.</param>
 internal sealed record AskNode(int Version, JsonElement Question) : IRpcMessage
 {
     public const int CurrentVersion = 1;
@@ -21,23 +21,23 @@ internal sealed record AskNode(int Version, JsonElement Question) : IRpcMessage
 /// <param name="Refusal">The reason why there is no answer.</param>
 internal sealed record NodeAnswered(JsonElement? Answer, string? Refusal) : IRpcMessage;
 
-/// <summary>Asks other nodes about themselves, and answers their questions. Thread-safe.</summary>
+/// <summary>Asks other nodes about themselves, and answers their requests. Thread-safe.</summary>
 /// <remarks>Answers are limited to 1 MiB. A node that does not answer in time is reported as such; that is not an error.</remarks>
 internal sealed class NodeQuestions(NodeId self, PeerHub peers, PeerBook others, PublishedMetadata published)
 {
     private const int AnswerBytesMax = 1 << 20;
 
-    /// <summary>Answers questions about this node; null until the server has set it.</summary>
+    /// <summary>Answers requests about this node; null until the server has set it.</summary>
     public Func<JsonElement, Task<JsonElement>>? Answers { get; set; }
 
     /// <summary>Asks a node, also this one. Returns the answer, or the reason why there is none.</summary>
-    public async Task<(JsonElement? Answer, string? Why)> AskAsync(NodeId node, JsonElement question, TimeSpan timeout)
+    public async Task<(JsonElement? Answer, string? Why)> AskAsync(NodeId node, JsonElement request, TimeSpan timeout)
     {
-        AskNode ask = new(AskNode.CurrentVersion, question);
+        AskNode ask = new(AskNode.CurrentVersion, request);
         if (node == self) return Unpacked(await AnswerAsync(ask).ConfigureAwait(false));
         if (!peers.IsAlive(node) || others.Find(node) is not { } peer) return (null, "it cannot be reached");
 
-        // An older node would treat the question as a damaged message.
+        // An older node would treat the request as a damaged message.
         if (published.Image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.Protocol.Max < FeatureLevel.Operable)
             return (null, "its version is too old to answer");
         try
@@ -54,7 +54,7 @@ internal sealed class NodeQuestions(NodeId self, PeerHub peers, PeerBook others,
 
     public async Task<NodeAnswered> AnswerAsync(AskNode ask)
     {
-        if (ask.Version != AskNode.CurrentVersion) return new NodeAnswered(null, $"it does not know version {ask.Version} of the question");
+        if (ask.Version != AskNode.CurrentVersion) return new NodeAnswered(null, $"it does not know version {ask.Version} of the request");
         if (Answers is not { } answers) return new NodeAnswered(null, "it is starting");
         try
         {

@@ -132,14 +132,14 @@ public sealed class ClusterOperator
     }
 
     /// <summary>Balances the cluster, even if the balancer is off or was stopped.</summary>
-    public Task<ItemResult> BalanceAsync() => OrderAsync(BalancerOrder.Start);
+    public Task<ItemResult> BalanceAsync() => CommandBalancerAsync(BalancerOrder.Start);
 
     /// <summary>
     /// Cancels all moves. The balancer then rests until it is asked to start, or until another node becomes the controller.
     /// </summary>
-    public Task<ItemResult> CancelMovesAsync() => OrderAsync(BalancerOrder.Stop);
+    public Task<ItemResult> CancelMovesAsync() => CommandBalancerAsync(BalancerOrder.Stop);
 
-    private async Task<ItemResult> OrderAsync(BalancerOrder order)
+    private async Task<ItemResult> CommandBalancerAsync(BalancerOrder command)
     {
         if (Image.Level < FeatureLevel.Operable)
         {
@@ -148,7 +148,7 @@ public sealed class ClusterOperator
         }
 
         ThrowWithoutController();
-        return await AskBalancerAsync(order).ConfigureAwait(false) switch
+        return await AskBalancerAsync(command).ConfigureAwait(false) switch
         {
             null => throw new TimeoutException("there is no controller, or it does not answer"),
             { Refused: { } reason } => new ItemResult(KafkaError.InvalidRequest, reason),
@@ -254,14 +254,14 @@ public sealed class ClusterOperator
         }
     }
 
-    private async Task<BalancerAnswer?> AskBalancerAsync(BalancerOrder order)
+    private async Task<BalancerAnswer?> AskBalancerAsync(BalancerOrder command)
     {
         try
         {
-            BalancerRequest request = new(order);
+            BalancerRequest request = new(command);
 
-            // A status does without the balancer's part, but an order waits for a controller like every other command.
-            object? answer = order == BalancerOrder.Describe
+            // A status does without the balancer's part, but Start and Stop wait for a controller like other commands.
+            object? answer = command == BalancerOrder.Describe
                 ? await _router.AskControllerAsync(request, AnswerTimeout).ConfigureAwait(false)
                 : await _router.AskUntilAnsweredAsync(_ => request, CommandTimeout).ConfigureAwait(false);
             return answer as BalancerAnswer;

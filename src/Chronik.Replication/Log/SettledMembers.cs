@@ -10,14 +10,14 @@ namespace Chronik.Replication;
 /// <remarks>
 /// The leader asks all members, including learners, how far their logs are compacted, and tells them the smallest answer. An answer stays
 /// true until the member loses its log; then a leader that is compacted as far fills it again. So an answer only counts if no member was
-/// filled since the question.
+/// filled since the request.
 /// </remarks>
 internal sealed class SettledMembers(GroupContext group, StateMachine machine, Leadership leadership, SnapshotSending sending)
 {
     private readonly Dictionary<NodeId, KafkaOffset> _answers = [];
     private Membership? _asked; // Null while no answer is expected.
     private long _round;
-    private long _snapshots; // Snapshots begun before the question.
+    private long _snapshots; // Snapshots begun before the request.
 
     /// <summary>Asks the members if this one leads and is compacted further than the last result.</summary>
     public void Ask()
@@ -34,7 +34,7 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         Conclude();
     }
 
-    /// <summary>Handles a leader's question or a member's answer; false for any other message.</summary>
+    /// <summary>Handles a leader's request or a member's answer; false for any other message.</summary>
     public bool TryReceive(SnapshotMessage message)
     {
         switch (message.Part)

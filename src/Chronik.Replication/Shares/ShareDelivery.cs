@@ -10,7 +10,7 @@ namespace Chronik.Replication;
 internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Leadership leadership, LeaderLease lease, IStepper raft)
 {
     private readonly Dictionary<string, GroupDelivery> _groups = [];
-    private readonly List<ShareChange> _orders = []; // Not proposed yet.
+    private readonly List<ShareChange> _coordinatorChanges = []; // Not proposed yet.
     private readonly HashSet<GroupDelivery> _changed = []; // Groups whose records have changed since the last proposal.
     private readonly List<Action<KafkaError>> _unproposed = []; // Answers to requests whose change is not proposed yet.
     private readonly Queue<(LogIndex Index, Action<KafkaError> Answer)> _committing = new();
@@ -31,9 +31,9 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
-        if (input is CoordinatorOrder order)
+        if (input is CoordinatorOrder request)
         {
-            Order(order);
+            HandleCoordinatorRequest(request);
             return;
         }
 
@@ -84,14 +84,14 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
 
         List<ProposedEntry> entries = [];
-        foreach (ShareChange change in _orders) Add(change);
+        foreach (ShareChange change in _coordinatorChanges) Add(change);
         foreach (GroupDelivery records in _changed)
         {
             IReadOnlyList<ShareRange> ranges = records.Locks.TakeChanges();
             Add(new ShareChange(ShareChangeKind.Update, records.GroupId) { Start = machine.LogStartOffset, Ranges = ranges });
         }
 
-        _orders.Clear();
+        _coordinatorChanges.Clear();
         _changed.Clear();
         LogIndex last = group.Core.LastIndex + entries.Count;
         foreach (Action<KafkaError> answer in _unproposed) _committing.Enqueue((last, answer));
@@ -136,7 +136,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         foreach ((LogIndex _, Action<KafkaError> answer) in _committing) answer(error);
         foreach (Action<KafkaError> answer in _unproposed) answer(error);
         _groups.Clear();
-        _orders.Clear();
+        _coordinatorChanges.Clear();
         _changed.Clear();
         _committing.Clear();
         _unproposed.Clear();
@@ -186,60 +186,60 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         ExpireAt(now + records.Locks.Terms.LockMs, now);
     }
 
-    private void Order(CoordinatorOrder order)
+    private void HandleCoordinatorRequest(CoordinatorOrder request)
     {
-        GroupDelivery? known = _groups.GetValueOrDefault(order.GroupId);
-        KafkaError error = WhyNot(order, known);
+        GroupDelivery? known = _groups.GetValueOrDefault(request.GroupId);
+        KafkaError error = WhyNot(request, known);
         if (error != KafkaError.None)
         {
-            order.Answer(error);
+            request.Answer(error);
             return;
         }
 
-        bool isDelete = order.Kind == ShareOrderKind.Delete;
-        bool starts = order.Kind == ShareOrderKind.Reset || known is null || group.Has(ReplicaFault.BeginAgain);
+        bool isDelete = request.Kind == ShareOrderKind.Delete;
+        bool starts = request.Kind == ShareOrderKind.Reset || known is null || group.Has(ReplicaFault.BeginAgain);
         bool replacesState = isDelete ? known is not null : starts;
         if (replacesState)
         {
-            KafkaOffset start = order.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : order.Start;
+            KafkaOffset start = request.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : request.Start;
             if (known is not null)
             {
                 known.Refuse(KafkaError.NotLeaderOrFollower); // Its readers ask again.
                 _changed.Remove(known);
-                _groups.Remove(order.GroupId);
+                _groups.Remove(request.GroupId);
             }
 
-            if (!isDelete) _groups.Add(order.GroupId, new GroupDelivery(order.GroupId, new ShareState(order.Epoch, start, [])));
-            _orders.Add(new ShareChange(isDelete ? ShareChangeKind.Delete : ShareChangeKind.Start, order.GroupId)
+            if (!isDelete) _groups.Add(request.GroupId, new GroupDelivery(request.GroupId, new ShareState(request.Epoch, start, [])));
+            _coordinatorChanges.Add(new ShareChange(isDelete ? ShareChangeKind.Delete : ShareChangeKind.Start, request.GroupId)
             {
-                Epoch = order.Epoch,
+                Epoch = request.Epoch,
                 Start = start,
             });
         }
-        else if (known is not null && order.Epoch.Value > known.Epoch.Value)
+        else if (known is not null && request.Epoch.Value > known.Epoch.Value)
         {
-            // From here on, a late order of an earlier coordinator cannot delete what this one relies on.
-            known.Epoch = order.Epoch;
-            _orders.Add(new ShareChange(ShareChangeKind.Update, order.GroupId)
+            // From here on, a late request of an earlier coordinator cannot delete what this one relies on.
+            known.Epoch = request.Epoch;
+            _coordinatorChanges.Add(new ShareChange(ShareChangeKind.Update, request.GroupId)
             {
-                Epoch = order.Epoch,
+                Epoch = request.Epoch,
                 Start = machine.LogStartOffset,
             });
         }
 
-        AnswerLater(order.Answer);
+        AnswerLater(request.Answer);
     }
 
-    private KafkaError WhyNot(CoordinatorOrder order, GroupDelivery? known)
+    private KafkaError WhyNot(CoordinatorOrder request, GroupDelivery? known)
     {
         if (group.Node.Level() < FeatureLevel.Secured) return KafkaError.UnsupportedVersion;
-        if (known is not null && order.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
-        if (order.Kind != ShareOrderKind.Delete && order.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
-        if (order.Kind == ShareOrderKind.Reset && known?.Locks.NextDueMs is not null) return KafkaError.NonEmptyGroup;
+        if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
+        if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
+        if (request.Kind == ShareOrderKind.Reset && known?.Locks.NextDueMs is not null) return KafkaError.NonEmptyGroup;
         int most = group.Node.Limits.PartitionShareGroups;
-        if (known is not null || order.Kind == ShareOrderKind.Delete || _groups.Count < most) return KafkaError.None;
+        if (known is not null || request.Kind == ShareOrderKind.Delete || _groups.Count < most) return KafkaError.None;
         if (!_hasToldLimit) // The coordinator tries again and again.
-            group.Outside.Log($"{group.Name}: {most} share groups read this partition, its limit; {order.GroupId} and others may not");
+            group.Outside.Log($"{group.Name}: {most} share groups read this partition, its limit; {request.GroupId} and others may not");
         _hasToldLimit = true;
         return KafkaError.GroupMaxSizeReached;
     }

@@ -61,7 +61,7 @@ public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareIn
     }
 }
 
-/// <summary>An order of the group's coordinator. Answered once the change is committed.</summary>
+/// <summary>A request of the group's coordinator. Answered once the change is committed.</summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
 /// <param name="Start">Where the group begins; unknown for the end of the log.</param>
 public sealed record CoordinatorOrder(

@@ -4,7 +4,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>What became of a partition's records in one share group, as far as it is committed. Immutable.</summary>
-/// <param name="Epoch">The highest epoch of a coordinator that wanted the group here. Orders of earlier coordinators are refused.</param>
+/// <param name="Epoch">The highest epoch of a coordinator that wanted the group here. Earlier coordinators are fenced.</param>
 /// <param name="Start">Every record before it is finished.</param>
 /// <param name="Ranges">In order. Records from <paramref name="Start"/> on that are in no range were never given back.</param>
 public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableArray<ShareRange> Ranges)

@@ -29,7 +29,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     // A limit may be raised or lifted while a chunk waits for it.
     private static readonly TimeSpan MaxThrottleDelay = TimeSpan.FromSeconds(1);
 
-    private readonly SnapshotOrder _order;
+    private readonly SnapshotOrder _request;
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private readonly SnapshotPacker _packer;
@@ -48,16 +48,16 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool _isEndSent;
     private int _timeouts;
 
-    public SnapshotSender(SnapshotOrder order, ReplicaServices node, ISnapshotEffects effects)
+    public SnapshotSender(SnapshotOrder request, ReplicaServices node, ISnapshotEffects effects)
     {
-        _order = order;
+        _request = request;
         _node = node;
         _effects = effects;
         _packer = new SnapshotPacker(node.Buffers);
         _inTransit = new InTransit(node.Time);
     }
 
-    private bool IsOld => _order.Level < FeatureLevel.Operable;
+    private bool IsOld => _request.Level < FeatureLevel.Operable;
 
     private bool HasWindow
     {
@@ -65,15 +65,15 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             if (_underWay.Count == 0) return true;
             if (IsOld) return false;
-            long window = _node.Snapshots.ShareOf(_order.To) + _inTransit.Bytes;
+            long window = _node.Snapshots.ShareOf(_request.To) + _inTransit.Bytes;
             return _bytesUnderWay + _node.SnapshotChunkBytes <= window;
         }
     }
 
     /// <summary>Where the batches of the snapshot end.</summary>
-    private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _order.Log.NextOffset;
+    private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _request.Log.NextOffset;
 
-    public override void Start() => _progress = _node.Snapshots.Send(_order.Name, _order.To, _effects.HasTurn);
+    public override void Start() => _progress = _node.Snapshots.Send(_request.Name, _request.To, _effects.HasTurn);
 
     public override void Take(ISnapshotInput input) => Try(() =>
     {
@@ -98,7 +98,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 End(isDone: true);
                 break;
             case SnapshotMessage { Part: SnapshotPart.Refused }:
-                _effects.Warn($"{_order.Name}: node {_order.To} refuses the snapshot; its log says why");
+                _effects.Warn($"{_request.Name}: node {_request.To} refuses the snapshot; its log says why");
                 End(isDone: false);
                 break;
         }
@@ -116,7 +116,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 _waits = false;
                 SendMore();
                 break;
-            case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts || !_node.Nodes.IsAlive(_order.To):
+            case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts || !_node.Nodes.IsAlive(_request.To):
                 End(isDone: false);
                 break;
             case SnapshotTask.CheckTimeout:
@@ -143,14 +143,14 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             // Damaged data is never sent. Another replica may have it undamaged. The member that lacks it cannot lead, so this replica,
             // which has all other data, must not stop because of it.
-            _effects.Warn($"the snapshot for node {_order.To} cannot be sent: {damage.Message}");
+            _effects.Warn($"the snapshot for node {_request.To} cannot be sent: {damage.Message}");
             _effects.Tell(new SnapshotDamaged(damage.Message));
             End(isDone: false);
         }
         catch (Exception failure)
         {
             // The replica continues, and so does the group.
-            _effects.Warn($"the snapshot for node {_order.To} cannot be sent: {failure.Message}", failure);
+            _effects.Warn($"the snapshot for node {_request.To} cannot be sent: {failure.Message}", failure);
             End(isDone: false);
         }
     }
@@ -182,7 +182,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _checksum = 0;
         _isEndSent = false;
         _manifestIsDue = !IsOld;
-        if (isFirst && IsOld) _progress!.Lacks(_order.Log.RangesFrom(offset).Sum(range => range.Bytes));
+        if (isFirst && IsOld) _progress!.Lacks(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
         if (IsOld || offset >= LogEnd || _end is null) return;
         _end = null; // A later state is requested once all batches are sent.
         _isEndWanted = false;
@@ -202,7 +202,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 return;
             }
 
-            if (!IsOld && _order.Log.Cleaning.TombstonesTo > _tombstonesTo)
+            if (!IsOld && _request.Log.Cleaning.TombstonesTo > _tombstonesTo)
             {
                 // A compaction pass that began before this transfer has dropped tombstones. Only the member knows whether it has the
                 // deleted records.
@@ -227,12 +227,12 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 
     private bool TrySendManifest()
     {
-        _tombstonesTo = _order.Log.Cleaning.TombstonesTo;
-        SnapshotManifest manifest = new(_node.Storage.Identity.ClusterId, _next, _order.Log.RangesFrom(_next))
+        _tombstonesTo = _request.Log.Cleaning.TombstonesTo;
+        SnapshotManifest manifest = new(_node.Storage.Identity.ClusterId, _next, _request.Log.RangesFrom(_next))
         {
             TombstonesTo = _tombstonesTo,
-            HasVote = _order.HasVote,
-            Stored = _order.Level < FeatureLevel.Compacting ? [] : _order.Remote.CoveringFrom(First),
+            HasVote = _request.HasVote,
+            Stored = _request.Level < FeatureLevel.Compacting ? [] : _request.Remote.CoveringFrom(First),
         };
         _progress!.Lacks(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());
@@ -251,7 +251,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         while (First < LogEnd)
         {
             KafkaOffset first = First;
-            BufferSlice raw = _order.Log.ReadBatches(first, LogEnd, _node.SnapshotChunkBytes);
+            BufferSlice raw = _request.Log.ReadBatches(first, LogEnd, _node.SnapshotChunkBytes);
             if (raw.Length == 0 && first == First) return null;
             if (raw.Length == 0) continue; // Retention has just deleted these records.
             try
@@ -270,7 +270,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             }
             catch (InvalidDataException)
             {
-                _order.Log.Distrust(first);
+                _request.Log.Distrust(first);
                 throw;
             }
             finally
@@ -288,7 +288,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         if (_isEndSent) return;
         if (_end is not { } end)
         {
-            if (!_isEndWanted) _effects.Tell(new SnapshotEndWanted(_order.To, _order.Number));
+            if (!_isEndWanted) _effects.Tell(new SnapshotEndWanted(_request.To, _request.Number));
             _isEndWanted = true;
             return;
         }
@@ -336,31 +336,31 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     }
 
     /// <summary>Where the log begins at this moment. The receiver may lack records before it, but no others.</summary>
-    private KafkaOffset LogStart => _order.Log.LogStartOffset < LogEnd ? _order.Log.LogStartOffset : LogEnd;
+    private KafkaOffset LogStart => _request.Log.LogStartOffset < LogEnd ? _request.Log.LogStartOffset : LogEnd;
 
     private SnapshotMessage Make(SnapshotPart part, KafkaOffset offset)
     {
-        SnapshotPoint point = _order.Point;
+        SnapshotPoint point = _request.Point;
         KafkaOffset logStart = LogStart;
         if (IsOld && logStart > point.NextOffset) point = point with { NextOffset = logStart };
         if (point.LogEnd < logStart) point = point with { LogEnd = logStart };
         return new SnapshotMessage
         {
-            Group = _order.Group,
+            Group = _request.Group,
             Part = part,
-            Level = _order.Level,
-            Transfer = _order.Number,
+            Level = _request.Level,
+            Transfer = _request.Number,
             Offset = offset,
             Point = point with { LogStartOffset = logStart },
         };
     }
 
-    private bool Send(SnapshotMessage message) => _effects.Send(_order.To, message);
+    private bool Send(SnapshotMessage message) => _effects.Send(_request.To, message);
 
     private void End(bool isDone)
     {
         _progress!.IsDone = isDone;
-        _effects.Tell(new SnapshotSent(_order.To, _order.Number, isDone));
+        _effects.Tell(new SnapshotSent(_request.To, _request.Number, isDone));
         _effects.End();
     }
 

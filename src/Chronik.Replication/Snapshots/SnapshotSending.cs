@@ -28,13 +28,13 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
                 continue;
             }
 
-            SnapshotOrder order = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point(), level)
+            SnapshotOrder request = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point(), level)
             {
                 HasVote = group.Core.Membership.IsVoter(peer),
                 Remote = machine.Remote,
             };
             machine.Log.Compaction.FillsReplica = true;
-            _sending.Add(peer, (_transfers, group.Outside.Send(order)));
+            _sending.Add(peer, (_transfers, group.Outside.Send(request)));
             group.Outside.Log($"{group.Name}: sending a snapshot to node {peer}, which is far behind");
         }
     }

@@ -70,8 +70,8 @@ internal sealed class RightsBooks(Simulation sim)
     {
         bool isAllowed = _authorizer.Decide(image.Acls, client, operation, AclResourceType.Topic, topic).IsAllowed;
         if (sim.Plant.Shell != ShellFault.RememberDecisions) return isAllowed;
-        (Node, int, Client, AclOperation, string) question = (node, node.Incarnation, client, operation, topic);
-        return _remembered.TryAdd(question, isAllowed) ? isAllowed : _remembered[question];
+        (Node, int, Client, AclOperation, string) key = (node, node.Incarnation, client, operation, topic);
+        return _remembered.TryAdd(key, isAllowed) ? isAllowed : _remembered[key];
     }
 
     private static SimulationFailure Wrong(Node node, KafkaOffset next, string what) =>

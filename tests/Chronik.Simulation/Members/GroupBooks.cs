@@ -10,7 +10,7 @@ internal sealed class GroupBooks(GroupClients clients)
 {
     private const short TargetTasksType = 21; // Kafka's record with the tasks that a member is to have.
 
-    private static readonly IRequestMessage[] Questions =
+    private static readonly IRequestMessage[] DescribeRequests =
     [
         new ConsumerGroupDescribeRequest { GroupIds = [SimConsumer.Group] },
         new ShareGroupDescribeRequest { GroupIds = [ShareClient.GroupId] },
@@ -60,7 +60,7 @@ internal sealed class GroupBooks(GroupClients clients)
         _newest = host;
         _changes = host.Changes;
         if (host.Topics is null) return;
-        foreach ((string id, Described? group) in Questions.Select(question => Read(host.Get(question))))
+        foreach ((string id, Described? group) in DescribeRequests.Select(request => Read(host.Get(request))))
         {
             _groups.Remove(id, out Described? before);
             bool mayVanish = before is null or { Epoch: 0 } || (clients.IsMixed && id == SimConsumer.Group);
@@ -121,13 +121,13 @@ internal sealed class GroupBooks(GroupClients clients)
     public void Replay(GroupHost host)
     {
         if (host.Topics is null || host.Replica.Node.Disk.IsSuspect) return;
-        IResponseMessage[] live = [.. Questions.Select(host.Get)];
+        IResponseMessage[] live = [.. DescribeRequests.Select(host.Get)];
         if (host.IsWriting || host.HasFailedWrites) return; // A change of a group's kind may wait for the next write.
         Func<IRequestMessage, IResponseMessage> ask = host.Replay();
         for (int i = 0; i < live.Length; i++)
         {
             if (Read(live[i]) is not (string id, { } group)) continue;
-            Described? replayed = Read(ask(Questions[i])).Group;
+            Described? replayed = Read(ask(DescribeRequests[i])).Group;
             if (group.ToString() != replayed?.ToString()) throw new SimulationFailure($"group {id} is {group}, but {replayed} in the log");
         }
     }

@@ -129,7 +129,7 @@ internal sealed class GroupHost : CoordinatorHost
             Append(write.Id, Pack(write.Records));
         }
 
-        foreach (ShareOrder order in effects.Orders) Send(order);
+        foreach (ShareOrder request in effects.Orders) Send(request);
         if (effects.WakeAtMs is { } wake && wake < _wakeAtMs)
         {
             _wakeAtMs = wake;
@@ -146,16 +146,16 @@ internal sealed class GroupHost : CoordinatorHost
         Step(_core.Tick);
     }
 
-    /// <summary>Passes an order to the leaders of its partitions. Those that are too slow count as lost.</summary>
-    private void Send(ShareOrder order)
+    /// <summary>Passes a request to the leaders of its partitions. Those that are too slow count as lost.</summary>
+    private void Send(ShareOrder request)
     {
-        ShareAnswer[] answers = [.. order.Partitions.Select(_ => new ShareAnswer(KafkaError.LeaderNotAvailable))];
+        ShareAnswer[] answers = [.. request.Partitions.Select(_ => new ShareAnswer(KafkaError.LeaderNotAvailable))];
         int open = answers.Length;
         Later(ShareRequestTimeout, Report);
-        foreach ((int i, SharePlace place) in order.Partitions.Index())
+        foreach ((int i, SharePlace place) in request.Partitions.Index())
         {
             if (Sim.Leader(Sim.IndexOf(place.Partition)) is not { } leader) continue;
-            CoordinatorOrder input = new(order.GroupId, order.Kind, Epoch, KafkaOffset.Zero, error =>
+            CoordinatorOrder input = new(request.GroupId, request.Kind, Epoch, KafkaOffset.Zero, error =>
             {
                 answers[i] = new ShareAnswer(error);
                 if (--open == 0) Later(_clients.Delay(), Report);
@@ -163,6 +163,6 @@ internal sealed class GroupHost : CoordinatorHost
             Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() => leader.Replica.Share(input))));
         }
 
-        void Report() => Step(() => _core.SharesOrdered(order.Id, [.. answers]));
+        void Report() => Step(() => _core.SharesOrdered(request.Id, [.. answers]));
     }
 }

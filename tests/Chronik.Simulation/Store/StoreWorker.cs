@@ -67,7 +67,7 @@ internal sealed class StoreWorker : IReplicaCalls
     void IReplicaCalls.ReportDamage(Partition partition, string reason) => _node.Plan(
         _random.Between(0, MailboxMicros), () => _node.Replicas[_sim.IndexOf(partition.Id)]?.Suspect(reason));
 
-    private T Ask<T>(Partition partition, Func<Replica, T> question)
+    private T Ask<T>(Partition partition, Func<Replica, T> request)
     {
         T answer = default!;
         bool isAnswered = false;
@@ -75,7 +75,7 @@ internal sealed class StoreWorker : IReplicaCalls
         {
             if (_node.Replicas[_sim.IndexOf(partition.Id)] is { HasEnded: false } replica)
             {
-                replica.Input(() => answer = question(replica.Replica));
+                replica.Input(() => answer = request(replica.Replica));
                 isAnswered = !replica.HasEnded;
             }
 

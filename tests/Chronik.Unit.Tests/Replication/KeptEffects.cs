@@ -52,7 +52,7 @@ internal sealed class KeptEffects : IReplicaEffects, ISnapshotTransfer
     {
     }
 
-    public ISnapshotTransfer Send(SnapshotOrder order) => this;
+    public ISnapshotTransfer Send(SnapshotOrder request) => this;
 
     public ISnapshotTransfer Receive(SnapshotSource source) => this;
 

@@ -9,11 +9,11 @@ public sealed class ReplicaShareTests : ReplicaRig
     private static readonly ShareChange Begun = new(ShareChangeKind.Start, "g") { Epoch = new LeaderEpoch(1), Start = KafkaOffset.Zero };
 
     [Fact]
-    public void An_order_about_a_share_group_survives_a_transfer_that_fails()
+    public void A_request_about_a_share_group_survives_a_transfer_that_fails()
     {
         Start(Self, Other, new NodeId(3));
         Elect(term: 1);
-        List<KafkaError> begun = Order(ShareOrderKind.Begin, epoch: 1);
+        List<KafkaError> begun = AskAsCoordinator(ShareOrderKind.Begin, epoch: 1);
         Confirm(_replica.Core.LastIndex, _replica.Core.NextOffset);
         Assert.Equal([KafkaError.None], begun);
 
@@ -23,7 +23,7 @@ public sealed class ReplicaShareTests : ReplicaRig
         AppendBatch();
         Confirm(last, end); // The successor is near the end, and gets no further.
         Assert.True(_replica.Core.IsHandingOver);
-        List<KafkaError> deleted = Order(ShareOrderKind.Delete, epoch: 1);
+        List<KafkaError> deleted = AskAsCoordinator(ShareOrderKind.Delete, epoch: 1);
         for (int i = 0; i < 20 && _replica.Core.IsHandingOver; i++) _replica.Tick();
         Assert.Empty(deleted);
         RunTasks();
@@ -33,31 +33,31 @@ public sealed class ReplicaShareTests : ReplicaRig
     }
 
     [Fact]
-    public void A_late_order_of_an_earlier_coordinator_is_refused()
+    public void A_late_request_of_an_earlier_coordinator_is_refused()
     {
         LeadAlone();
-        Assert.Equal([KafkaError.None], Order(ShareOrderKind.Begin, epoch: 3));
-        Assert.Equal([KafkaError.None], Order(ShareOrderKind.Begin, epoch: 7));
-        Assert.Equal([KafkaError.FencedStateEpoch], Order(ShareOrderKind.Delete, epoch: 5));
+        Assert.Equal([KafkaError.None], AskAsCoordinator(ShareOrderKind.Begin, epoch: 3));
+        Assert.Equal([KafkaError.None], AskAsCoordinator(ShareOrderKind.Begin, epoch: 7));
+        Assert.Equal([KafkaError.FencedStateEpoch], AskAsCoordinator(ShareOrderKind.Delete, epoch: 5));
         Restart();
-        Assert.Equal([KafkaError.FencedStateEpoch], Order(ShareOrderKind.Delete, epoch: 5));
-        Assert.Equal([KafkaError.None], Order(ShareOrderKind.Delete, epoch: 7));
+        Assert.Equal([KafkaError.FencedStateEpoch], AskAsCoordinator(ShareOrderKind.Delete, epoch: 5));
+        Assert.Equal([KafkaError.None], AskAsCoordinator(ShareOrderKind.Delete, epoch: 7));
     }
 
     [Fact]
     public void A_leader_that_gets_its_settings_last_knows_its_share_groups()
     {
         LeadAlone();
-        Order(ShareOrderKind.Begin, epoch: 7);
+        AskAsCoordinator(ShareOrderKind.Begin, epoch: 7);
         Reopen();
         TopicConfig configured = Config;
         Config = GroupContext.UntilConfigured;
         Start(Self);
         _replica.Tick();
         CompleteWrites();
-        Assert.Equal([KafkaError.NotLeaderOrFollower], Order(ShareOrderKind.Begin, epoch: 7));
+        Assert.Equal([KafkaError.NotLeaderOrFollower], AskAsCoordinator(ShareOrderKind.Begin, epoch: 7));
         _replica.Configure(configured);
-        Assert.Equal([KafkaError.FencedStateEpoch], Order(ShareOrderKind.Begin, epoch: 5));
+        Assert.Equal([KafkaError.FencedStateEpoch], AskAsCoordinator(ShareOrderKind.Begin, epoch: 5));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ReplicaShareTests : ReplicaRig
     public void Share_groups_get_no_records_while_the_disk_is_full()
     {
         LeadAlone();
-        Order(ShareOrderKind.Begin, epoch: 1);
+        AskAsCoordinator(ShareOrderKind.Begin, epoch: 1);
         AppendBatch();
         Assert.Equal([KafkaOffset.Zero], Read());
         _disk.Free = 0;
@@ -135,7 +135,7 @@ public sealed class ReplicaShareTests : ReplicaRig
         }
     }
 
-    private List<KafkaError> Order(ShareOrderKind kind, int epoch)
+    private List<KafkaError> AskAsCoordinator(ShareOrderKind kind, int epoch)
     {
         List<KafkaError> answers = [];
         _replica.Share(new CoordinatorOrder("g", kind, new LeaderEpoch(epoch), KafkaOffset.Zero, answers.Add));

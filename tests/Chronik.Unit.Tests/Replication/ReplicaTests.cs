@@ -166,7 +166,7 @@ public sealed class ReplicaTests : ReplicaRig
     }
 
     [Fact]
-    public void A_question_how_far_the_log_is_committed_is_answered_once_that_much_is_applied()
+    public void A_ReadIndex_request_is_answered_once_its_index_is_applied()
     {
         Follow();
         List<bool> answers = Ask();
@@ -177,7 +177,7 @@ public sealed class ReplicaTests : ReplicaRig
     }
 
     [Fact]
-    public void A_refused_question_fails()
+    public void A_refused_ReadIndex_request_fails()
     {
         Follow();
         List<bool> answers = Ask();
@@ -186,13 +186,13 @@ public sealed class ReplicaTests : ReplicaRig
     }
 
     [Fact]
-    public void The_answer_to_an_earlier_question_is_none_to_a_later_one()
+    public void The_answer_to_an_earlier_ReadIndex_request_does_not_confirm_a_later_one()
     {
         Follow();
         List<bool> first = Ask();
-        ulong question = AskedLeader();
+        ulong requestId = AskedLeader();
         List<bool> second = Ask();
-        AnswerRead(question, index: 1);
+        AnswerRead(requestId, index: 1);
         Assert.Empty(second);
         AnswerRead(AskedLeader(), index: 1);
         Assert.True(Assert.Single(second));
@@ -219,12 +219,12 @@ public sealed class ReplicaTests : ReplicaRig
     /// <summary>The number of the only request to the leader.</summary>
     private ulong AskedLeader()
     {
-        ulong question = Assert.Single(_outside.Messages, message => message.Kind == MessageKind.ReadIndex).Round;
+        ulong requestId = Assert.Single(_outside.Messages, message => message.Kind == MessageKind.ReadIndex).Round;
         _outside.Messages.Clear();
-        return question;
+        return requestId;
     }
 
-    private void AnswerRead(ulong question, int? index) => Receive(new RaftMessage
+    private void AnswerRead(ulong requestId, int? index) => Receive(new RaftMessage
     {
         Kind = MessageKind.ReadIndexReply,
         Flags = index is null ? MessageFlags.Rejected : MessageFlags.None,
@@ -232,7 +232,7 @@ public sealed class ReplicaTests : ReplicaRig
         To = Self,
         Term = new Term(1),
         Index = new LogIndex(index ?? 0),
-        Round = question,
+        Round = requestId,
     });
 
     private void Commit(int index, long term = 1) => Receive(new RaftMessage
