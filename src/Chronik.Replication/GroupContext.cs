@@ -5,7 +5,7 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Shared by all parts of one replica of a Raft group: the node, the Raft core, the topic's settings, and the effects.</summary>
-internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node, RaftCore core, IReplicaEffects outside)
+internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node, RaftCore core, IReplicaEffects effects)
 {
     /// <summary>Used until the topic's settings are known: nothing is deleted, every write is synced, and no client is served.</summary>
     public static readonly TopicConfig UntilConfigured = new()
@@ -29,7 +29,7 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node,
 
     public RaftCore Core => core;
 
-    public IReplicaEffects Outside => outside;
+    public IReplicaEffects Outside => effects;
 
     public TopicPartition Name => options.Name;
 

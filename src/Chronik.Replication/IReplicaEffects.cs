@@ -47,7 +47,7 @@ internal interface IReplicaEffects
 
     void NeedTicks(bool areNeeded);
 
-    /// <summary>Names the other members: the replica needs their messages, and the news of their nodes.</summary>
+    /// <summary>Names the other members: the replica needs their messages, and must know when their nodes are lost.</summary>
     void Register(ImmutableArray<NodeId> others);
 
     /// <summary>Before any other input, contact with this node must count as broken (<see cref="RaftEffects.LeaderGivenUp"/>).</summary>

@@ -48,9 +48,9 @@ internal sealed class ReplicaStatistics
     /// The end of a follower's log, as it last told this leader. Unknown if it has not, if this replica does not lead, or if the follower's
     /// log is damaged or cannot be written. No reader is sent to an unknown end.
     /// </summary>
-    public KafkaOffset EndOf(NodeId follower) => Find(follower)?.ToldEnd ?? KafkaOffset.Unknown;
+    public KafkaOffset EndOf(NodeId follower) => Find(follower)?.ReportedEnd ?? KafkaOffset.Unknown;
 
-    public void SetEnd(NodeId follower, KafkaOffset end) => Find(follower)?.ToldEnd = end;
+    public void SetEnd(NodeId follower, KafkaOffset end) => Find(follower)?.ReportedEnd = end;
 
     public void Update(RaftCore core)
     {
@@ -74,7 +74,7 @@ internal sealed class ReplicaStatistics
     {
         if (!core.TryGetProgress(reply.From, out PeerProgress progress) || Find(reply.From) is not { } follower) return;
         bool hasEnd = reply.NextOffset != KafkaOffset.Unknown; // A sleeping core ignores the reply.
-        follower.ToldEnd = hasEnd ? progress.NextOffset : KafkaOffset.Unknown;
+        follower.ReportedEnd = hasEnd ? progress.NextOffset : KafkaOffset.Unknown;
         if (progress.Match >= core.LastIndex) follower.Has(core.NextOffset);
         else if (progress.NextOffset != KafkaOffset.Unknown) follower.Has(progress.NextOffset); // A damaged follower does not say.
     }
@@ -89,14 +89,14 @@ internal sealed class ReplicaStatistics
     private sealed class FollowerStatistics(NodeId node, KafkaOffset end)
     {
         private long _end = end.Value;
-        private long _toldEnd = KafkaOffset.Unknown.Value;
+        private long _reportedEnd = KafkaOffset.Unknown.Value;
 
         public NodeId Node => node;
 
-        public KafkaOffset ToldEnd
+        public KafkaOffset ReportedEnd
         {
-            get => new(Volatile.Read(ref _toldEnd));
-            set => Volatile.Write(ref _toldEnd, value.Value);
+            get => new(Volatile.Read(ref _reportedEnd));
+            set => Volatile.Write(ref _reportedEnd, value.Value);
         }
 
         public void Has(KafkaOffset end) => Volatile.Write(ref _end, end.Value);

@@ -28,7 +28,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     /// <summary>Released versions find each other by this name: never change it.</summary>
     public const string Name = "forming";
 
-    // A member that hears nothing new for so many intervals greets less often. A node that starts greets the others itself.
+    // A member that hears nothing new for this many intervals greets less often. A node that starts greets the others itself.
     private const int RoundsUntilSlow = 20;
     private const int SlowFactor = 4;
 
@@ -127,7 +127,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
             GreetEvery(SlowFactor * _setup.GreetInterval);
         _bootstrap.GreetAll();
         if (Identity.IsFormed || _bootstrap.IsRefused) return;
-        _progress.Say(_bootstrap.Facts(), _bootstrap.KnowsWhoIsThere);
+        _progress.Report(_bootstrap.Facts(), _bootstrap.KnowsEarlierMembers);
         _progress.ResolveSilentSeeds(Self);
     }
 

@@ -10,14 +10,14 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, MetNodes me
 
     private readonly HashSet<Address> _resolving = [];
     private readonly Dictionary<Address, string> _unresolved = []; // Seed nodes whose names could not be resolved, with the error.
-    private long _saidAt = setup.Node.Time.GetTimestamp();
+    private long _reportedAt = setup.Node.Time.GetTimestamp();
 
     /// <param name="self">This node's introduction.</param>
-    /// <param name="knowsWhoIsThere">True when all nodes are known that joined before this one.</param>
-    public void Say(NodeFacts self, bool knowsWhoIsThere)
+    /// <param name="knowsEarlierMembers">True when all nodes are known that joined before this one.</param>
+    public void Report(NodeFacts self, bool knowsEarlierMembers)
     {
-        if (setup.Node.Time.GetElapsedTime(_saidAt) < Interval) return;
-        _saidAt = setup.Node.Time.GetTimestamp();
+        if (setup.Node.Time.GetElapsedTime(_reportedAt) < Interval) return;
+        _reportedAt = setup.Node.Time.GetTimestamp();
         List<NodeFacts> others = [.. met.Facts.OrderBy(facts => facts.Id.Value)];
         string seen = others.Count == 0
             ? "no other node found yet"
@@ -28,18 +28,18 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, MetNodes me
             + (_unresolved.TryGetValue(address, out string? why) ? $" ({why})" : "")));
         string differing = string.Concat(others.Where(facts => facts.Expect != setup.Expect)
             .Select(facts => $"; node {facts.Id} was told to wait for {facts.Expect}"));
-        setup.Progress($"{DescribeWait(self, others, knowsWhoIsThere)}; {seen}{unheard}{differing}");
+        setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{unheard}{differing}");
     }
 
-    private string DescribeWait(NodeFacts self, List<NodeFacts> others, bool knowsWhoIsThere)
+    private string DescribeWait(NodeFacts self, List<NodeFacts> others, bool knowsEarlierMembers)
     {
         NodeFacts? formed = others.Find(facts => facts.IsFormed);
-        if (formed is not null && founding.StandsAgainst(formed.ClusterId, formed.MetadataVoters) is { } standing)
-            return $"{Founding.WaitingFor(standing)}, before cluster {formed.ClusterId} is joined";
+        if (formed is not null && founding.FindBlockingPromise(formed.ClusterId, formed.MetadataVoters) is { } blocking)
+            return $"{Founding.WaitingFor(blocking)}, before cluster {formed.ClusterId} is joined";
         int missing = setup.Expect - others.Count - 1;
         if (missing > 0) return $"waiting for {missing} of {setup.Expect} nodes";
-        if (!knowsWhoIsThere) return "waiting for a seed node to answer";
-        return founding.WhyNotYet([self, .. met.Facts]) ?? $"forming a cluster of {setup.Expect} nodes";
+        if (!knowsEarlierMembers) return "waiting for a seed node to answer";
+        return founding.WaitReason([self, .. met.Facts]) ?? $"forming a cluster of {setup.Expect} nodes";
     }
 
     /// <summary>Resolves the names of silent seed nodes, only to report errors: each connection resolves the name again.</summary>

@@ -11,7 +11,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// The feature levels that this node offers: at least the cluster's level. So a node that is too old sees that it cannot join, in every
     /// version.
     /// </summary>
-    public ProtocolVersions Spoken =>
+    public ProtocolVersions SupportedLevels =>
         Identity.IsFormed ? setup.Protocol with { Min = Math.Max(setup.Protocol.Min, Identity.Level) } : setup.Protocol;
 
     private NodeIdentity Identity => setup.Node.Storage.Identity;
@@ -20,7 +20,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// The reason why this node is too old for another one's cluster, or null. Then this node exits, even if it is the older process,
     /// because a cluster's level never sinks.
     /// </summary>
-    public string? WhyTooOldFor(NodeFacts facts)
+    public string? TooOldReason(NodeFacts facts)
     {
         bool isTooOld =
             facts.IsFormed && facts.Protocol.Min > setup.Protocol.Max && (!Identity.IsFormed || Identity.ClusterId == facts.ClusterId);
@@ -31,19 +31,19 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// The reason why this node exits after a standby has taken over its cluster, or null. Records that this node still accepted would be
     /// lost.
     /// </summary>
-    public string? WhyTakenOver(NodeFacts facts) => Identity.IsFormed && facts.Predecessor == Identity.ClusterId
+    public string? TakenOverReason(NodeFacts facts) => Identity.IsFormed && facts.Predecessor == Identity.ClusterId
         ? $"node {facts.Id} has taken over cluster {Identity.ClusterId}, now {facts.ClusterId}: to join it, start this node "
             + "with an empty data directory. Keep the old one if records may be missing there"
         : null;
 
     /// <summary>The reason why another node cannot share a cluster with this one, or null if it can.</summary>
-    public (string Text, bool IsOtherCluster)? WhyNot(NodeFacts facts)
+    public (string Text, bool IsOtherCluster)? RejectionReason(NodeFacts facts)
     {
-        if (!facts.Protocol.Overlaps(Spoken))
+        if (!facts.Protocol.Overlaps(SupportedLevels))
         {
             return Identity.IsFormed && facts.Protocol.Max < Identity.Level
                 ? (TooOld(facts.Id, facts.Protocol, Identity.Level), false)
-                : ($"node {facts.Id} speaks {FeatureLevel.Name} {facts.Protocol}, node {Identity.NodeId} {Spoken}", false);
+                : ($"node {facts.Id} speaks {FeatureLevel.Name} {facts.Protocol}, node {Identity.NodeId} {SupportedLevels}", false);
         }
 
         if (facts.Id == Identity.NodeId)
@@ -69,9 +69,9 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// </summary>
     /// <param name="self">This node's introduction.</param>
     /// <param name="other">The other node's introduction.</param>
-    public bool MustGo(NodeFacts self, NodeFacts other)
+    public bool MustExit(NodeFacts self, NodeFacts other)
     {
-        if (WhyTooOldFor(other) is not null) return true;
+        if (TooOldReason(other) is not null) return true;
         // Both belong to one cluster: the node that is too old for it exits.
         if (self.IsFormed && self.ClusterId == other.ClusterId && other.Protocol.Max < Identity.Level) return false;
         // Both have the same id: the registered one stays.
@@ -85,13 +85,13 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// The reason why this node exits because its seed nodes belong to another cluster, or null. It exits if one of them does not have this
     /// node as a seed node: then this node's list is wrong. Otherwise the node exits that has met fewer nodes of its own cluster.
     /// </summary>
-    public string? WhyElsewhere()
+    public string? WrongClusterReason()
     {
-        IEnumerable<MetNode> strangers =
+        IEnumerable<MetNode> foreignSeeds =
             met.All.Where(node => setup.Seeds.Contains(node.Key) && node.Value.OtherCluster is not null).Select(node => node.Value);
-        if (strangers.GroupBy(node => node.OtherCluster!).MaxBy(cluster => cluster.Count()) is not { } largest) return null;
+        if (foreignSeeds.GroupBy(node => node.OtherCluster!).MaxBy(cluster => cluster.Count()) is not { } largest) return null;
         int own = 1 + met.Facts.Count(facts => facts.IsFormed);
-        bool isUninvited = largest.Any(node => !node.NamesThis);
+        bool isUninvited = largest.Any(node => !node.HasThisAsSeed);
         bool isOutnumbered = largest.Count() > own;
         bool losesTie = largest.Count() == own && own == 1 && string.CompareOrdinal(largest.Key, Identity.ClusterId) < 0;
         bool exits = isUninvited || isOutnumbered || losesTie;

@@ -9,7 +9,7 @@ namespace Chronik.Broker.Bootstrap;
 internal interface IFounder
 {
     /// <summary>True when all nodes are known that joined before this one.</summary>
-    bool KnowsWhoIsThere { get; }
+    bool KnowsEarlierMembers { get; }
 
     NodeFacts Facts();
 
@@ -25,17 +25,17 @@ internal interface IFounder
 /// <summary>Creates a cluster: one node proposes, all present nodes accept, then each writes the cluster to its disk.</summary>
 /// <remarks>
 /// Proposals are ordered by round. A node writes its promise to disk before it accepts, and never accepts an earlier proposal afterwards.
-/// If the proposer is out of sight, its cluster may exist. So a later proposal is accepted only if it includes so many of the earlier
+/// If the proposer is unreachable, its cluster may exist. So a later proposal is accepted only if it includes so many of the earlier
 /// voters that the rest are no majority. More than half of the seed nodes take part in every proposal, so any two proposals share a node
 /// that knows both. Hence at most one cluster ever has a leader, whichever nodes fail and return, as long as the seed nodes keep their data
 /// directories. A seed node that lost its directory has forgotten its promises. This case is not covered, because only the addresses of
 /// absent nodes are known. Discovery may return different nodes on each node, so it is not counted: without seed nodes, the ids decide
-/// (<see cref="WhyTooFew"/>).
+/// (<see cref="TooFewReason"/>).
 /// </remarks>
 internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFounder self)
 {
     private Proposal? _proposed; // This process's own proposal. Those of earlier processes are void.
-    private bool _wasTurnedDown; // After a rejection, the next proposal waits for the next greeting.
+    private bool _wasRejected; // After a rejection, the next proposal waits for the next greeting.
     private long _round; // The highest round that this node has heard of.
 
     private NodeIdentity Identity => setup.Node.Storage.Identity;
@@ -43,10 +43,10 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     private IReadOnlyList<FoundingPromise> Promises => Identity.Promises;
 
     /// <summary>Takes back proposals of earlier processes of this node: they were not completed, and never will be.</summary>
-    public void Recall()
+    public void Recover()
     {
         _round = Promises.Select(promise => promise.Round).DefaultIfEmpty().Max();
-        TakeBack();
+        DropOwnPromises();
     }
 
     /// <summary>
@@ -55,7 +55,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     /// </summary>
     public void GreetAgain()
     {
-        _wasTurnedDown = false;
+        _wasRejected = false;
         foreach (FoundingPromise promise in Promises)
             if (promise.Proposer != Identity.DirectoryId && met.Find(promise.Proposer) is { } proposer)
                 self.Tell(proposer, new Accepted($"{setup.Self}", promise.ClusterId));
@@ -70,14 +70,14 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
             return;
         }
 
-        if (Identity.IsFormed || !self.KnowsWhoIsThere || _wasTurnedDown) return;
+        if (Identity.IsFormed || !self.KnowsEarlierMembers || _wasRejected) return;
         NodeFacts proposer = self.Facts();
         List<NodeFacts> there = [proposer, .. met.Facts];
         if (there.Count < setup.Expect || there.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
-        if (there.Any(facts => facts.Id.Value < proposer.Id.Value) || WhyNotYet(there) is not null) return;
+        if (there.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(there) is not null) return;
         // The proposer is present, and will complete or withdraw its proposal.
         if (Promises.Any(promise => met.Find(promise.Proposer) is not null)) return;
-        Propose proposal = new(proposer, setup.NewClusterId(), Founders(there)) { Round = ++_round, Participants = Folders(there) };
+        Propose proposal = new(proposer, setup.NewClusterId(), Founders(there)) { Round = ++_round, Participants = VotersOf(there) };
         if (!Promise([.. Promises, PromiseOf(proposal)])) return;
         _proposed = new Proposal(proposal, [.. Greeted]);
         foreach (Address address in _proposed.Missing) self.Tell(address, proposal);
@@ -87,23 +87,23 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     private IEnumerable<Address> Greeted => met.All.Where(node => node.Value.Facts is not null).Select(node => node.Key);
 
     private List<MetadataVoter> Founders(List<NodeFacts> there) =>
-        Folders(there.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
+        VotersOf(there.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
 
-    private static List<MetadataVoter> Folders(IEnumerable<NodeFacts> nodes) =>
+    private static List<MetadataVoter> VotersOf(IEnumerable<NodeFacts> nodes) =>
         [.. nodes.Select(facts => new MetadataVoter(facts.Id, facts.Directory))];
 
     /// <summary>The reason why no cluster is created although enough nodes are present; null when there is none.</summary>
-    public string? WhyNotYet(List<NodeFacts> there)
+    public string? WaitReason(List<NodeFacts> there)
     {
         // A silent node may be creating a cluster itself, but only with more than half of the seed nodes.
         HashSet<string> addresses = [.. there.Select(facts => facts.Address)];
         if (there.Any(facts => facts.Seeds.Count > 0 && facts.Seeds.Count(addresses.Contains) * 2 <= facts.Seeds.Count))
             return "waiting for more than half of the seed nodes";
-        if (WhyTooFew(there.Select(facts => facts.Id)) is { } tooFew) return tooFew;
-        if (met.All.Values.Any(node => node.Facts is null && !met.IsGivenUp(node))) return "waiting for a node that was seen earlier";
-        List<MetadataVoter> participants = Folders(there);
-        return Promises.FirstOrDefault(promise => met.Find(promise.Proposer) is null && !promise.EndsWith(participants)) is { } standing
-            ? WaitingFor(standing)
+        if (TooFewReason(there.Select(facts => facts.Id)) is { } tooFew) return tooFew;
+        if (met.All.Values.Any(node => node.Facts is null && !met.HasTimedOut(node))) return "waiting for a node that was seen earlier";
+        List<MetadataVoter> participants = VotersOf(there);
+        return Promises.FirstOrDefault(promise => met.Find(promise.Proposer) is null && !promise.EndsWith(participants)) is { } blocking
+            ? WaitingFor(blocking)
             : null;
     }
 
@@ -111,13 +111,13 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     /// Checks the ids where the nodes share no list of seed nodes: n founders must have ids from 0 to n. So any two proposals share a node,
     /// even if discovery returns different nodes. Returns null when the ids fit, or when there are seed nodes.
     /// </summary>
-    private string? WhyTooFew(IEnumerable<NodeId> participants) =>
+    private string? TooFewReason(IEnumerable<NodeId> participants) =>
         setup.Discovers && setup.Seeds.Count == 0 && participants.Distinct().Count(id => id.Value <= setup.Expect) < setup.Expect
             ? $"waiting for {setup.Expect} of the nodes with ids 0 to {setup.Expect}, which create the cluster"
             : null;
 
-    public static string WaitingFor(FoundingPromise standing) =>
-        $"waiting for more of {string.Join(", ", standing.Voters.Select(voter => voter.Id))}, which may have formed a cluster";
+    public static string WaitingFor(FoundingPromise blocking) =>
+        $"waiting for more of {string.Join(", ", blocking.Voters.Select(voter => voter.Id))}, which may have formed a cluster";
 
     public IRpcMessage Consider(Propose proposal)
     {
@@ -132,7 +132,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
         IReadOnlyList<MetadataVoter> participants = proposal.Participants ?? proposal.MetadataVoters;
         bool mustBeListed = proposal.Participants is not null || participants.Any(known => known.Id == voter.Id);
         if (mustBeListed && !participants.Contains(voter)) return false;
-        if (WhyTooFew(participants.Select(participant => participant.Id)) is not null) return false;
+        if (TooFewReason(participants.Select(participant => participant.Id)) is not null) return false;
         FoundingPromise promise = PromiseOf(proposal);
         if (Promises.Any(known => known.ClusterId == promise.ClusterId)) return true;
 
@@ -179,8 +179,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     /// <summary>True when this node may join a cluster that another node has created.</summary>
     public bool MayJoin(string clusterId, IReadOnlyList<MetadataVoter> voters)
     {
-        if (_proposed is not null) CallOff();
-        return StandsAgainst(clusterId, voters) is null;
+        if (_proposed is not null) WithdrawOwnProposal();
+        return FindBlockingPromise(clusterId, voters) is null;
     }
 
     /// <summary>
@@ -189,18 +189,18 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     /// is no voter of the cluster gives it no vote by joining. It waits only for a proposer that is present, which will complete or
     /// withdraw its proposal.
     /// </summary>
-    public FoundingPromise? StandsAgainst(string clusterId, IReadOnlyList<MetadataVoter> voters)
+    public FoundingPromise? FindBlockingPromise(string clusterId, IReadOnlyList<MetadataVoter> voters)
     {
         MetadataVoter voter = new(Identity.NodeId, Identity.DirectoryId);
         FoundingPromise? agreed = Promises.FirstOrDefault(promise => promise.ClusterId == clusterId);
         IEnumerable<FoundingPromise> later =
             Promises.Where(promise => promise.ClusterId != clusterId && agreed?.IsBefore(promise) != false);
-        if (!voters.Contains(voter)) return later.FirstOrDefault(promise => IsUnderWay(promise.Proposer));
-        List<MetadataVoter> inIt = [voter, .. Folders(met.Facts.Where(facts => facts.ClusterId == clusterId))];
+        if (!voters.Contains(voter)) return later.FirstOrDefault(promise => IsInProgress(promise.Proposer));
+        List<MetadataVoter> inIt = [voter, .. VotersOf(met.Facts.Where(facts => facts.ClusterId == clusterId))];
         return later.FirstOrDefault(promise => !promise.EndsWith(inIt));
     }
 
-    private bool IsUnderWay(Guid proposer) =>
+    private bool IsInProgress(Guid proposer) =>
         met.Facts.Any(facts => !facts.IsFormed && facts.Directory == proposer);
 
     /// <summary>Handles a rejection of this node's proposal, or the withdrawal of another node's.</summary>
@@ -209,8 +209,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
         _round = Math.Max(_round, withdrawn.Round);
         if (_proposed?.Message.ClusterId == withdrawn.ClusterId)
         {
-            _wasTurnedDown = true;
-            CallOff();
+            _wasRejected = true;
+            WithdrawOwnProposal();
             return;
         }
 
@@ -223,15 +223,15 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     }
 
     /// <summary>Withdraws this node's proposal, after a participant refused or left. A later greeting proposes again.</summary>
-    private void CallOff()
+    private void WithdrawOwnProposal()
     {
         string cluster = _proposed!.Message.ClusterId;
         _proposed = null;
-        TakeBack();
+        DropOwnPromises();
         foreach (Address address in met.All.Keys) self.Tell(address, Withdrawal(cluster));
     }
 
-    private void TakeBack()
+    private void DropOwnPromises()
     {
         List<FoundingPromise> left = [.. Promises.Where(promise => promise.Proposer != Identity.DirectoryId)];
         if (left.Count < Promises.Count) Promise(left);
@@ -257,13 +257,14 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     /// <summary>Handles a lost or silent node. A proposal that waits for its answer is withdrawn.</summary>
     public void Miss(Address address)
     {
-        if (_proposed is not null && _proposed.Missing.Contains(address)) CallOff();
+        if (_proposed is not null && _proposed.Missing.Contains(address)) WithdrawOwnProposal();
     }
 
     /// <summary>Withdraws the proposal if a participant has returned with another data directory.</summary>
     public void Meet(NodeFacts facts)
     {
-        if (_proposed?.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory) == true) CallOff();
+        if (_proposed?.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory) == true)
+            WithdrawOwnProposal();
     }
 
     public void End() => _proposed = null;

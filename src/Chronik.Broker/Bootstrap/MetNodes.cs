@@ -68,7 +68,7 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
     public void Remove(Address address) => _nodes.Remove(address);
 
     /// <summary>True when a node was silent for so long that it is not waited for.</summary>
-    public bool IsGivenUp(MetNode node) => setup.Node.Time.GetElapsedTime(node.HeardAt) >= setup.Patience;
+    public bool HasTimedOut(MetNode node) => setup.Node.Time.GetElapsedTime(node.HeardAt) >= setup.Patience;
 }
 
 internal sealed class MetNode
@@ -83,7 +83,7 @@ internal sealed class MetNode
     public string? OtherCluster { get; set; }
 
     /// <summary>True when the node's seed nodes include this node. Known only of nodes of other clusters.</summary>
-    public bool NamesThis { get; set; }
+    public bool HasThisAsSeed { get; set; }
 
     /// <summary>The process that was last told why it cannot be in this cluster.</summary>
     public Guid Refused { get; set; }

@@ -34,16 +34,16 @@ internal interface IBootstrapEffects
 internal sealed class NodeBootstrap : IFounder
 {
     private readonly ClusterBootstrapSetup _setup;
-    private readonly IBootstrapEffects _outside;
+    private readonly IBootstrapEffects _effects;
     private readonly Compatibility _compatibility;
     private readonly long _began;
     private bool _isMember; // True when all nodes are known that joined before this one.
-    private bool _saidRemoved;
+    private bool _hasLoggedRemoval;
 
-    public NodeBootstrap(ClusterBootstrapSetup setup, IBootstrapEffects outside)
+    public NodeBootstrap(ClusterBootstrapSetup setup, IBootstrapEffects effects)
     {
         _setup = setup;
-        _outside = outside;
+        _effects = effects;
         _began = setup.Node.Time.GetTimestamp();
         Met = new MetNodes(setup);
         _compatibility = new Compatibility(setup, Met);
@@ -61,14 +61,15 @@ internal sealed class NodeBootstrap : IFounder
     /// A member of the Akka cluster knows all members that joined before it. But without the first seed node, no node becomes a member, and
     /// that one may be lost for good. So after searching for a while, this node continues with the nodes that it knows.
     /// </summary>
-    public bool KnowsWhoIsThere => _isMember || AgeMs >= 3 * _setup.Patience.TotalMilliseconds;
+    public bool KnowsEarlierMembers => _isMember || AgeMs >= 3 * _setup.Patience.TotalMilliseconds;
 
     private NodeIdentity Identity => _setup.Node.Storage.Identity;
 
     private long AgeMs => (long)_setup.Node.Time.GetElapsedTime(_began).TotalMilliseconds;
 
     public NodeFacts Facts() => new(
-        Identity.NodeId, Identity.DirectoryId, _setup.Incarnation, _setup.Self.ToString(), _compatibility.Spoken, _setup.Expect, AgeMs,
+        Identity.NodeId, Identity.DirectoryId, _setup.Incarnation, _setup.Self.ToString(), _compatibility.SupportedLevels, _setup.Expect,
+        AgeMs,
         Identity.ClusterId, Identity.MetadataVoters)
     {
         Seeds = [.. _setup.Seeds.Select(seed => $"{seed}")],
@@ -76,19 +77,19 @@ internal sealed class NodeBootstrap : IFounder
         Members = Identity.IsFormed ? Met.Members : null,
     };
 
-    public void Tell(Address address, object message) => _outside.Tell(address, message);
+    public void Tell(Address address, object message) => _effects.Tell(address, message);
 
     /// <summary>Call once, before anything else.</summary>
     public void Start()
     {
         if (Identity.IsFormed) Begin();
-        else Founding.Recall();
+        else Founding.Recover();
     }
 
     /// <summary>Processes a message, and returns the answer for its sender, if there is one.</summary>
     public object? Receive(object message)
     {
-        if (IsRefused || IsGarbled(message)) return null;
+        if (IsRefused || IsMalformed(message)) return null;
         switch (message)
         {
             case MemberSeen seen:
@@ -147,7 +148,7 @@ internal sealed class NodeBootstrap : IFounder
         }
 
         string founders = string.Join(", ", metadataVoters.Select(voter => voter.Id));
-        _outside.Inform($"this node now belongs to cluster {clusterId}, which was created by nodes {founders}");
+        _effects.Inform($"this node now belongs to cluster {clusterId}, which was created by nodes {founders}");
         Founding.End();
         Begin();
         foreach (Address address in Met.All.Keys) Tell(address, new Hello(Facts()));
@@ -183,19 +184,19 @@ internal sealed class NodeBootstrap : IFounder
             if (!address.Equals(_setup.Self) && Met.Find(address) is null) Tell(address, hello);
         if (Identity.IsFormed)
         {
-            LeaveIfElsewhere();
+            ExitIfWrongCluster();
             return;
         }
 
         // A silent node is missed even if Akka.Cluster does not report it: one of the two may not be a member yet.
         foreach ((Address address, MetNode node) in Met.All)
-            if (node.Facts is not null && Met.IsGivenUp(node)) Miss(address);
+            if (node.Facts is not null && Met.HasTimedOut(node)) Miss(address);
         Founding.GreetAgain();
         Founding.Begin();
     }
 
     /// <summary>True when another node's message lacks a required field.</summary>
-    private static bool IsGarbled(object message) => message switch
+    private static bool IsMalformed(object message) => message switch
     {
         Hello hello => hello.From is not { IsWhole: true },
         Welcome welcome => welcome.From is not { IsWhole: true },
@@ -226,20 +227,20 @@ internal sealed class NodeBootstrap : IFounder
     private bool Meet(NodeFacts facts)
     {
         if (!Address.TryParse(facts.Address, out Address address) || address.Equals(_setup.Self)) return false;
-        if ((_compatibility.WhyTooOldFor(facts) ?? _compatibility.WhyTakenOver(facts)) is { } reasonToGo)
+        if ((_compatibility.TooOldReason(facts) ?? _compatibility.TakenOverReason(facts)) is { } exitReason)
         {
-            Refuse(reasonToGo);
+            Refuse(exitReason);
             return false;
         }
 
-        if (HearsOfRemoval(facts)) return false;
+        if (DetectsRemoval(facts)) return false;
         MetNode node = Met.FindOrAdd(address);
-        if (_compatibility.WhyNot(facts) is { } reason)
+        if (_compatibility.RejectionReason(facts) is { } reason)
         {
             node.Facts = null;
             node.OtherCluster = reason.IsOtherCluster ? facts.ClusterId : null;
-            node.NamesThis = NamesThis(facts);
-            if (node.Refused != facts.Incarnation) _outside.Warn($"the node at {facts.HostPort()} is refused: {reason.Text}");
+            node.HasThisAsSeed = HasThisAsSeed(facts);
+            if (node.Refused != facts.Incarnation) _effects.Warn($"the node at {facts.HostPort()} is refused: {reason.Text}");
             node.Refused = facts.Incarnation;
             Tell(address, new JoinRejected(Facts(), reason.Text, reason.IsOtherCluster));
             return false;
@@ -262,7 +263,7 @@ internal sealed class NodeBootstrap : IFounder
     /// then it stops. A node that has just started served no clients, so it registers again, and deletes its old replicas when it has the
     /// metadata.
     /// </summary>
-    private bool HearsOfRemoval(NodeFacts facts)
+    private bool DetectsRemoval(NodeFacts facts)
     {
         if (!Identity.IsFormed || facts.ClusterId != Identity.ClusterId || facts.Members is not { IsWhole: true } members) return false;
         Met.Take(members);
@@ -275,15 +276,15 @@ internal sealed class NodeBootstrap : IFounder
         if (_setup.Node.Metadata.Image.ClusterId.Length == 0)
         {
             bool wasIn = newest.End > _setup.Stored.End && (_setup.Stored.Has(self) || own.Has(self));
-            if (!wasIn || hasSuccessor || _saidRemoved) return false;
-            _outside.Warn("this node was removed from its cluster while it was away: it joins again as an empty node");
-            _saidRemoved = true;
+            if (!wasIn || hasSuccessor || _hasLoggedRemoval) return false;
+            _effects.Warn("this node was removed from its cluster while it was away: it joins again as an empty node");
+            _hasLoggedRemoval = true;
             return false;
         }
 
         if (!own.Has(self)) return false; // This node has read of its removal in the log: see ControllerActor.
         string successor = hasSuccessor ? ", and another node has its id now" : "";
-        _outside.Warn($"this node was removed from its cluster while it was away{successor}");
+        _effects.Warn($"this node was removed from its cluster while it was away{successor}");
         End();
         _setup.Left();
         return true;
@@ -291,14 +292,14 @@ internal sealed class NodeBootstrap : IFounder
 
     private void OnJoinRejected(JoinRejected rejected)
     {
-        if (HearsOfRemoval(rejected.From)) return;
+        if (DetectsRemoval(rejected.From)) return;
         if (!rejected.IsOtherCluster)
         {
-            if (_compatibility.MustGo(Facts(), rejected.From)) Refuse(rejected.Reason);
+            if (_compatibility.MustExit(Facts(), rejected.From)) Refuse(rejected.Reason);
             return;
         }
 
-        if (_compatibility.WhyTakenOver(rejected.From) is { } takenOver)
+        if (_compatibility.TakenOverReason(rejected.From) is { } takenOver)
         {
             Refuse(takenOver);
             return;
@@ -307,26 +308,26 @@ internal sealed class NodeBootstrap : IFounder
         if (Address.TryParse(rejected.From.Address, out Address address) && Met.Find(address) is { } node)
         {
             node.OtherCluster = rejected.From.ClusterId;
-            node.NamesThis = NamesThis(rejected.From);
+            node.HasThisAsSeed = HasThisAsSeed(rejected.From);
         }
 
-        LeaveIfElsewhere();
+        ExitIfWrongCluster();
     }
 
-    private bool NamesThis(NodeFacts facts) => facts.Seeds.Contains($"{_setup.Self}", StringComparer.Ordinal);
+    private bool HasThisAsSeed(NodeFacts facts) => facts.Seeds.Contains($"{_setup.Self}", StringComparer.Ordinal);
 
     /// <summary>
     /// Exits when this node is in the wrong place, but never while its own cluster works. A cluster of one node always works.
     /// </summary>
-    private void LeaveIfElsewhere()
+    private void ExitIfWrongCluster()
     {
         if (AgeMs < _setup.Patience.TotalMilliseconds || (Identity.MetadataVoters.Count > 1 && _setup.IsLed())) return;
-        if (_compatibility.WhyElsewhere() is { } reason) Refuse(reason);
+        if (_compatibility.WrongClusterReason() is { } reason) Refuse(reason);
     }
 
     private void Begin()
     {
-        _outside.Begin();
+        _effects.Begin();
         foreach ((Address address, MetNode node) in Met.All.ToList())
             if (node.Facts is { IsFormed: true }) Connect(address, node);
     }
@@ -339,14 +340,14 @@ internal sealed class NodeBootstrap : IFounder
             if (at != node && at.Facts?.Id == facts.Id) Met.Remove(former);
         node.IsConnected = true;
         node.ConnectedTo = facts.Incarnation;
-        _outside.Connect(address, facts);
+        _effects.Connect(address, facts);
     }
 
     private void Disconnect(Address address)
     {
         if (Met.Find(address) is not { IsConnected: true } node) return;
         node.IsConnected = false;
-        if (node.Facts is { } facts) _outside.Disconnect(address, facts.Id);
+        if (node.Facts is { } facts) _effects.Disconnect(address, facts.Id);
     }
 
     /// <summary>Handles a silent node. Before there is a cluster, it is waited for a while.</summary>

@@ -64,7 +64,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _describer = new NodeDescriber(setup);
         _tracker = new MoveTracker(setup.Node.Time);
         _rest = new RemainingMoves(setup.Node.Time);
-        Receive<Look>(_ => LookAround());
+        Receive<Look>(_ => RunChecks());
         Receive<DescribeNode>(_ => _describer.DescribeAsync().PipeTo(Sender));
         Receive<LeaveCluster>(_ => Leave());
         Receive<BalancerRequest>(Take);
@@ -102,7 +102,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
                 _isStarted = true;
                 _refusal = null;
                 _settledVersion = null;
-                LookAround();
+                RunChecks();
                 break;
             case BalancerOrder.Stop:
                 _isStopped = true;
@@ -145,7 +145,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         BalancerStatus Status(string shown, string? why) => new(_setup.Balances, shown, why, left, _tracker.SecondsLeft(left));
     }
 
-    private void LookAround()
+    private void RunChecks()
     {
         if (!IsController)
         {
@@ -161,7 +161,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _tracker.Follow(Image);
         AskLeaders();
         if (_isBusy || Image.Level < FeatureLevel.Operable) return;
-        if (SeeOff()) return;
+        if (RemoveLeavingBrokers()) return;
         if (_refusal is not null && _setup.Node.Time.GetElapsedTime(_refusedAt) < RefusalPause) return;
         bool isDue = _downSince.Count > 0 && _setup.Node.Time.GetElapsedTime(_settledAt) >= DownPause;
         if (_settledVersion != Image.Version || isDue) MoveNext();
@@ -197,12 +197,12 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     /// <summary>True when neither the brokers have changed nor an operator has placed partitions lately.</summary>
     private bool IsQuiet =>
-        _setup.Node.Time.GetElapsedTime(_brokersChangedAt) >= QuietTime && !_setup.OperatorMoves.IsRespected(Image);
+        _setup.Node.Time.GetElapsedTime(_brokersChangedAt) >= QuietTime && !_setup.OperatorMoves.IsInGracePeriod(Image);
 
     /// <summary>
     /// Tells brokers that have nothing left and leave the cluster to stop, then unregisters them. True if it started a step.
     /// </summary>
-    private bool SeeOff()
+    private bool RemoveLeavingBrokers()
     {
         foreach (BrokerImage broker in Image.Brokers.Values.OrderBy(broker => broker.Id.Value))
         {
@@ -246,13 +246,13 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     {
         if (_isStopped) return;
         BalancerInput input = Input;
-        IReadOnlyList<(string Topic, int Partition)> hopeless = Balancer.Hopeless(Image, input);
-        if (hopeless.Count > 0)
+        IReadOnlyList<(string Topic, int Partition)> stuck = Balancer.Hopeless(Image, input);
+        if (stuck.Count > 0)
         {
-            foreach ((string topic, int partition) in hopeless)
+            foreach ((string topic, int partition) in stuck)
                 _logger.Warning("the move of {0}-{1} is cancelled: a target broker is lost", topic, partition);
             Submit(new AlterReassignments(
-                [.. hopeless.Select(move => new Reassignment(move.Topic, move.Partition, null))], AllowFactorChange: true));
+                [.. stuck.Select(move => new Reassignment(move.Topic, move.Partition, null))], AllowFactorChange: true));
             return;
         }
 
@@ -291,8 +291,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (!_setup.Balances && !_isStarted)
             return (BalancerScope.Draining, "off", "chronik.balancer.enabled is off on the controller: only draining brokers are emptied");
         if (IsQuiet || _isStarted) return (BalancerScope.All, "moving", null);
-        string why = _setup.OperatorMoves.IsRespected(Image)
-            ? $"an operator placed partitions less than {OperatorMoves.Respected.TotalMinutes} minutes ago; "
+        string why = _setup.OperatorMoves.IsInGracePeriod(Image)
+            ? $"an operator placed partitions less than {OperatorMoves.GracePeriod.TotalMinutes} minutes ago; "
               + "chronik cluster balance does not wait"
             : "the brokers have just changed, and more may join";
         return (BalancerScope.Draining, "waiting", why);

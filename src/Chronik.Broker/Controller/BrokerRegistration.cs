@@ -8,7 +8,7 @@ namespace Chronik.Broker.Controller;
 /// <summary>Registers this broker, and repeats that until the metadata contains the registration.</summary>
 internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter router, ILoggingAdapter logger)
 {
-    private bool _isUnderWay;
+    private bool _isInProgress;
     private string? _refusalLogged; // Each refusal is logged once, although the node retries every second.
     private bool _wasIn; // True when the metadata has contained this process.
 
@@ -34,15 +34,15 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
     /// <param name="answer">Receives <see cref="RegistrationEnded"/>.</param>
     public void Submit(IActorRef answer)
     {
-        if (_isUnderWay || router.Controller is not { IsSome: true }) return;
-        _isUnderWay = true;
+        if (_isInProgress || router.Controller is not { IsSome: true }) return;
+        _isInProgress = true;
         router.SubmitAsync(setup.Registration, setup.LookInterval * 3).ContinueWith(
             ended => answer.Tell(new RegistrationEnded(Refusal(ended)), ActorRefs.NoSender), TaskScheduler.Default);
     }
 
     public void End(RegistrationEnded ended)
     {
-        _isUnderWay = false;
+        _isInProgress = false;
         ItemResult? refused = ended.Refusal;
         if (refused is { Error: KafkaError.UnsupportedVersion, Message: { } reason }) setup.Refused(reason); // Retrying cannot help.
         string? refusal = refused is null ? null : $"{refused.Error}, {refused.Message}";

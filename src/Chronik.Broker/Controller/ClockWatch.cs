@@ -6,7 +6,7 @@ namespace Chronik.Broker.Controller;
 /// </summary>
 internal sealed class ClockWatch(TimeProvider time)
 {
-    private static readonly TimeSpan Notable = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinJump = TimeSpan.FromSeconds(1);
 
     private readonly long _start = time.GetTimestamp();
     private DateTimeOffset _startedAt = time.GetUtcNow(); // The start time according to the current wall clock.
@@ -17,6 +17,6 @@ internal sealed class ClockWatch(TimeProvider time)
         DateTimeOffset startedAt = time.GetUtcNow() - time.GetElapsedTime(_start);
         TimeSpan jump = startedAt - _startedAt;
         _startedAt = startedAt;
-        return jump.Duration() >= Notable ? jump : null;
+        return jump.Duration() >= MinJump ? jump : null;
     }
 }

@@ -14,13 +14,13 @@ internal sealed class CompletedMoves(CommandRouter router, ILoggingAdapter logge
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    private readonly HashSet<PartitionId> _underWay = [];
+    private readonly HashSet<PartitionId> _inFlight = [];
 
     /// <param name="reached">The replica's message.</param>
     /// <param name="answer">Receives <see cref="MoveRecorded"/>.</param>
     public void Submit(MembersReached reached, IActorRef answer)
     {
-        if (!_underWay.Add(reached.Group)) return;
+        if (!_inFlight.Add(reached.Group)) return;
         CompleteReassignment complete = new(reached.Group.Topic, reached.Group.Partition, reached.Epoch, reached.Voters)
         {
             Move = reached.Move,
@@ -32,7 +32,7 @@ internal sealed class CompletedMoves(CommandRouter router, ILoggingAdapter logge
 
     public void End(MoveRecorded recorded)
     {
-        _underWay.Remove(recorded.Group);
+        _inFlight.Remove(recorded.Group);
         if (recorded.Failure is { } failure) logger.Info("the move of {0} could not be completed, retrying: {1}", recorded.Group, failure);
     }
 }

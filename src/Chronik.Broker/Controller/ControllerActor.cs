@@ -67,7 +67,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         Receive<Led>(led => _answers.Led(led.Group));
         Receive<LeadershipChanged>(changed => _answers.Led(changed.Partition.Id));
         Receive<GiveUp>(giveUp => _answers.Expire(giveUp.Answer));
-        Receive<Look>(_ => LookAround());
+        Receive<Look>(_ => RunChecks());
         Receive<MembersReached>(reached => moves.Submit(reached, _self));
         Receive<MoveRecorded>(moves.End);
         IActorRef balancer = Context.ActorOf(Props.Create(() => new BalancerActor(setup, router)), "balancer");
@@ -130,7 +130,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         _registration.Submit(_self);
     }
 
-    private void LookAround()
+    private void RunChecks()
     {
         if (_clock.Look() is { } jump)
             _logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
@@ -147,7 +147,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
             _commands.BeginAgain();
         }
 
-        _metadata.ShowWhatIsKnown();
+        _metadata.PublishWithoutLeader();
     }
 
     private void WatchController(Partition log)

@@ -101,7 +101,7 @@ internal sealed class MetadataFollower(
     /// <summary>
     /// Publishes the known metadata when the log has had no leader for a while. So clients can read; changes wait for a controller.
     /// </summary>
-    public void ShowWhatIsKnown()
+    public void PublishWithoutLeader()
     {
         if (IsLoaded || IsOfPredecessor || Image.ClusterId.Length == 0 || ReferenceEquals(setup.Published.Image, Image)) return;
         long now = setup.Node.Time.GetTimestamp();
@@ -148,7 +148,7 @@ internal sealed class MetadataFollower(
         MetadataImage before = Image;
         List<(KafkaOffset Offset, MetadataRecord Record)> records = Next < view.HighWatermark ? MetadataLog.Read(view, Next) : [];
         KafkaOffset? restatedAt = null;
-        MetadataSaysIsr? saysIsr;
+        MetadataSaysIsr? isrChanged;
         foreach ((KafkaOffset offset, MetadataRecord record) in records)
         {
             Image = Image.Apply(record, offset);
@@ -157,7 +157,7 @@ internal sealed class MetadataFollower(
 
         if (view.HighWatermark > Next) Next = view.HighWatermark;
         setup.Published.Read = (Image, Next);
-        Rise();
+        RaiseLevel();
         if (!IsLoaded)
         {
             // Complete on the leader, which has every committed record, and once the log contains this process's registration.
@@ -165,7 +165,7 @@ internal sealed class MetadataFollower(
             if (!IsLoaded) return;
             logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             local.FollowAll(before, Image);
-            saysIsr = MetadataSaysIsr.Anything;
+            isrChanged = MetadataSaysIsr.Anything;
         }
         else if (records.Count == 0)
         {
@@ -174,24 +174,24 @@ internal sealed class MetadataFollower(
         else if (restatedAt is not null)
         {
             local.FollowAll(before, Image);
-            saysIsr = MetadataSaysIsr.Anything;
+            isrChanged = MetadataSaysIsr.Anything;
         }
         else
         {
             local.Follow(before, Image, records, Leads);
-            saysIsr = before.Level < Image.Level ? MetadataSaysIsr.Anything : new MetadataSaysIsr([.. records.SelectMany(IsrOf)]);
+            isrChanged = before.Level < Image.Level ? MetadataSaysIsr.Anything : new MetadataSaysIsr([.. records.SelectMany(IsrOf)]);
         }
 
         partitions.Tell(new MetadataFollowed(Next));
         setup.Published.Set(Image, Next);
-        if (saysIsr is { Groups: { IsDefault: true } or { Length: > 0 } }) events.Publish(saysIsr);
+        if (isrChanged is { Groups: { IsDefault: true } or { Length: > 0 } }) events.Publish(isrChanged);
         if (restatedAt is { } start) Log!.Replica.Tell(new DeleteRecords(start), ActorRefs.Nobody);
     }
 
     /// <summary>
     /// Writes the cluster's level into the data directory before any data of that level. So no older program opens the directory.
     /// </summary>
-    private void Rise()
+    private void RaiseLevel()
     {
         if (Image.Level <= setup.Node.Level) return;
         if (!setup.Registration.Protocol.Includes(Image.Level))

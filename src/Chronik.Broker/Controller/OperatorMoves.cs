@@ -10,7 +10,7 @@ namespace Chronik.Broker.Controller;
 internal sealed class OperatorMoves(TimeProvider time)
 {
     /// <summary>How long the balancer waits.</summary>
-    public static readonly TimeSpan Respected = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(10);
 
     private volatile Placement? _last;
 
@@ -22,8 +22,8 @@ internal sealed class OperatorMoves(TimeProvider time)
     }
 
     /// <summary>True while the last placement is recent and no broker has joined since.</summary>
-    public bool IsRespected(MetadataImage image) =>
-        _last is { } last && time.GetElapsedTime(last.At) < Respected && image.Brokers.Keys.All(last.Brokers.Contains);
+    public bool IsInGracePeriod(MetadataImage image) =>
+        _last is { } last && time.GetElapsedTime(last.At) < GracePeriod && image.Brokers.Keys.All(last.Brokers.Contains);
 
     private sealed record Placement(long At, HashSet<NodeId> Brokers);
 }

@@ -40,17 +40,17 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         for (int i = _waiting.Count - 1; i >= 0; i--)
         {
             PendingAnswer answer = _waiting[i];
-            if (answer.Missing.Remove(group) && answer.Missing.Count == 0) Give(answer);
+            if (answer.Missing.Remove(group) && answer.Missing.Count == 0) Send(answer);
         }
     }
 
     /// <summary>Answers now, because the time is over.</summary>
     public void Expire(PendingAnswer answer)
     {
-        if (_waiting.Contains(answer)) Give(answer);
+        if (_waiting.Contains(answer)) Send(answer);
     }
 
-    private void Give(PendingAnswer answer)
+    private void Send(PendingAnswer answer)
     {
         _waiting.Remove(answer);
         Interlocked.Decrement(ref _count);

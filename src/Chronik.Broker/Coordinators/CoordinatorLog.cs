@@ -25,7 +25,7 @@ internal sealed class CoordinatorLog(
     public const long CutBytes = 16L << 20;
 
     private const int BatchBytes = 1 << 20; // Typical size of a batch.
-    private const int InFlightBytes = 8 << 20; // While so many bytes are not committed, further writes wait.
+    private const int InFlightBytes = 8 << 20; // While this many bytes are not committed, further writes wait.
     private const int WriteBytesMax = 16 << 20; // A larger write is refused. Only a giant group needs one.
 
     private readonly List<CoordinatorWrite> _gathered = [];
@@ -33,7 +33,7 @@ internal sealed class CoordinatorLog(
     private readonly Queue<Action> _held = new();
     private long? _wakeAt;
     private long _inFlightBytes;
-    private long _lookAtBytes;
+    private long _checkAtBytes;
     private bool _cutWanted;
     private Cut? _cut;
 
@@ -65,8 +65,8 @@ internal sealed class CoordinatorLog(
         }
 
         coordinator.Step(coordinator.Core.Loaded);
-        _lookAtBytes = cutBytes;
-        LookAtLength();
+        _checkAtBytes = cutBytes;
+        CheckLength();
     }
 
     /// <summary>Runs an action that may write: now, or when the log accepts writes again.</summary>
@@ -207,17 +207,17 @@ internal sealed class CoordinatorLog(
         WriteGathered();
         if (_cut is not null) ContinueCut();
         else if (_cutWanted) BeginCut();
-        else LookAtLength();
+        else CheckLength();
     }
 
     /// <summary>
     /// Starts to shorten the log if at least half of it is outdated. Otherwise waits until the log has grown considerably.
     /// </summary>
-    private void LookAtLength()
+    private void CheckLength()
     {
-        if (Bytes < _lookAtBytes) return;
+        if (Bytes < _checkAtBytes) return;
         long live = coordinator.Core.EstimateLiveBytes();
-        _lookAtBytes = Math.Max(Bytes + (cutBytes / 4), 2 * live);
+        _checkAtBytes = Math.Max(Bytes + (cutBytes / 4), 2 * live);
         if (Bytes < 2 * live) return;
         _cutWanted = true;
         BeginCut();
@@ -258,7 +258,7 @@ internal sealed class CoordinatorLog(
         _cut = null;
         if (isDone) Bytes -= cut.BytesBefore;
         else logger.Warning("{0}: the log was not shortened: {1}", partition.Name, outcome);
-        _lookAtBytes = Math.Max(Bytes + (cutBytes / 4), cutBytes);
+        _checkAtBytes = Math.Max(Bytes + (cutBytes / 4), cutBytes);
         logger.Debug("{0}: about {1} bytes of log are left", partition.Name, Bytes);
     }
 

@@ -15,7 +15,7 @@ internal sealed record MetadataShown : IRpcMessage;
 /// </summary>
 internal sealed class MetadataSpread(NodeContext node, LocalPartitions partitions, NodeCalls calls)
 {
-    /// <summary>A slow node holds up the groups of all others for so long at most.</summary>
+    /// <summary>The longest time for which a slow node delays the groups of all others.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new();

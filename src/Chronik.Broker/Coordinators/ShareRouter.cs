@@ -52,7 +52,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
             {
                 OrderResult? result = answer?.Results.ElementAtOrDefault(i);
                 answers[places[i]] = result is null
-                    ? new ShareAnswer(WhyNot(request.Partitions[places[i]]))
+                    ? new ShareAnswer(ErrorWithoutAnswer(request.Partitions[places[i]]))
                     : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open);
             }
         })).ConfigureAwait(false);
@@ -62,7 +62,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
     private static OrderedPartition Write(SharePlace place) =>
         new(place.Partition.Topic.Value, place.Partition.Partition, place.Offset, place.SinceMs);
 
-    private KafkaError WhyNot(SharePlace place) => node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
+    private KafkaError ErrorWithoutAnswer(SharePlace place) => node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
         ? KafkaError.LeaderNotAvailable
         : KafkaError.UnknownTopicOrPartition;
 

@@ -20,24 +20,24 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
 {
     private static readonly TimeSpan PauseBeforeProducerIds = TimeSpan.FromMilliseconds(100);
 
-    private readonly TransactionOutside _outside;
+    private readonly TransactionOutside _calls;
     private readonly TransactionCoordinator _core;
     private bool _isAllocating;
 
     public TransactionCoordinatorActor(
-        NodeContext node, Partition partition, TransactionLimits limits, TransactionOutside outside, long cutBytes)
+        NodeContext node, Partition partition, TransactionLimits limits, TransactionOutside calls, long cutBytes)
         : base(node, partition, cutBytes)
     {
-        _outside = outside;
+        _calls = calls;
         _core = new TransactionCoordinator(limits, () => NowMs);
     }
 
     public override Coordinator Core => _core;
 
     public static Props Props(
-        NodeContext node, Partition partition, TransactionLimits limits, TransactionOutside outside,
+        NodeContext node, Partition partition, TransactionLimits limits, TransactionOutside calls,
         long cutBytes = CoordinatorLog.CutBytes) =>
-        Akka.Actor.Props.Create(() => new TransactionCoordinatorActor(node, partition, limits, outside, cutBytes));
+        Akka.Actor.Props.Create(() => new TransactionCoordinatorActor(node, partition, limits, calls, cutBytes));
 
     protected override void PreStart()
     {
@@ -57,7 +57,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
                 Log.WhenFree(() => Step(() => _core.AddProducerIds(given.First, given.Count)));
                 break;
             case Allocate:
-                _outside.AllocateProducerIds().PipeTo(
+                _calls.AllocateProducerIds().PipeTo(
                     Self, success: ids => ids is var (first, count) ? new ProducerIdsGiven(first, count) : AllocateLater.Instance,
                     failure: _ => AllocateLater.Instance);
                 break;
@@ -96,7 +96,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     {
         base.CarryOut();
         foreach (TransactionMarker marker in _core.Effects.Markers)
-            _outside.WriteMarkers(marker, Log.Epoch).PipeTo(Self, success: errors => new MarkersAnswered(marker, errors));
+            _calls.WriteMarkers(marker, Log.Epoch).PipeTo(Self, success: errors => new MarkersAnswered(marker, errors));
         if (_core.Effects.NeedsProducerIds && !_isAllocating)
         {
             _isAllocating = true;

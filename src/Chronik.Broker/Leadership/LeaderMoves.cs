@@ -14,11 +14,11 @@ namespace Chronik.Broker.Leadership;
 /// <param name="self">Receives the replicas' answers.</param>
 internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
 {
-    private readonly Dictionary<PartitionId, PendingMove> _underWay = [];
+    private readonly Dictionary<PartitionId, PendingMove> _inFlight = [];
 
-    public int Count => _underWay.Count;
+    public int Count => _inFlight.Count;
 
-    public bool Contains(PartitionId group) => _underWay.ContainsKey(group);
+    public bool Contains(PartitionId group) => _inFlight.ContainsKey(group);
 
     /// <summary>Starts a transfer, or ends it at once with the reason why it cannot start.</summary>
     public void Begin(PendingMove move)
@@ -38,14 +38,14 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
         move.Epoch = view.Epoch;
         move.Partition = partition;
         move.BeganAt = setup.Node.Time.GetTimestamp();
-        _underWay.Add(move.Group, move);
-        partition.Replica.Tell(new TransferLeadership(move.To) { Avoid = Unwelcome() }, self);
+        _inFlight.Add(move.Group, move);
+        partition.Replica.Tell(new TransferLeadership(move.To) { Avoid = NodesToAvoid() }, self);
     }
 
     /// <summary>Takes a replica's answer to the request for a transfer.</summary>
     public void Answered(TransferAnswer answer)
     {
-        if (answer.Error == KafkaError.None || !_underWay.Remove(answer.Group, out PendingMove? move)) return;
+        if (answer.Error == KafkaError.None || !_inFlight.Remove(answer.Group, out PendingMove? move)) return;
         string reason = answer.Error switch
         {
             KafkaError.PreferredLeaderNotAvailable when move.To.IsSome => $"node {move.To} is not in sync, or about to stop",
@@ -58,11 +58,11 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
     /// <summary>Ends the transfers that have succeeded or timed out.</summary>
     public void Examine()
     {
-        foreach (PendingMove move in _underWay.Values.ToArray()) Examine(move);
+        foreach (PendingMove move in _inFlight.Values.ToArray()) Examine(move);
     }
 
     /// <summary>The nodes that would soon pass a leadership on.</summary>
-    private ImmutableArray<NodeId> Unwelcome() =>
+    private ImmutableArray<NodeId> NodesToAvoid() =>
     [
         .. from broker in setup.Published.Image.Brokers.Values
            where broker.IsDraining || setup.Node.Disks.IsSlow(broker.Id)
@@ -78,14 +78,14 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
             bool isGone = !ReferenceEquals(setup.Partitions.Find(move.Group), move.Partition);
             bool hasOtherLeader = leader.IsSome && leader != setup.Node.Self;
             if (!isGone && !hasOtherLeader && !HasWaited(setup.Patience * 4)) return;
-            _underWay.Remove(move.Group);
+            _inFlight.Remove(move.Group);
             if (hasOtherLeader && (leader == move.To || !move.To.IsSome)) move.Ended(KafkaError.None, null);
             else move.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} lost the leadership during the transfer");
             return;
         }
 
         if (!HasWaited(setup.Patience * 3)) return; // Raft's own time limit between distant nodes, plus a margin.
-        _underWay.Remove(move.Group);
+        _inFlight.Remove(move.Group);
         string who = move.To.IsSome ? $"node {move.To}" : "its successor";
         move.Ended(KafkaError.PreferredLeaderNotAvailable, $"{who} did not take over in time");
 

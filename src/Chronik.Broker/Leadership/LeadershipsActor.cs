@@ -49,7 +49,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         Receive<MoveLeaders>(Begin);
         Receive<TransferAnswer>(_moves.Answered);
         Receive<PeerSeen>(seen => _preferred.Seen(seen.Node, seen.IsAlive));
-        Receive<Look>(_ => LookAround());
+        Receive<Look>(_ => RunChecks());
         Receive<Poll>(_ => GoOn());
     }
 
@@ -69,7 +69,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
     private void Noticed(NodeId node, bool isAlive) => _self.Tell(new PeerSeen(node, isAlive), ActorRefs.NoSender);
 
-    private void LookAround()
+    private void RunChecks()
     {
         if (_stop.HasBegun) return;
         bool leavesDisk = _slowDisk.Look();
@@ -105,7 +105,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         if (!IsIdle) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
     }
 
-    private bool IsIdle => _moves.Count == 0 && _batches.Count == 0 && !_stop.IsUnderWay;
+    private bool IsIdle => _moves.Count == 0 && _batches.Count == 0 && !_stop.IsInProgress;
 
     /// <summary>Ends finished transfers, and starts waiting ones.</summary>
     private void GoOn()

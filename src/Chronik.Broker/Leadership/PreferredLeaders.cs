@@ -18,7 +18,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     // Partitions that this node leads, with the time since when the preferred leader could lead them.
     private readonly Dictionary<PartitionId, (NodeId To, long At)> _readySince = [];
     private readonly Queue<(PartitionId Group, NodeId To)> _toReturn = [];
-    private readonly HashSet<NodeId> _slow = []; // The nodes whose disks were slow at the last look.
+    private readonly HashSet<NodeId> _slow = []; // The nodes whose disks were slow at the last check.
     private int _returning;
     private (long Metadata, long Announcements)? _settled; // The versions at which no partition had a reachable, better leader.
 
@@ -36,7 +36,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     {
         _toReturn.Clear();
         NoteSlowDisks();
-        Dictionary<PartitionId, NodeId> wanted = WhatOthersShouldLead();
+        Dictionary<PartitionId, NodeId> wanted = FindMisplacedLeaders();
         long now = setup.Node.Time.GetTimestamp();
         foreach (PartitionId group in _readySince.Keys.ToArray())
             if (!wanted.TryGetValue(group, out NodeId to) || to != _readySince[group].To) _readySince.Remove(group);
@@ -81,7 +81,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     }
 
     /// <summary>Partitions that this node leads although their preferred leader is in sync.</summary>
-    private Dictionary<PartitionId, NodeId> WhatOthersShouldLead()
+    private Dictionary<PartitionId, NodeId> FindMisplacedLeaders()
     {
         Dictionary<PartitionId, NodeId> wanted = [];
         MetadataImage image = setup.Published.Image;

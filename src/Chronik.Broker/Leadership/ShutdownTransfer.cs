@@ -17,7 +17,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderMoves moves
 
     public bool HasBegun => _stop is not null;
 
-    public bool IsUnderWay => _stop is { IsOver: false };
+    public bool IsInProgress => _stop is { IsOver: false };
 
     public void Begin(TransferAll request, IActorRef asker)
     {

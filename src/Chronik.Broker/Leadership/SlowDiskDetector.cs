@@ -2,7 +2,7 @@ using Chronik.Broker.Transport;
 
 namespace Chronik.Broker.Leadership;
 
-/// <summary>When a disk is slow. It is well again below half of <see cref="SyncTime"/> or of <see cref="Factor"/>.</summary>
+/// <summary>When a disk is slow. It is healthy again below half of <see cref="SyncTime"/> or of <see cref="Factor"/>.</summary>
 internal sealed record SlowDiskLimits
 {
     /// <summary>A slow disk needs at least this long for a sync. Shorter waits are not worth new leaders.</summary>
@@ -20,7 +20,7 @@ internal sealed record SlowDiskLimits
     /// <summary>A write that is this old counts instead of the syncs that have ended. A younger one may be a single long sync.</summary>
     public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>A slow disk must be well for this long.</summary>
+    /// <summary>A slow disk must be healthy for this long.</summary>
     public TimeSpan WellAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -39,7 +39,7 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
 
     public DiskReport Report { get; private set; }
 
-    /// <summary>True while the disk is slow or seems so. Without clients, nothing else would show that it is well.</summary>
+    /// <summary>True while the disk is slow or seems so. Without clients, nothing else would show that it is healthy.</summary>
     public bool NeedsProbe => Report.IsSlow || _differing > 0;
 
     /// <summary>Takes a measurement, and updates <see cref="Report"/>.</summary>

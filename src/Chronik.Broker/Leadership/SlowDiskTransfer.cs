@@ -27,7 +27,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
     public bool Look()
     {
         if (setup.Node.StandsAlone) return false;
-        Judge();
+        MeasureDisk();
         if (_detector.NeedsProbe) _storage.Wal.Probe();
         if (_detector.Report.IsSlow) _toTransfer.Refill(setup.Partitions.All.Where(WorksWithoutThisDisk).Select(partition => partition.Id));
         else _toTransfer.Clear();
@@ -40,7 +40,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
         while (moves.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
         {
             if (moves.Contains(id) || setup.Partitions.Find(id) is not { } partition) continue;
-            if (!WorksWithoutThisDisk(partition)) continue; // It may have waited for several looks.
+            if (!WorksWithoutThisDisk(partition)) continue; // It may have waited for several checks.
             moves.Begin(new PendingMove(id, NodeId.None, (error, message) => Ended(partition, error, message)));
         }
     }
@@ -57,7 +57,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
         logger.Debug("{0} could not leave the slow disk: {1}", partition.Name, message);
     }
 
-    private void Judge()
+    private void MeasureDisk()
     {
         long[] before = _syncs;
         _syncs = _storage.SyncTimes.Picture();
@@ -73,13 +73,13 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
     }
 
     /// <summary>
-    /// True when this node leads the partition, and a majority of its replicas are in sync on other disks that are well. Otherwise a new
+    /// True when this node leads the partition, and a majority of its replicas are in sync on other disks that are healthy. Otherwise a new
     /// leader would wait for this disk, too, and so would its election.
     /// </summary>
-    public static bool WorksWithoutThisDisk(PartitionView view, Func<NodeId, bool> isWell) =>
-        view is { IsLeader: true, Failure: null } && view.Isr.Count(isWell) > view.Replicas.Count / 2;
+    public static bool WorksWithoutThisDisk(PartitionView view, Func<NodeId, bool> isHealthy) =>
+        view is { IsLeader: true, Failure: null } && view.Isr.Count(isHealthy) > view.Replicas.Count / 2;
 
-    private bool WorksWithoutThisDisk(Partition partition) => WorksWithoutThisDisk(partition.Published, IsWell);
+    private bool WorksWithoutThisDisk(Partition partition) => WorksWithoutThisDisk(partition.Published, IsHealthy);
 
-    private bool IsWell(NodeId node) => _peers.IsAlive(node) && !_peers.IsStopping(node) && !setup.Node.Disks.IsSlow(node);
+    private bool IsHealthy(NodeId node) => _peers.IsAlive(node) && !_peers.IsStopping(node) && !setup.Node.Disks.IsSlow(node);
 }

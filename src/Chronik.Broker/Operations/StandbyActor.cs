@@ -46,7 +46,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         _meter.CreateObservableGauge(
             "chronik.standby.lag", () => Measured(node.Copy?.MissingRecords), "{record}",
             "On a standby: records that it lacked when leaders last said how far they are.");
-        Receive<Look>(_ => LookAround());
+        Receive<Look>(_ => RunChecks());
         Receive<Answers>(Take);
     }
 
@@ -59,7 +59,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
     private static IEnumerable<Measurement<T>> Measured<T>(T? value)
         where T : struct => value is { } known ? [new Measurement<T>(known)] : [];
 
-    private void LookAround()
+    private void RunChecks()
     {
         // After a start without leaders the metadata may not be known, so ask the data directory.
         if (!_node.Storage.Identity.IsStandby)

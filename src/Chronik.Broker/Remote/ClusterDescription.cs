@@ -15,11 +15,11 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, T
     private const long ProducerIdsApart = 1_000_000; // Rounds the next producer id up, so that new ids rarely need a new description.
 
     private byte[]? _written;
-    private MetadataImage? _looked;
+    private MetadataImage? _describedImage;
     private long? _cleansSince;
 
     /// <summary>True when the metadata has changed since the last description.</summary>
-    public bool IsDue => !ReferenceEquals(_looked, node.Metadata.Image);
+    public bool IsDue => !ReferenceEquals(_describedImage, node.Metadata.Image);
 
     /// <summary>True when the store may contain deleted topics.</summary>
     public bool IsCleaningDue => _cleansSince is { } since && node.Time.GetElapsedTime(since) >= cleaningDelay;
@@ -43,7 +43,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, T
             _cleansSince = node.Time.GetTimestamp();
         }
 
-        _looked = image;
+        _describedImage = image;
     }
 
     /// <summary>

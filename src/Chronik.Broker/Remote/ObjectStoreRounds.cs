@@ -29,7 +29,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly PartitionRestore _restore;
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private long? _foreignSince; // When this node last saw that the store belongs to another cluster.
-    private string? _trouble; // The logged problem, until it is solved.
+    private string? _problem; // The logged problem, until it is solved.
     private int _failures; // In a row.
 
     public ObjectStoreRounds(
@@ -69,7 +69,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     {
         try
         {
-            bool mayBeMore = Look(cancellation);
+            bool mayBeMore = RunOnce(cancellation);
             _failures = 0;
             return mayBeMore ? TimeSpan.Zero : _options.LookInterval;
         }
@@ -88,7 +88,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     }
 
     /// <summary>True when more work may be due.</summary>
-    private bool Look(CancellationToken cancellation)
+    private bool RunOnce(CancellationToken cancellation)
     {
         List<Work> due = FindWork();
         bool describes = Describes;
@@ -118,8 +118,8 @@ internal sealed class ObjectStoreRounds : IDisposable
 
         if (describes && MayCleanDescriptions && _ownership.Confirm(cancellation))
             _deletions.Try(() => _description.Clean(_ownership.Number, cancellation));
-        if (_trouble is not null) _logger.Info("the object store can be used again");
-        _trouble = null;
+        if (_problem is not null) _logger.Info("the object store can be used again");
+        _problem = null;
         return didSomething;
     }
 
@@ -135,7 +135,7 @@ internal sealed class ObjectStoreRounds : IDisposable
             PartitionView view = partition.View;
             if (view.IsRestoring) due.Add(new Work(partition, view, WorkKind.Restore));
             if (!view.IsLeader || view.Failure is not null) continue;
-            RangeUpload.Waiting waiting = _upload.Look(partition, view);
+            RangeUpload.Waiting waiting = _upload.FindWaiting(partition, view);
             bytes += waiting.Bytes;
             TimeSpan waited = waiting.Bytes > 0 ? _node.Time.GetElapsedTime(waiting.Since) : TimeSpan.Zero;
             if (waited > age) age = waited;
@@ -178,11 +178,11 @@ internal sealed class ObjectStoreRounds : IDisposable
         }
     }
 
-    private void Report(string trouble)
+    private void Report(string problem)
     {
-        if (trouble == _trouble) return;
-        _logger.Warning("{0}", trouble);
-        _trouble = trouble;
+        if (problem == _problem) return;
+        _logger.Warning("{0}", problem);
+        _problem = problem;
     }
 
     /// <summary>In the order of urgency, because a failure of the store ends the round.</summary>

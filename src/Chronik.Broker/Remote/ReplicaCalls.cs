@@ -26,7 +26,7 @@ internal interface IReplicaCalls
 
 internal sealed class ReplicaCalls(TimeProvider time) : IReplicaCalls
 {
-    private const int LookMs = 5;
+    private const int PollMs = 5;
 
     public bool ChangeRemoteLog(Partition partition, RemoteLogChange change, CancellationToken cancellation) =>
         partition.Replica.Ask<bool>(change, LocalAsk.Timeout, cancellation).GetAwaiter().GetResult();
@@ -40,7 +40,7 @@ internal sealed class ReplicaCalls(TimeProvider time) : IReplicaCalls
         while (!condition(partition.Published))
         {
             if (time.GetElapsedTime(began) >= timeout) return false;
-            if (cancellation.WaitHandle.WaitOne(LookMs)) cancellation.ThrowIfCancellationRequested();
+            if (cancellation.WaitHandle.WaitOne(PollMs)) cancellation.ThrowIfCancellationRequested();
         }
 
         return true;

@@ -10,7 +10,7 @@ namespace Chronik.Broker.Remote;
 internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailure, ILoggingAdapter logger)
 {
     private long? _failedAt;
-    private string? _trouble; // The logged problem, until it is solved.
+    private string? _problem; // The logged problem, until it is solved.
 
     public bool MayTry => _failedAt is not { } at || time.GetElapsedTime(at) >= pauseAfterFailure;
 
@@ -21,17 +21,17 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
         try
         {
             delete();
-            if (_trouble is not null) logger.Info("the object store deletes objects again");
+            if (_problem is not null) logger.Info("the object store deletes objects again");
             _failedAt = null;
-            _trouble = null;
+            _problem = null;
             return true;
         }
         catch (Exception refused) when (refused is ObjectStoreException or InvalidDataException)
         {
             _failedAt = time.GetTimestamp();
-            if (refused.Message == _trouble) return false;
-            _trouble = refused.Message;
-            logger.Warning("the object store did not delete objects that are no longer needed, retrying later: {0}", _trouble);
+            if (refused.Message == _problem) return false;
+            _problem = refused.Message;
+            logger.Warning("the object store did not delete objects that are no longer needed, retrying later: {0}", _problem);
             return false;
         }
     }

@@ -10,7 +10,7 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
 {
     private StoredOwner? _owner;
 
-    /// <summary>The number of the latest known owner; 0 before the first look.</summary>
+    /// <summary>The number of the latest known owner; 0 before the first read.</summary>
     public int Number { get; private set; }
 
     /// <summary>The restore plan of this cluster; null when it is not the owner, or was not restored.</summary>
@@ -26,17 +26,17 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
             int latest = StoreKeys.LatestOwner(store, cancellation);
             StoredOwner first = new() { ClusterId = clusterId() };
             if (latest == 0) store.TryCreate(StoreKeys.Owner(1), StoredJson.ToBytes(first), cancellation);
-            Look(Math.Max(1, latest), cancellation);
+            TryReadOwner(Math.Max(1, latest), cancellation);
         }
 
-        while (Look(Number + 1, cancellation))
+        while (TryReadOwner(Number + 1, cancellation))
         {
         }
 
         return _owner?.ClusterId == clusterId();
     }
 
-    private bool Look(int number, CancellationToken cancellation)
+    private bool TryReadOwner(int number, CancellationToken cancellation)
     {
         string key = StoreKeys.Owner(number);
         if (store.Read(key, cancellation) is not { } bytes) return false;

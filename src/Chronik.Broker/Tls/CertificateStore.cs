@@ -181,7 +181,7 @@ public sealed class CertificateStore : IDisposable
     private static X509ChainPolicy PolicyOf(LoadedCertificates current) =>
         current.Trusted?.NewPolicy() ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
 
-    private static string WhyRefused(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private static string RefusalReason(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (certificate is null) return "it has no certificate";
         bool isForOtherHost = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
@@ -194,14 +194,14 @@ public sealed class CertificateStore : IDisposable
     {
         bool isAccepted = errors == SslPolicyErrors.None
             || (errors == SslPolicyErrors.RemoteCertificateChainErrors && current.Trusted?.TrustsBelowRoot(chain) == true);
-        if (!isAccepted) refused(WhyRefused(certificate, chain, errors));
+        if (!isAccepted) refused(RefusalReason(certificate, chain, errors));
         else if (chain is not null) current.NoteAccepted(chain);
         return isAccepted;
     }
 
     private void Replace(LoadedCertificates next)
     {
-        if (next.WhyNotAfter(_current, _time.GetUtcNow().UtcDateTime) is { } reason)
+        if (next.ReplacementProblem(_current, _time.GetUtcNow().UtcDateTime) is { } reason)
         {
             _warning($"the new certificate in {File} is not used: {reason}");
             next.Dispose();

@@ -94,14 +94,14 @@ internal sealed class LoadedCertificates : IDisposable
     }
 
     /// <summary>Why this certificate must not take the place of another one; null if it may.</summary>
-    public string? WhyNotAfter(LoadedCertificates former, DateTime now)
+    public string? ReplacementProblem(LoadedCertificates former, DateTime now)
     {
         if (Damages.Count() > former.Damages.Count()) return string.Join("; ", Damages);
         DateTime until = _shown.Min(one => one.NotAfter).ToUniversalTime();
         if (until <= now) return $"it expired on {until:yyyy-MM-dd}";
         DateTime from = _shown.Max(one => one.NotBefore).ToUniversalTime();
         if (from > now) return $"it is valid only from {from:yyyy-MM-dd HH:mm} UTC";
-        if (former.TrustsSomebody(now) && !TrustsSomebody(now)) return $"all certificates in {_files.TrustStore} have expired";
+        if (former.HasValidAuthority(now) && !HasValidAuthority(now)) return $"all certificates in {_files.TrustStore} have expired";
         List<string> missing = [.. former.Names.Except(Names, StringComparer.OrdinalIgnoreCase)];
         return missing.Count == 0 ? null : $"it lacks the name {string.Join(", ", missing)}; restart the node if that is intended";
     }
@@ -120,7 +120,7 @@ internal sealed class LoadedCertificates : IDisposable
             : [.. names.EnumerateDnsNames(), .. names.EnumerateIPAddresses().Select(address => $"{address}")];
     }
 
-    private bool TrustsSomebody(DateTime now) => LastAuthority?.NotAfter.ToUniversalTime() > now;
+    private bool HasValidAuthority(DateTime now) => LastAuthority?.NotAfter.ToUniversalTime() > now;
 
     /// <summary>What every connection depends on: the certificate, its issuers, and at least one trusted authority.</summary>
     private IEnumerable<Expiry> FindExpiries()

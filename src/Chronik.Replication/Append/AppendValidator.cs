@@ -10,22 +10,22 @@ internal sealed class AppendValidator(
     Purgatory purgatory)
 {
     private readonly RaftCore _core = group.Core;
-    private readonly PutOffProducers _putOff = new();
+    private readonly PutOffProducers _deferred = new();
 
     public void ValidateAndAssignOffset(BatchAppend request, Proposal proposal)
     {
         RecordBatchView batch = new(request.Batch.Span);
         ProducerBatch producer = machine.ProducerOf(batch);
-        if (Refusal(request, proposal) is { } refusal)
+        if (FindRefusal(request, proposal) is { } refusal)
         {
-            if (refusal.Error != KafkaError.NotLeaderOrFollower && IsUnknown(producer)) _putOff.Add(producer, group.Node.NowMs);
+            if (refusal.Error != KafkaError.NotLeaderOrFollower && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
             Refuse(request, refusal.Error, refusal.Message);
             return;
         }
 
         if (producer.IsIdempotent)
         {
-            if (IsUnknown(producer) && _putOff.IsBefore(producer, group.Node.NowMs))
+            if (IsUnknown(producer) && _deferred.HasEarlierBatch(producer, group.Node.NowMs))
             {
                 // The partition accepts any first batch of an unknown producer. If it took this one, the earlier batch that was refused
                 // could never be appended.
@@ -40,7 +40,7 @@ internal sealed class AppendValidator(
                 return;
             }
 
-            SequenceVerdict verdict = Judge(request, producer, out OriginalBatch original);
+            SequenceVerdict verdict = ValidateProducer(request, producer, out OriginalBatch original);
             if (verdict != SequenceVerdict.Append)
             {
                 AnswerUnappended(request, proposal, verdict, producer, original);
@@ -51,7 +51,7 @@ internal sealed class AppendValidator(
         AssignOffset(request, proposal, batch.RecordCount, producer);
     }
 
-    private SequenceVerdict Judge(BatchAppend request, in ProducerBatch producer, out OriginalBatch original)
+    private SequenceVerdict ValidateProducer(BatchAppend request, in ProducerBatch producer, out OriginalBatch original)
     {
         original = OriginalBatch.None;
         if (producer.IsMarker)
@@ -93,7 +93,7 @@ internal sealed class AppendValidator(
             _core.LastIndex + proposal.Entries.Count, request, baseOffset, appendTime, proposal.TakenAt, IsDuplicate: false));
     }
 
-    private (KafkaError Error, string Message)? Refusal(BatchAppend request, Proposal proposal)
+    private (KafkaError Error, string Message)? FindRefusal(BatchAppend request, Proposal proposal)
     {
         if (!leadership.IsServing) return (KafkaError.NotLeaderOrFollower, "this node does not lead the partition at the moment");
         if (request.Epoch.Value >= 0 && request.Epoch != _core.Term.ToLeaderEpoch())
@@ -134,7 +134,7 @@ internal sealed class AppendValidator(
                     $"producer {producer.ProducerId}: sequence {producer.FirstSequence} is not the next one");
                 break;
             case SequenceVerdict.WrongTransaction when !IsTransactionKnown(request, producer):
-                if (IsUnknown(producer)) _putOff.Add(producer, group.Node.NowMs);
+                if (IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
                 Refuse(request, KafkaError.NotEnoughReplicas, $"producer {producer.ProducerId}: its transaction is not confirmed yet");
                 break;
             case SequenceVerdict.WrongTransaction:

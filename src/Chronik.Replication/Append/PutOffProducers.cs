@@ -3,21 +3,21 @@ namespace Chronik.Replication;
 /// <summary>Unknown producers whose first batch was refused for now. Their later batches must wait until it comes again.</summary>
 internal sealed class PutOffProducers
 {
-    private const int Most = 1_000;
+    private const int MaxProducers = 1_000;
     private const long ExpirationMs = 120_000; // By then, Kafka's clients have given up the batch (delivery.timeout.ms).
 
     private readonly Dictionary<(long Id, short Epoch), (int Sequence, long AtMs)> _first = [];
 
     public void Add(in ProducerBatch batch, long nowMs)
     {
-        if (_first.Count >= Most) _first.Clear();
+        if (_first.Count >= MaxProducers) _first.Clear();
         (long, short) producer = (batch.ProducerId, batch.Epoch);
         if (!_first.TryGetValue(producer, out (int Sequence, long AtMs) known) || batch.FirstSequence <= known.Sequence)
             _first[producer] = (batch.FirstSequence, nowMs);
     }
 
     /// <summary>True if an earlier batch was refused and has not come again. Forgets the producer if this is that batch.</summary>
-    public bool IsBefore(in ProducerBatch batch, long nowMs)
+    public bool HasEarlierBatch(in ProducerBatch batch, long nowMs)
     {
         if (_first.Count == 0 || !_first.TryGetValue((batch.ProducerId, batch.Epoch), out (int Sequence, long AtMs) first)) return false;
         if (batch.FirstSequence > first.Sequence && nowMs - first.AtMs < ExpirationMs) return true;

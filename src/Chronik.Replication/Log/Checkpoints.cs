@@ -14,7 +14,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     private long _receivedBytes; // Bytes of a snapshot since the latest checkpoint.
     private bool _isWanted; // Start another one as soon as possible.
 
-    public bool IsUnderWay { get; private set; }
+    public bool IsInProgress { get; private set; }
 
     /// <summary>True while a snapshot is being made durable in place of everything applied.</summary>
     public bool IsInstalling { get; set; }
@@ -29,9 +29,9 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
         RaftCore core = group.Core;
         bool awaitsEntries = machine.IsAhead && group.Node.Level() < FeatureLevel.Operable;
         bool awaitsWal = core.AppliedIndex > core.DurableIndex;
-        _isWanted = IsUnderWay || awaitsEntries || awaitsWal || IsInstalling;
+        _isWanted = IsInProgress || awaitsEntries || awaitsWal || IsInstalling;
         if (_isWanted) return;
-        IsUnderWay = true;
+        IsInProgress = true;
         _receivedBytes = 0;
         _index = core.AppliedIndex;
         Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset), machine.Describe(core));
@@ -54,7 +54,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     /// <summary>Called when the checkpoint is durable, or when the disk had no space for it.</summary>
     public void Ended(bool isShort)
     {
-        IsUnderWay = false;
+        IsInProgress = false;
         if (isShort) _isWanted = true;
         else if (_index >= group.Core.FirstIndex) group.Core.Compact(_index); // A snapshot may have gone further meanwhile.
     }

@@ -32,7 +32,7 @@ internal sealed class HeldPayloads
     {
         while (_count > 0 && _before < index)
         {
-            Give(_head);
+            ReleaseAt(_head);
             _head = (_head + 1) & (_ring.Length - 1);
             _count--;
             _before = _before.Next;
@@ -46,10 +46,10 @@ internal sealed class HeldPayloads
 
     public void TruncateFrom(LogIndex index)
     {
-        while (_count > 0 && Last >= index) Give((_head + --_count) & (_ring.Length - 1));
+        while (_count > 0 && Last >= index) ReleaseAt((_head + --_count) & (_ring.Length - 1));
     }
 
-    private void Give(int at)
+    private void ReleaseAt(int at)
     {
         Bytes -= _ring[at].Length;
         _ring[at].Release();

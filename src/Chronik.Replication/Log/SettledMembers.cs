@@ -30,8 +30,8 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         _answers[group.Self] = machine.Log.Compaction.DurablyCleanedTo;
         _snapshots = sending.Begun;
         _round = Math.Max(_round, core.Term.Value << 32) + 1; // No number is used twice, not even by another leader.
-        Tell(SnapshotPart.HowSettled, _round);
-        Conclude();
+        Broadcast(SnapshotPart.CleanedOffsetRequest, _round);
+        TryAdvance();
     }
 
     /// <summary>Handles a leader's request or a member's answer; false for any other message.</summary>
@@ -39,22 +39,22 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
     {
         switch (message.Part)
         {
-            case SnapshotPart.HowSettled:
+            case SnapshotPart.CleanedOffsetRequest:
                 machine.Log.Compaction.TombstonesMayGoTo = message.Offset;
                 if (message.Transfer == 0) return true;
-                Send(message.From, SnapshotPart.Settled, message.Transfer, machine.Log.Compaction.DurablyCleanedTo);
+                Send(message.From, SnapshotPart.CleanedOffsetReply, message.Transfer, machine.Log.Compaction.DurablyCleanedTo);
                 return true;
-            case SnapshotPart.Settled:
+            case SnapshotPart.CleanedOffsetReply:
                 if (_asked is null || message.Transfer != _round) return true;
                 _answers[message.From] = message.Offset;
-                Conclude();
+                TryAdvance();
                 return true;
             default:
                 return false;
         }
     }
 
-    private void Conclude()
+    private void TryAdvance()
     {
         Membership members = group.Core.Membership;
         if (!leadership.IsServing || !members.Equals(_asked) || sending.IsSending || sending.Begun != _snapshots)
@@ -74,10 +74,10 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         _asked = null;
         if (settled <= machine.Log.Compaction.TombstonesMayGoTo) return;
         machine.Log.Compaction.TombstonesMayGoTo = settled;
-        Tell(SnapshotPart.HowSettled, round: 0); // Round 0 needs no answer.
+        Broadcast(SnapshotPart.CleanedOffsetRequest, round: 0); // Round 0 needs no answer.
     }
 
-    private void Tell(SnapshotPart part, long round)
+    private void Broadcast(SnapshotPart part, long round)
     {
         foreach (NodeId member in group.Others) Send(member, part, round, machine.Log.Compaction.TombstonesMayGoTo);
     }

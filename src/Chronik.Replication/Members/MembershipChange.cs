@@ -33,21 +33,21 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
         _claimedAt = 0;
         _reportedAt = 0;
         _steps.Begin();
-        if (IsUnderWay) group.Outside.Schedule(ReplicaTask.ChangeMembers);
+        if (IsInProgress) group.Outside.Schedule(ReplicaTask.ChangeMembers);
     }
 
     public void GoOn()
     {
-        if (IsUnderWay) TakeNextStep(_wanted!);
-        if (IsUnderWay) group.Outside.Schedule(ReplicaTask.ChangeMembers, StepInterval);
+        if (IsInProgress) TakeNextStep(_wanted!);
+        if (IsInProgress) group.Outside.Schedule(ReplicaTask.ChangeMembers, StepInterval);
     }
 
     public void Acknowledged(NodeId node)
     {
-        if (IsUnderWay) _steps.Acknowledged(group.Core, node);
+        if (IsInProgress) _steps.Acknowledged(group.Core, node);
     }
 
-    private bool IsUnderWay => leadership.IsServing && !_isSettled;
+    private bool IsInProgress => leadership.IsServing && !_isSettled;
 
     private void TakeNextStep(WantMembers wanted)
     {
@@ -74,11 +74,11 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
     }
 
     /// <summary>A report to the metadata is repeated once a second until it is recorded.</summary>
-    private bool IsDue(ref long saidAt)
+    private bool IsDue(ref long reportedAt)
     {
         long time = group.Node.Time.GetTimestamp();
-        if (saidAt != 0 && group.Node.Time.GetElapsedTime(saidAt, time) < RepeatInterval) return false;
-        saidAt = time;
+        if (reportedAt != 0 && group.Node.Time.GetElapsedTime(reportedAt, time) < RepeatInterval) return false;
+        reportedAt = time;
         return true;
     }
 }

@@ -20,8 +20,8 @@ internal sealed record WantMembers(ImmutableArray<NodeId> Voters, ImmutableArray
     /// everything that earlier leaders acted on. So this node then knows all of that, and the metadata refuse later reports of earlier
     /// leaders.
     /// </summary>
-    public bool IsConfirmedBy(RecordedPartition? recorded, LeaderEpoch epoch) => recorded is { } said
-        && said.IsrEpoch == epoch && said.Move == Move && said.Target.SequenceEqual(Voters);
+    public bool IsConfirmedBy(RecordedPartition? recorded, LeaderEpoch epoch) => recorded is { } known
+        && known.IsrEpoch == epoch && known.Move == Move && known.Target.SequenceEqual(Voters);
 }
 
 /// <summary>A partition in the metadata, as far as this node has read them.</summary>

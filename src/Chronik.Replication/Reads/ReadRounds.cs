@@ -24,7 +24,7 @@ internal interface IReadEffects
 /// Gathers linearizable reads into ReadIndex rounds. Reads that arrive during a round share the next one, so a round is never older than
 /// the reads that it confirms. One round is open at a time: an answer to an earlier one confirms nothing.
 /// </summary>
-internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IReplicaMeters meters, IReadEffects outside)
+internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IReplicaMeters meters, IReadEffects effects)
 {
     private static readonly int[] BackoffMs = [1, 2, 5, 10];
 
@@ -39,7 +39,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
 
     public void Add(IReadSink reader, TimeSpan waited)
     {
-        if (IsIdle) outside.Schedule(ReadTask.Expire, limits.ReadIndexTimeout);
+        if (IsIdle) effects.Schedule(ReadTask.Expire, limits.ReadIndexTimeout);
         _waiting.Add(new Read(reader, time.GetTimestamp() - (long)(waited.TotalSeconds * time.TimestampFrequency)));
         BeginSoon();
     }
@@ -72,7 +72,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
     {
         if (_isOpen || _isScheduled || _waiting.Count == 0) return;
         _isScheduled = true;
-        outside.Schedule(ReadTask.Ask, pause); // Reads that are in the mailbox already take part.
+        effects.Schedule(ReadTask.Ask, pause); // Reads that are in the mailbox already take part.
     }
 
     private void Begin()
@@ -82,7 +82,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
         (_asked, _waiting) = (_waiting, _asked);
         _isOpen = true;
         meters.ReadRound();
-        outside.Ask(++_round);
+        effects.Ask(++_round);
     }
 
     private void Confirm()
@@ -116,7 +116,7 @@ internal sealed class ReadRounds(PartitionLimits limits, TimeProvider time, IRep
         BeginSoon();
         if (IsIdle) return;
         TimeSpan left = limits.ReadIndexTimeout - time.GetElapsedTime(Math.Min(Oldest(_asked), Oldest(_waiting)));
-        outside.Schedule(ReadTask.Expire, left > TimeSpan.Zero ? left : TimeSpan.FromMilliseconds(1));
+        effects.Schedule(ReadTask.Expire, left > TimeSpan.Zero ? left : TimeSpan.FromMilliseconds(1));
     }
 
     private void Expire(List<Read> reads)

@@ -12,7 +12,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
 {
     private bool Restores => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.IsShort;
 
-    private bool IsDeletionUnderWay => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == EntryKind.LogStart);
+    private bool IsDeletionPending => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == EntryKind.LogStart);
 
     /// <summary>Gives all later elections terms above those of the cluster that a restored topic comes from.</summary>
     public void AdoptTerm()
@@ -28,7 +28,7 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
         if (!mayChange || group.Node.Level() < FeatureLevel.Compacting) return false;
         if (machine.Remote.IsEmpty && change.MayBeFirst)
         {
-            if (IsDeletionUnderWay) return false; // The partition's start is not known yet.
+            if (IsDeletionPending) return false; // The partition's start is not known yet.
             change = change with { LocalStart = StartAfter(change) };
         }
 

@@ -107,12 +107,12 @@ internal sealed class RecordLocks
     /// <summary>Gives free records to a member: whole batches, or an exact number of records.</summary>
     /// <param name="member">Holds them from now on.</param>
     /// <param name="found">Batches of the log, in order.</param>
-    /// <param name="most">Stop once the member has so many records.</param>
+    /// <param name="maxRecords">Stop once the member has this many records.</param>
     /// <param name="isExact">True if the member must not get more than that.</param>
     /// <param name="nowMs">The time.</param>
     /// <returns>The records, with the number of their deliveries.</returns>
     public IReadOnlyList<ShareRange> Acquire(
-        ShareMember member, IReadOnlyList<FoundBatch> found, int most, bool isExact, long nowMs)
+        ShareMember member, IReadOnlyList<FoundBatch> found, int maxRecords, bool isExact, long nowMs)
     {
         List<ShareRange> taken = []; // At first also batches without records, which are finished.
         long count = 0;
@@ -120,11 +120,11 @@ internal sealed class RecordLocks
         int at = 0;
         foreach (FoundBatch batch in found)
         {
-            if (count >= most) break;
-            bool isWhole = Reach(batch, ref inFlight);
+            if (count >= maxRecords) break;
+            bool isWhole = ExtendTo(batch, ref inFlight);
             while (at < _parts.Count && _parts[at].Next <= batch.First) at++;
             if (!batch.HasRecords) taken.Add(new ShareRange(batch.First, batch.Next, 0, IsFinished: true));
-            else if (!Choose(batch, at, taken, ref count, most, isExact) || !isWhole) break;
+            else if (!Choose(batch, at, taken, ref count, maxRecords, isExact) || !isWhole) break;
         }
 
         Change(taken, (part, range) =>
@@ -177,14 +177,14 @@ internal sealed class RecordLocks
     /// state of its records grow without a limit.
     /// </summary>
     /// <returns>False if not all of them may be delivered now.</returns>
-    private bool Reach(FoundBatch batch, ref long inFlight)
+    private bool ExtendTo(FoundBatch batch, ref long inFlight)
     {
         if (batch.Next <= End) return true;
         KafkaOffset next = batch.Next;
         if (batch.HasRecords)
         {
-            long most = inFlight < Terms.MaxInFlight ? Terms.MaxInFlight : 0;
-            if (next - End > most) next = End + most;
+            long maxRecords = inFlight < Terms.MaxInFlight ? Terms.MaxInFlight : 0;
+            if (next - End > maxRecords) next = End + maxRecords;
             inFlight += next - End;
         }
 
@@ -199,7 +199,7 @@ internal sealed class RecordLocks
     /// </summary>
     /// <param name="at">The first part that has some of them.</param>
     /// <returns>False if the member gets nothing else.</returns>
-    private bool Choose(FoundBatch batch, int at, List<ShareRange> taken, ref long count, int most, bool isExact)
+    private bool Choose(FoundBatch batch, int at, List<ShareRange> taken, ref long count, int maxRecords, bool isExact)
     {
         for (; at < _parts.Count && _parts[at].First < batch.Next; at++)
         {
@@ -211,7 +211,7 @@ internal sealed class RecordLocks
             bool isSuspicious = part.Deliveries > 0 && deliveries > Terms.MaxDeliveries / 2;
             if (isSuspicious && count > 0) return false;
             if (isSuspicious) records = deliveries >= Terms.MaxDeliveries ? 1 : (records + 1) / 2;
-            if (isExact) records = Math.Min(records, most - count);
+            if (isExact) records = Math.Min(records, maxRecords - count);
             if (records == 0) return false;
             taken.Add(new ShareRange(first, first + records, deliveries, IsFinished: false));
             count += records;

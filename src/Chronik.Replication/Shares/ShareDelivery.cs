@@ -17,7 +17,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private Term? _term; // Set while this replica delivers.
     private bool _isProposing;
     private bool _awaitsTransfer;
-    private bool _hasToldLimit;
+    private bool _hasLoggedLimit;
     private (KafkaOffset Start, KafkaOffset End) _log; // When readers last heard of new records.
     private long _nextDueMs = long.MaxValue;
 
@@ -189,7 +189,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void HandleCoordinatorRequest(CoordinatorOrder request)
     {
         GroupDelivery? known = _groups.GetValueOrDefault(request.GroupId);
-        KafkaError error = WhyNot(request, known);
+        KafkaError error = Validate(request, known);
         if (error != KafkaError.None)
         {
             request.Answer(error);
@@ -230,17 +230,18 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         AnswerLater(request.Answer);
     }
 
-    private KafkaError WhyNot(CoordinatorOrder request, GroupDelivery? known)
+    private KafkaError Validate(CoordinatorOrder request, GroupDelivery? known)
     {
         if (group.Node.Level() < FeatureLevel.Secured) return KafkaError.UnsupportedVersion;
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
         if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
         if (request.Kind == ShareOrderKind.Reset && known?.Locks.NextDueMs is not null) return KafkaError.NonEmptyGroup;
-        int most = group.Node.Limits.PartitionShareGroups;
-        if (known is not null || request.Kind == ShareOrderKind.Delete || _groups.Count < most) return KafkaError.None;
-        if (!_hasToldLimit) // The coordinator tries again and again.
-            group.Outside.Log($"{group.Name}: {most} share groups read this partition, its limit; {request.GroupId} and others may not");
-        _hasToldLimit = true;
+        int maxGroups = group.Node.Limits.PartitionShareGroups;
+        if (known is not null || request.Kind == ShareOrderKind.Delete || _groups.Count < maxGroups) return KafkaError.None;
+        if (!_hasLoggedLimit) // The coordinator tries again and again.
+            group.Outside.Log(
+                $"{group.Name}: {maxGroups} share groups read this partition, its limit; {request.GroupId} and others may not");
+        _hasLoggedLimit = true;
         return KafkaError.GroupMaxSizeReached;
     }
 

@@ -8,7 +8,7 @@ public sealed record ShareTerms
     /// <summary>How long a member may keep records (share.record.lock.duration.ms).</summary>
     public int LockMs { get; init; } = 30_000;
 
-    /// <summary>After so many deliveries a record is archived (share.delivery.count.limit).</summary>
+    /// <summary>After this many deliveries a record is archived (share.delivery.count.limit).</summary>
     public int MaxDeliveries { get; init; } = 5;
 
     /// <summary>

@@ -8,18 +8,18 @@ namespace Chronik.Replication;
 internal sealed class InTransit(TimeProvider time)
 {
     /// <summary>A quicker acknowledgement shows the other node's work, not the distance. The window suffices for it.</summary>
-    private static readonly TimeSpan Near = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan LocalRoundTrip = TimeSpan.FromMilliseconds(10);
 
-    private TimeSpan _quickest = TimeSpan.MaxValue;
+    private TimeSpan _minRoundTrip = TimeSpan.MaxValue;
 
     /// <summary>As of the last acknowledgement.</summary>
     public long Bytes { get; private set; }
 
-    /// <param name="underWay">Bytes that were under way when it was sent, its own included.</param>
-    public void Acknowledged(long sentAt, long underWay)
+    /// <param name="inFlight">Bytes that were under way when it was sent, its own included.</param>
+    public void Acknowledged(long sentAt, long inFlight)
     {
         TimeSpan took = time.GetElapsedTime(sentAt);
-        if (took < _quickest) _quickest = took;
-        Bytes = _quickest < Near ? 0 : (long)(underWay * (_quickest / took));
+        if (took < _minRoundTrip) _minRoundTrip = took;
+        Bytes = _minRoundTrip < LocalRoundTrip ? 0 : (long)(inFlight * (_minRoundTrip / took));
     }
 }

@@ -29,7 +29,7 @@ internal sealed class ReplicaSnapshots(GroupContext group, SnapshotSending sendi
         switch (what)
         {
             case SnapshotEndWanted wanted:
-                sending.GiveEnd(wanted);
+                sending.ProvideEnd(wanted);
                 break;
             case SnapshotSent sent:
                 sending.End(sent);

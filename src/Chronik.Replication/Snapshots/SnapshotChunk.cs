@@ -56,7 +56,7 @@ internal sealed class SnapshotPacker(BufferPool pool)
 {
     private const int SampleBytes = 16 << 10;
     private const int SkippedChunks = 31;
-    private const double WorthIt = 0.9; // The compressed size must be below this part of the original.
+    private const double MaxRatio = 0.9; // The compressed size must be below this part of the original.
 
     private readonly ArrayBufferWriter<byte> _compressed = new();
     private int _skip;
@@ -77,6 +77,6 @@ internal sealed class SnapshotPacker(BufferPool pool)
     {
         _compressed.ResetWrittenCount();
         Codecs.Compress(CompressionType.Zstd, bytes, _compressed);
-        return _compressed.WrittenCount < bytes.Length * WorthIt;
+        return _compressed.WrittenCount < bytes.Length * MaxRatio;
     }
 }

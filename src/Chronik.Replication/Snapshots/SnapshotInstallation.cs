@@ -94,7 +94,7 @@ internal sealed class SnapshotInstallation(
     public void Install(SnapshotEnding ending)
     {
         if (Expected(ending.From, ending.Transfer) is not { } receiving) return;
-        if (WhyNotInstalled(ending.End, receiving) is { } reason) receiving.Receiver.Tell(new SnapshotUnfit(reason));
+        if (BeginInstall(ending.End, receiving) is { } reason) receiving.Receiver.Tell(new SnapshotUnfit(reason));
     }
 
     /// <summary>Called when the transfer has ended without an installation.</summary>
@@ -123,7 +123,7 @@ internal sealed class SnapshotInstallation(
     private bool TryAppend(SnapshotMessage message, KafkaOffset tombstonesTo, ref PooledBuffer? cut)
     {
         KafkaOffset next = machine.Log.NextOffset;
-        KafkaOffset? startsAnewAt = null;
+        KafkaOffset? restartAt = null;
         List<BufferSlice> batches = [];
         for (int at = 0; at < message.Payload.Length;)
         {
@@ -135,7 +135,7 @@ internal sealed class SnapshotInstallation(
                 bool isGap = batches.Count == 0 && batch.BaseOffset > next && batch.BaseOffset <= message.Point.LogStartOffset;
                 bool isHoleFromBefore = batches.Count == 0 && batch.BaseOffset < next && batch.IsHole;
                 if (batch.BaseOffset != next && !isGap && !isHoleFromBefore) return false;
-                if (isGap) startsAnewAt = batch.BaseOffset;
+                if (isGap) restartAt = batch.BaseOffset;
                 if (isHoleFromBefore)
                 {
                     // The sender has compacted its log, and this log ends within a larger hole there. Append the rest of that hole.
@@ -151,14 +151,15 @@ internal sealed class SnapshotInstallation(
             at += size;
         }
 
-        if (startsAnewAt is { } start) machine.Log.StartAnewAt(start);
+        if (restartAt is { } start) machine.Log.StartAnewAt(start);
         machine.Log.Compaction.GoOnWith(tombstonesTo);
         machine.AppendAhead(batches);
         view.Publish();
         return true;
     }
 
-    private string? WhyNotInstalled(SnapshotEnd end, Receiving receiving)
+    /// <summary>Returns the reason if the snapshot cannot be installed, otherwise null.</summary>
+    private string? BeginInstall(SnapshotEnd end, Receiving receiving)
     {
         SnapshotPoint point = end.Point;
         if (point.Index <= _core.CommitIndex)
@@ -230,7 +231,7 @@ internal sealed class SnapshotInstallation(
     /// <summary>Starts the checkpoint of the snapshot, once the disk has dropped the entries that contradict the snapshot.</summary>
     public void MakeDurable()
     {
-        if (_receiving is not { Install: { } install, IsBeingMadeDurable: false } receiving || checkpoints.IsUnderWay) return;
+        if (_receiving is not { Install: { } install, IsBeingMadeDurable: false } receiving || checkpoints.IsInProgress) return;
         if (receiving.InstallAfter > writes.Durable && !group.Has(ReplicaFault.InstallAtOnce)) return;
         SnapshotPoint point = install.Point;
         if (point.Index <= _core.CommitIndex)

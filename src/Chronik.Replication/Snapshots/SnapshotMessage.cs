@@ -12,8 +12,8 @@ internal enum SnapshotPart : byte
     Refused = 6,
     Manifest = 7, // Sender: announces the batches that follow, from the requested offset on. Level 2.
     Received = 8, // Receiver: everything before Offset is appended. Level 2.
-    HowSettled = 9, // Leader: tombstones below Offset may go. Unless Transfer is 0: how far is your log compacted? Level 3.
-    Settled = 10, // Member: its log is compacted up to Offset. Level 3.
+    CleanedOffsetRequest = 9, // Leader: tombstones below Offset may go. Unless Transfer is 0: how far is your log compacted? Level 3.
+    CleanedOffsetReply = 10, // Member: its log is compacted up to Offset. Level 3.
 }
 
 /// <param name="Index">The last entry that the snapshot covers.</param>

@@ -28,7 +28,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private SnapshotProgress? _progress;
-    private KafkaOffset _end; // The replica has everything before it, or will have when it has read its mail.
+    private KafkaOffset _end; // The replica has everything before it, or will have once its mailbox is empty.
     private KafkaOffset _streamAt = KafkaOffset.Unknown; // Where the next chunk begins; unknown while a manifest is expected.
     private KafkaOffset _appended; // The replica has appended everything before it.
     private KafkaOffset _acknowledged; // The part of _appended that the sender knows of.
@@ -49,7 +49,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         _tombstonesTo = source.TombstonesTo;
     }
 
-    private bool IsOld => _source.Level < FeatureLevel.Operable;
+    private bool UsesOldProtocol => _source.Level < FeatureLevel.Operable;
 
     public override void Start()
     {
@@ -82,19 +82,19 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
                 _appended = appended.End;
                 _node.Storage.AwaitDisk(); // Writes for other partitions must not wait behind all of this.
                 HeardFromSender(); // Its messages may still wait to be read.
-                if (_filling is not null) FillOn();
-                else if (IsOld) Ask();
+                if (_filling is not null) ContinueFromStore();
+                else if (UsesOldProtocol) Ask();
                 else Acknowledge();
                 break;
             case StoredBatches stored when _filling?.Take(stored) == true:
-                FillOn();
+                ContinueFromStore();
                 break;
             case SnapshotUnfit unfit:
                 Refuse(unfit.Reason);
                 break;
             case SnapshotIsDurable:
                 _progress!.IsDone = true;
-                Say(SnapshotPart.Done, _end);
+                Reply(SnapshotPart.Done, _end);
                 End();
                 break;
         }
@@ -107,7 +107,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             case var _ when _isHandedOver:
                 break;
             case SnapshotTask.GoOn when _filling is not null:
-                FillOn();
+                ContinueFromStore();
                 break;
             case SnapshotTask.GoOn:
                 Acknowledge();
@@ -135,10 +135,10 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         switch (message.Part)
         {
             case SnapshotPart.Offer when _isHandedOver:
-                if (!IsOld) Say(SnapshotPart.Received, _end); // The disk needs its time.
+                if (!UsesOldProtocol) Reply(SnapshotPart.Received, _end); // The disk needs its time.
                 break;
             case SnapshotPart.Offer when _isThrottled || _filling is not null:
-                Say(SnapshotPart.Received, _acknowledged);
+                Reply(SnapshotPart.Received, _acknowledged);
                 break;
             case SnapshotPart.Offer:
                 Ask(); // The request was lost.
@@ -176,9 +176,9 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
         if (_tombstonesTo is null || gone > _end) _tombstonesTo = gone;
         long free = _node.Storage.RoomToFollow;
-        if (!_node.Snapshots.TryPromise(_progress!, manifest.Bytes, free, out long promised))
+        if (!_node.Snapshots.TryReserve(_progress!, manifest.Bytes, free, out long reserved))
         {
-            string others = promised > 0 ? $", of which other snapshots need {promised}" : "";
+            string others = reserved > 0 ? $", of which other snapshots need {reserved}" : "";
             throw new InvalidDataException($"it has {manifest.Bytes} bytes, and the disk has room for {free}{others}");
         }
 
@@ -196,9 +196,9 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     }
 
     /// <summary>Appends the next piece from the object store. When none is left, the sender continues from there.</summary>
-    private void FillOn()
+    private void ContinueFromStore()
     {
-        if (IsHeldBack()) return;
+        if (MustThrottle()) return;
         int bytes = _filling!.Append(ref _end, _tombstonesTo ?? KafkaOffset.Zero);
         if (bytes < 0)
         {
@@ -216,7 +216,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     /// </summary>
     private bool Follows(SnapshotMessage message)
     {
-        if (IsOld) return true;
+        if (UsesOldProtocol) return true;
         if (_streamAt == KafkaOffset.Unknown || message.Offset < _streamAt) return false;
         if (message.Offset == _streamAt || message.Offset <= message.Point.LogStartOffset) return true;
         Ask();
@@ -228,9 +228,9 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         BufferSlice raw = SnapshotChunk.Unpack(message.Payload, message.RawBytes, _node.Buffers);
         try
         {
-            if (!IsOld) Check(message, raw);
+            if (!UsesOldProtocol) Check(message, raw);
             KafkaOffset end = SnapshotChunk.EndOf(raw.Span, message.Offset);
-            if (!IsOld) _streamAt = end;
+            if (!UsesOldProtocol) _streamAt = end;
             if (end > _end) _end = end;
             _progress!.Advance(raw.Length);
             _effects.Throttle?.Charge(message.Payload.Length);
@@ -246,7 +246,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
 
     private void TakeState(SnapshotMessage message)
     {
-        if (!IsOld) Check(message, message.Payload);
+        if (!UsesOldProtocol) Check(message, message.Payload);
         _isHandedOver = true;
         SnapshotEnd end = new(message.Point, message.Payload.Span.ToArray());
         _effects.Tell(new SnapshotEnding(_source.From, _source.Transfer, end));
@@ -261,13 +261,13 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     /// <summary>The sender then sends as much again. If this broker is above its rate limit, the sender must wait.</summary>
     private void Acknowledge()
     {
-        if (IsHeldBack()) return;
+        if (MustThrottle()) return;
         _acknowledged = _appended;
-        Say(SnapshotPart.Received, _acknowledged);
+        Reply(SnapshotPart.Received, _acknowledged);
     }
 
     /// <summary>True if this broker has received more than its limit allows. Then it schedules the next try.</summary>
-    private bool IsHeldBack()
+    private bool MustThrottle()
     {
         TimeSpan wait = _effects.Throttle?.Take(0) ?? TimeSpan.Zero;
         _isThrottled = wait > TimeSpan.Zero;
@@ -280,7 +280,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     {
         _filling = null;
         _streamAt = KafkaOffset.Unknown;
-        Say(SnapshotPart.Ask, _end);
+        Reply(SnapshotPart.Ask, _end);
         _effects.Schedule(SnapshotTask.CheckTimeout, SenderTimeout);
     }
 
@@ -293,7 +293,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private void Refuse(string reason)
     {
         _effects.Warn($"{_source.Name}: the snapshot of node {_source.From} is refused: {reason}");
-        Say(SnapshotPart.Refused, _end);
+        Reply(SnapshotPart.Refused, _end);
         End();
     }
 
@@ -303,7 +303,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         _effects.End();
     }
 
-    private void Say(SnapshotPart part, KafkaOffset offset) => _effects.Send(_source.From, new SnapshotMessage
+    private void Reply(SnapshotPart part, KafkaOffset offset) => _effects.Send(_source.From, new SnapshotMessage
     {
         Group = _source.Group,
         Part = part,

@@ -33,14 +33,14 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private readonly SnapshotPacker _packer;
-    private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long UnderWay)> _underWay = new();
+    private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long InFlight)> _inFlight = new();
     private readonly InTransit _inTransit;
     private SnapshotProgress? _progress;
     private bool _waits; // True while the sender waits for time or room.
     private Chunk? _ready; // Read, but not sent: time or room is missing.
     private SnapshotEnd? _end;
     private KafkaOffset _next = KafkaOffset.Unknown; // Unknown until the member asks.
-    private long _bytesUnderWay;
+    private long _bytesInFlight;
     private uint _checksum;
     private bool _manifestIsDue;
     private KafkaOffset _tombstonesTo; // As named in the last manifest.
@@ -57,16 +57,16 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _inTransit = new InTransit(node.Time);
     }
 
-    private bool IsOld => _request.Level < FeatureLevel.Operable;
+    private bool UsesOldProtocol => _request.Level < FeatureLevel.Operable;
 
     private bool HasWindow
     {
         get
         {
-            if (_underWay.Count == 0) return true;
-            if (IsOld) return false;
+            if (_inFlight.Count == 0) return true;
+            if (UsesOldProtocol) return false;
             long window = _node.Snapshots.ShareOf(_request.To) + _inTransit.Bytes;
-            return _bytesUnderWay + _node.SnapshotChunkBytes <= window;
+            return _bytesInFlight + _node.SnapshotChunkBytes <= window;
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             case SnapshotMessage { Part: SnapshotPart.Ask } ask:
                 _timeouts = 0;
                 Acknowledge(ask.Offset);
-                GoOnAt(ask.Offset);
+                ResumeAt(ask.Offset);
                 SendMore();
                 break;
             case SnapshotMessage { Part: SnapshotPart.Received } received:
@@ -159,31 +159,31 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private void Acknowledge(KafkaOffset offset)
     {
         long bytes = 0;
-        while (_underWay.TryPeek(out (KafkaOffset End, int Bytes, long SentAt, long UnderWay) chunk) && chunk.End <= offset)
+        while (_inFlight.TryPeek(out (KafkaOffset End, int Bytes, long SentAt, long InFlight) chunk) && chunk.End <= offset)
         {
-            _underWay.Dequeue();
+            _inFlight.Dequeue();
             bytes += chunk.Bytes;
-            _inTransit.Acknowledged(chunk.SentAt, chunk.UnderWay);
+            _inTransit.Acknowledged(chunk.SentAt, chunk.InFlight);
         }
 
-        _bytesUnderWay -= bytes;
+        _bytesInFlight -= bytes;
         _progress!.Advance(bytes);
     }
 
     /// <summary>The member's log ends here. Everything sent after this offset is lost or out of date.</summary>
-    private void GoOnAt(KafkaOffset offset)
+    private void ResumeAt(KafkaOffset offset)
     {
         bool isFirst = _next == KafkaOffset.Unknown;
         _next = offset;
-        _underWay.Clear();
-        _bytesUnderWay = 0;
+        _inFlight.Clear();
+        _bytesInFlight = 0;
         _ready?.Message.Release();
         _ready = null;
         _checksum = 0;
         _isEndSent = false;
-        _manifestIsDue = !IsOld;
-        if (isFirst && IsOld) _progress!.Lacks(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
-        if (IsOld || offset >= LogEnd || _end is null) return;
+        _manifestIsDue = !UsesOldProtocol;
+        if (isFirst && UsesOldProtocol) _progress!.SetRemaining(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
+        if (UsesOldProtocol || offset >= LogEnd || _end is null) return;
         _end = null; // A later state is requested once all batches are sent.
         _isEndWanted = false;
     }
@@ -202,7 +202,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 return;
             }
 
-            if (!IsOld && _request.Log.Cleaning.TombstonesTo > _tombstonesTo)
+            if (!UsesOldProtocol && _request.Log.Cleaning.TombstonesTo > _tombstonesTo)
             {
                 // A compaction pass that began before this transfer has dropped tombstones. Only the member knows whether it has the
                 // deleted records.
@@ -213,11 +213,11 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 continue;
             }
 
-            if (!_ready.IsPaid && !TryPay(_ready.Message)) return;
-            _ready.IsPaid = true;
+            if (!_ready.HasQuota && !TryAcquireQuota(_ready.Message)) return;
+            _ready.HasQuota = true;
             if (!TrySend(_ready.Message)) return;
-            _bytesUnderWay += _ready.Bytes;
-            _underWay.Enqueue((_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesUnderWay));
+            _bytesInFlight += _ready.Bytes;
+            _inFlight.Enqueue((_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesInFlight));
             _next = _ready.End;
             _checksum = _ready.Message.Checksum;
             _ready.Message.Release(); // The transport has its own reference.
@@ -234,7 +234,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             HasVote = _request.HasVote,
             Stored = _request.Level < FeatureLevel.Compacting ? [] : _request.Remote.CoveringFrom(First),
         };
-        _progress!.Lacks(manifest.Bytes);
+        _progress!.SetRemaining(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());
         bool isSent = TrySend(Make(SnapshotPart.Manifest, _next) with { Payload = payload, Checksum = Crc32C.Compute(payload.Span) });
         payload.Release();
@@ -258,8 +258,8 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             {
                 KafkaOffset end = SnapshotChunk.EndOf(raw.Span, first);
                 uint checksum = Crc32C.Append(_checksum, raw.Span);
-                (BufferSlice payload, int rawBytes) = IsOld ? (raw, 0) : _packer.Pack(raw);
-                if (IsOld) raw.Retain();
+                (BufferSlice payload, int rawBytes) = UsesOldProtocol ? (raw, 0) : _packer.Pack(raw);
+                if (UsesOldProtocol) raw.Retain();
                 SnapshotMessage message = Make(SnapshotPart.Batches, first) with
                 {
                     Payload = payload,
@@ -306,7 +306,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     }
 
     /// <summary>Applies the rate limits. False if the message must wait.</summary>
-    private bool TryPay(SnapshotMessage message)
+    private bool TryAcquireQuota(SnapshotMessage message)
     {
         TokenBucket? throttle = _effects.Throttle;
         TimeSpan wait = throttle?.Take(0) ?? TimeSpan.Zero;
@@ -342,7 +342,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     {
         SnapshotPoint point = _request.Point;
         KafkaOffset logStart = LogStart;
-        if (IsOld && logStart > point.NextOffset) point = point with { NextOffset = logStart };
+        if (UsesOldProtocol && logStart > point.NextOffset) point = point with { NextOffset = logStart };
         if (point.LogEnd < logStart) point = point with { LogEnd = logStart };
         return new SnapshotMessage
         {
@@ -366,12 +366,12 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 
     private sealed record Chunk(SnapshotMessage Message, KafkaOffset End, int Bytes)
     {
-        public bool IsPaid { get; set; }
+        public bool HasQuota { get; set; }
     }
 }
 
 /// <summary>The member to fill, and the state to send.</summary>
-/// <param name="Point">Where the replica stands when the transfer begins.</param>
+/// <param name="Point">The replica's position when the transfer begins.</param>
 internal sealed record SnapshotOrder(
     TopicPartition Name, NodeId To, PartitionId Group, long Number, PartitionLog Log, SnapshotPoint Point, int Level)
 {

@@ -41,13 +41,13 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
 
     public void Receive(SnapshotMessage message)
     {
-        if (IsUnderWay(message.From, message.Transfer)) _sending[message.From].Sender.Tell(message with { Payload = default });
+        if (IsInProgress(message.From, message.Transfer)) _sending[message.From].Sender.Tell(message with { Payload = default });
     }
 
     /// <summary>Called when all batches are sent: gives the sender the rest of the state.</summary>
-    public void GiveEnd(SnapshotEndWanted wanted)
+    public void ProvideEnd(SnapshotEndWanted wanted)
     {
-        if (!IsUnderWay(wanted.To, wanted.Transfer)) return;
+        if (!IsInProgress(wanted.To, wanted.Transfer)) return;
         ISnapshotTransfer sender = _sending[wanted.To].Sender;
         if (!machine.IsAhead || group.Node.Nodes.LevelWith(wanted.To) >= FeatureLevel.Operable)
         {
@@ -62,7 +62,7 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
 
     public void End(SnapshotSent sent)
     {
-        if (!IsUnderWay(sent.To, sent.Transfer)) return;
+        if (!IsInProgress(sent.To, sent.Transfer)) return;
         Remove(sent.To);
         raft.Step(RaftInput.SnapshotSent(sent.To, sent.Ok));
     }
@@ -91,7 +91,7 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
         machine.Log.Compaction.FillsReplica = IsSending;
     }
 
-    private bool IsUnderWay(NodeId to, long transfer) =>
+    private bool IsInProgress(NodeId to, long transfer) =>
         _sending.TryGetValue(to, out (long Transfer, ISnapshotTransfer Sender) known) && known.Transfer == transfer;
 
     private SnapshotPoint Point()

@@ -99,14 +99,14 @@ internal sealed class SnapshotTransfers : IDisposable
 
     /// <summary>Reserves disk space for an incoming transfer. Of two requests at the same time, the second sees the first.</summary>
     /// <param name="free">Free space on the disk; negative if unknown.</param>
-    /// <param name="promised">Bytes that the other transfers to this node will still bring.</param>
-    public bool TryPromise(SnapshotProgress progress, long bytes, long free, out long promised)
+    /// <param name="reserved">Bytes that the other transfers to this node will still bring.</param>
+    public bool TryReserve(SnapshotProgress progress, long bytes, long free, out long reserved)
     {
         lock (_lock)
         {
-            promised = _all.Where(other => other != progress && !other.IsSending).Sum(other => other.BytesLeft);
-            if (free >= 0 && bytes > free - promised) return false;
-            progress.Lacks(bytes);
+            reserved = _all.Where(other => other != progress && !other.IsSending).Sum(other => other.BytesLeft);
+            if (free >= 0 && bytes > free - reserved) return false;
+            progress.SetRemaining(bytes);
             return true;
         }
     }
@@ -207,7 +207,7 @@ internal sealed class SnapshotProgress : IDisposable
 
     public void Begin() => Volatile.Write(ref _beganAt, Math.Max(1, _transfers.Time.GetTimestamp()));
 
-    public void Lacks(long bytes) => Volatile.Write(ref _total, _done + bytes);
+    public void SetRemaining(long bytes) => Volatile.Write(ref _total, _done + bytes);
 
     public void Advance(long bytes)
     {

@@ -4,12 +4,12 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Replication;
 
 /// <summary>Fills a replica from the object store; the leader only names the objects, and sends the rest if the store fails.</summary>
-/// <param name="point">Where the leader stood when it named the objects.</param>
+/// <param name="point">The leader's position when it named the objects.</param>
 /// <param name="ranges">The objects, in order, without a gap.</param>
 internal sealed class StoreFilling(
     SnapshotSource source, SnapshotPoint point, IReadOnlyList<RemoteRange> ranges, ReplicaServices node, ISnapshotEffects effects)
 {
-    private const long WorthReading = 512 << 10; // Reading smaller objects takes longer than the leader.
+    private const long MinAverageBytes = 512 << 10; // Reading smaller objects takes longer than the leader.
     private const int MaxTimeouts = 60;
 
     private ReadOnlyMemory<byte> _batches; // The rest of the object that is being appended.
@@ -22,7 +22,7 @@ internal sealed class StoreFilling(
 
     /// <summary>True if the objects are large enough to be worth reading.</summary>
     public static bool IsWorthIt(IReadOnlyList<RemoteRange> ranges) =>
-        ranges.Count > 0 && ranges.Sum(range => range.Bytes) / ranges.Count >= WorthReading;
+        ranges.Count > 0 && ranges.Sum(range => range.Bytes) / ranges.Count >= MinAverageBytes;
 
     public void Start()
     {

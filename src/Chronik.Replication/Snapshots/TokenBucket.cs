@@ -6,10 +6,10 @@ namespace Chronik.Replication;
 /// </summary>
 internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
 {
-    private const double GatherSeconds = 0.1; // Bytes that are not used within this time expire.
+    private const double BurstSeconds = 0.1; // Bytes that are not used within this time expire.
 
     private readonly Lock _lock = new();
-    private double _left = bytesPerSecond * GatherSeconds;
+    private double _left = bytesPerSecond * BurstSeconds;
     private long _filledAt = time.GetTimestamp();
     private long _rate = bytesPerSecond;
 
@@ -44,7 +44,7 @@ internal sealed class TokenBucket(long bytesPerSecond, TimeProvider time)
         long now = time.GetTimestamp();
         double gathered = time.GetElapsedTime(_filledAt, now).TotalSeconds * rate;
         _filledAt = now;
-        _left = rate <= 0 ? 0 : Math.Min(_left + gathered, rate * GatherSeconds);
+        _left = rate <= 0 ? 0 : Math.Min(_left + gathered, rate * BurstSeconds);
         // Rounded up to a time that a timer supports.
         return _left >= 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(Math.Ceiling(-_left / rate * 1_000) + 1);
     }

@@ -21,7 +21,7 @@ internal sealed class ElectionBooks(string name)
     public bool Leads(int node, Term term)
     {
         if (_leaders.TryGetValue(term.Value, out int other))
-            return other == node ? false : throw Wrong($"nodes {other} and {node} both lead in term {term}");
+            return other == node ? false : throw Violation($"nodes {other} and {node} both lead in term {term}");
         _leaders.Add(term.Value, node);
         HighestTerm = Math.Max(HighestTerm, term.Value);
         return true;
@@ -33,14 +33,14 @@ internal sealed class ElectionBooks(string name)
         HighestTerm = Math.Max(HighestTerm, term.Value);
         if (_votes.TryAdd((node, term.Value), candidate)) return true;
         int earlier = _votes[(node, term.Value)];
-        return earlier == candidate ? false : throw Wrong($"node {node} votes for {earlier} and for {candidate} in term {term}");
+        return earlier == candidate ? false : throw Violation($"node {node} votes for {earlier} and for {candidate} in term {term}");
     }
 
     /// <summary>Checks that a node which starts still knows the vote that it has given to another one in its term.</summary>
     public void Remembers(int node, HardState state)
     {
         if (_votes.TryGetValue((node, state.Term.Value), out int candidate) && candidate != node && !state.Vote.IsSome)
-            throw Wrong($"node {node} has forgotten its vote for {candidate} in term {state.Term}");
+            throw Violation($"node {node} has forgotten its vote for {candidate} in term {state.Term}");
     }
 
     /// <summary>Ends a candidacy when the candidate restarts: its vote for itself is void, unless it had already won.</summary>
@@ -61,5 +61,5 @@ internal sealed class ElectionBooks(string name)
         _votes.Clear();
     }
 
-    private SimulationFailure Wrong(string what) => new($"group {name}: {what}");
+    private SimulationFailure Violation(string what) => new($"group {name}: {what}");
 }

@@ -62,7 +62,7 @@ internal sealed class GroupCheck
     /// <summary>Records that a replica is deleted. It no longer counts towards a majority.</summary>
     public void Deletes(int node)
     {
-        if (Members?.IsVoter(new NodeId(node)) == true) throw Wrong($"node {node} deletes what it has, and the members are {Members}");
+        if (Members?.IsVoter(new NodeId(node)) == true) throw Violation($"node {node} deletes what it has, and the members are {Members}");
     }
 
     public bool IsDamaged(int node) => _damagedAt[node] >= 0;
@@ -72,8 +72,8 @@ internal sealed class GroupCheck
     {
         if (!Elections.Leads(node, term)) return;
         if (term.Value <= Records.Former?.HighestTerm)
-            throw Wrong($"node {node} leads in term {term}, which the lost cluster may have used");
-        if (IsDamaged(node)) throw Wrong($"node {node} leads in term {term}, damaged and not repaired");
+            throw Violation($"node {node} leads in term {term}, which the lost cluster may have used");
+        if (IsDamaged(node)) throw Violation($"node {node} leads in term {term}, damaged and not repaired");
     }
 
     /// <summary>
@@ -87,17 +87,17 @@ internal sealed class GroupCheck
         while (at > 0 && _committedIn[at - 1] >= term.Value) at--;
         if (at == 0) return;
         LogIndex index = new(at);
-        if (index > last) throw Wrong($"node {node} leads in term {term} with entries up to {last}, but {index} is committed");
+        if (index > last) throw Violation($"node {node} leads in term {term} with entries up to {last}, but {index} is committed");
         if (index >= first.Previous && termAt(index).Value != _committed[at - 1].Term)
-            throw Wrong($"node {node} leads in term {term} with another entry {index} than the committed one");
+            throw Violation($"node {node} leads in term {term} with another entry {index} than the committed one");
     }
 
     /// <summary>Records a vote that other nodes have heard of.</summary>
     public void Votes(int node, Term term, int candidate)
     {
         if (!Elections.Votes(node, term, candidate)) return;
-        if (node == Standby) throw Wrong($"node {node} votes for {candidate}, and is a standby");
-        if (IsDamaged(node)) throw Wrong($"node {node} votes for {candidate} in term {term}, damaged and not repaired");
+        if (node == Standby) throw Violation($"node {node} votes for {candidate}, and is a standby");
+        if (IsDamaged(node)) throw Violation($"node {node} votes for {candidate} in term {term}, damaged and not repaired");
     }
 
     /// <summary>Checks the checkpoint that a node restarts with.</summary>
@@ -113,8 +113,8 @@ internal sealed class GroupCheck
     {
         RequirePrefix(node, index, next);
         if (index.Value > 0 && _committed[(int)index.Value - 1].Term != term.Value)
-            throw Wrong($"node {node} installs entry {index} as of term {term}; it is of term {_committed[(int)index.Value - 1].Term}");
-        if (index.Value < _applied[node]) throw Wrong($"node {node} installs {index} and had applied {_applied[node]}");
+            throw Violation($"node {node} installs entry {index} as of term {term}; it is of term {_committed[(int)index.Value - 1].Term}");
+        if (index.Value < _applied[node]) throw Violation($"node {node} installs {index} and had applied {_applied[node]}");
         _applied[node] = index.Value;
         _watermark[node] = Math.Max(_watermark[node], next.Value);
     }
@@ -123,7 +123,7 @@ internal sealed class GroupCheck
     public void Applies(int node, Term term, in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.Index.Value != _applied[node] + 1)
-            throw Wrong($"node {node} applies entry {entry.Index} after entry {_applied[node]}");
+            throw Violation($"node {node} applies entry {entry.Index} after entry {_applied[node]}");
         _applied[node]++;
         KnowsCommitted(node, term, entry, payload);
     }
@@ -135,12 +135,12 @@ internal sealed class GroupCheck
         if (entry.Index.Value <= _committed.Count)
         {
             Committed known = _committed[(int)entry.Index.Value - 1];
-            if (known != seen) throw Wrong($"node {node} applies {seen} as entry {entry.Index}, others applied {known}");
+            if (known != seen) throw Violation($"node {node} applies {seen} as entry {entry.Index}, others applied {known}");
             return;
         }
 
         if (_committed.Count > 0 && seen.Term < _committed[^1].Term)
-            throw Wrong($"entry {entry.Index} of term {seen.Term} follows one of term {_committed[^1].Term}");
+            throw Violation($"entry {entry.Index} of term {seen.Term} follows one of term {_committed[^1].Term}");
         RequireDense(entry, payload);
         if (entry.Kind == EntryKind.Membership) Members = Membership.Read(payload);
         _committed.Add(seen);
@@ -152,9 +152,9 @@ internal sealed class GroupCheck
     public void Shows(int node, KafkaOffset watermark)
     {
         if (watermark.Value < _watermark[node])
-            throw Wrong($"node {node} shows high watermark {watermark} after {_watermark[node]}");
+            throw Violation($"node {node} shows high watermark {watermark} after {_watermark[node]}");
         _watermark[node] = watermark.Value;
-        if (watermark.Value > CommittedEnd) throw Wrong($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
+        if (watermark.Value > CommittedEnd) throw Violation($"node {node} shows high watermark {watermark}, {CommittedEnd} is committed");
     }
 
     /// <summary>Records the offset in an answer to a producer.</summary>
@@ -164,7 +164,7 @@ internal sealed class GroupCheck
         {
             long at = Records.Offsets[(int)firstKey + i];
             if (at != offset.Value + i)
-                throw Wrong($"record {firstKey + i} is acknowledged at offset {offset.Value + i}, committed at {at}");
+                throw Violation($"record {firstKey + i} is acknowledged at offset {offset.Value + i}, committed at {at}");
         }
 
         Acknowledged += count;
@@ -178,7 +178,7 @@ internal sealed class GroupCheck
     {
         Reads++;
         if (watermark.Value < mustReach)
-            throw Wrong($"a read at node {node} shows high watermark {watermark}, but {mustReach} was known when it began");
+            throw Violation($"a read at node {node} shows high watermark {watermark}, but {mustReach} was known when it began");
         _readEnd = Math.Max(_readEnd, watermark.Value);
     }
 
@@ -186,10 +186,11 @@ internal sealed class GroupCheck
     /// <param name="isShort">True if the node has no space for committed records. It need only show the acknowledged ones.</param>
     public void ShowsAsCurrent(int node, KafkaOffset start, KafkaOffset watermark, bool isShort)
     {
-        if (start.Value < _deletedEnd) throw Wrong($"node {node} shows records from {start} on, which were deleted up to {_deletedEnd}");
+        if (start.Value < _deletedEnd)
+            throw Violation($"node {node} shows records from {start} on, which were deleted up to {_deletedEnd}");
         long known = isShort ? _acknowledgedEnd : ReadBegins();
         if (watermark.Value < known)
-            throw Wrong($"node {node} shows high watermark {watermark} as a leader's, but {known} was known before");
+            throw Violation($"node {node} shows high watermark {watermark} as a leader's, but {known} was known before");
         _readEnd = Math.Max(_readEnd, watermark.Value);
     }
 
@@ -209,7 +210,8 @@ internal sealed class GroupCheck
     public void Recovered(int node, LogIndex last)
     {
         if (last.Value < _damagedAt[node])
-            throw Wrong($"node {node} may vote again with entries up to {last}, but {_damagedAt[node]} was committed before the damage");
+            throw Violation(
+                $"node {node} may vote again with entries up to {last}, but {_damagedAt[node]} was committed before the damage");
         _damagedAt[node] = -1;
     }
 
@@ -217,7 +219,7 @@ internal sealed class GroupCheck
     public void Ends(int node, KafkaOffset watermark)
     {
         if (watermark.Value < _acknowledgedEnd)
-            throw Wrong($"at the end node {node} has records up to {watermark}, {_acknowledgedEnd} was acknowledged");
+            throw Violation($"at the end node {node} has records up to {watermark}, {_acknowledgedEnd} was acknowledged");
     }
 
     /// <summary>
@@ -249,7 +251,7 @@ internal sealed class GroupCheck
     {
         Records.WasFilled(end.Value);
         int last = _committed.FindIndex(one => one.NextOffset == end.Value);
-        if (last < 0) throw Wrong($"the last node has a log up to offset {end}, where nothing ends that was committed");
+        if (last < 0) throw Violation($"the last node has a log up to offset {end}, where nothing ends that was committed");
         if (last == index.Value - 1 && _committed[last].Term == term.Value) return;
         int kept = Math.Min(last, (int)index.Value - 1);
         _committed.RemoveRange(kept, _committed.Count - kept);
@@ -263,25 +265,25 @@ internal sealed class GroupCheck
 
     private void RequirePrefix(int node, LogIndex index, KafkaOffset next)
     {
-        if (index.Value > _committed.Count) throw Wrong($"node {node} has a checkpoint of entry {index}, which nobody applied");
+        if (index.Value > _committed.Count) throw Violation($"node {node} has a checkpoint of entry {index}, which nobody applied");
         long expected = index.Value == 0 ? 0 : _committed[(int)index.Value - 1].NextOffset;
-        if (next.Value != expected) throw Wrong($"node {node} has a checkpoint of entry {index} that ends at {next}, not {expected}");
+        if (next.Value != expected) throw Violation($"node {node} has a checkpoint of entry {index} that ends at {next}, not {expected}");
     }
 
     private void RequireDense(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.Kind != EntryKind.Batch)
         {
-            if (entry.NextOffset.Value != CommittedEnd) throw Wrong($"entry {entry.Index} has no records and moves the offset");
+            if (entry.NextOffset.Value != CommittedEnd) throw Violation($"entry {entry.Index} has no records and moves the offset");
             return;
         }
 
         long start = Batches.BaseOffset(payload);
-        if (start != CommittedEnd) throw Wrong($"entry {entry.Index} begins at offset {start}, the one before ended at {CommittedEnd}");
+        if (start != CommittedEnd) throw Violation($"entry {entry.Index} begins at offset {start}, the one before ended at {CommittedEnd}");
         Records.Add(entry, payload);
     }
 
-    private SimulationFailure Wrong(string what) => new($"group {Name}: {what}");
+    private SimulationFailure Violation(string what) => new($"group {Name}: {what}");
 
     private readonly record struct Committed(long Term, EntryKind Kind, long NextOffset, ulong Hash);
 }

@@ -39,14 +39,14 @@ internal sealed class PartitionRanges(PartitionId id, GroupCheck check, Bucket b
         if (change.Forgets) _ranges.Clear();
         foreach (RemoteRange range in change.Added) Add(range);
         if (change.Added is [.., var last] && last.Next != change.End)
-            throw Wrong($"the ranges end at {last.Next}, and are said to end at {change.End}");
+            throw Violation($"the ranges end at {last.Next}, and are said to end at {change.End}");
         End = change.End;
         _ranges.RemoveAll(range => range.Next <= LogStart); // Records that were deleted while they were copied.
         if (!change.CompletesRestore || IsRestored) return;
         IsRestored = true;
         if (_ranges.Count > 0) MoveLogStart(RemoteRanges.BeginOf(_ranges));
         if (restores.Chosen() is { Count: > 0 } planned && RemoteRanges.BeginOf(planned) > LogStart)
-            throw Wrong($"it begins at {LogStart}, and everything before {RemoteRanges.BeginOf(planned)} was deleted");
+            throw Violation($"it begins at {LogStart}, and everything before {RemoteRanges.BeginOf(planned)} was deleted");
         check.Records.RequireRestored(LogStart.Value, keys);
     }
 
@@ -74,27 +74,28 @@ internal sealed class PartitionRanges(PartitionId id, GroupCheck check, Bucket b
     private void Add(RemoteRange range)
     {
         KafkaOffset end = _ranges.Count > 0 && _ranges[^1].Next > End ? _ranges[^1].Next : End;
-        if (range.First < end) throw Wrong($"the range {range.First} to {range.Next} overlaps those up to {end}");
+        if (range.First < end) throw Violation($"the range {range.First} to {range.Next} overlaps those up to {end}");
         bool isAfterGap = range.First > end && range.First > LogStart && (IsRestored || range.First > RemoteRanges.BeginOf([range]));
-        if (isAfterGap) throw Wrong($"there is a gap between the ranges up to {end} and that from {range.First} to {range.Next}");
+        if (isAfterGap) throw Violation($"there is a gap between the ranges up to {end} and that from {range.First} to {range.Next}");
         KafkaOffset next = range.First;
         for (ReadOnlySpan<byte> rest = Open(range).Span; rest.Length > 0; rest = rest[Batches.Size(rest)..])
         {
             RecordBatchView batch = new(rest);
             if (!batch.IsIntact || batch.BaseOffset != next || !check.Records.IsCommitted(rest[..Batches.Size(rest)]))
-                throw Wrong($"the object of {range.First} to {range.Next} has something else than the committed records at {next}");
+                throw Violation($"the object of {range.First} to {range.Next} has something else than the committed records at {next}");
             next = batch.NextOffset;
         }
 
-        if (next != range.Next) throw Wrong($"the object of {range.First} to {range.Next} ends at {next}");
+        if (next != range.Next) throw Violation($"the object of {range.First} to {range.Next} ends at {next}");
         _ranges.Add(range);
     }
 
     private ReadOnlyMemory<byte> Open(RemoteRange range)
     {
-        byte[] content = bucket.Read(StoreKeys.Range(id, range)) ?? throw Wrong($"there is no object for {range.First} to {range.Next}");
+        byte[] content = bucket.Read(StoreKeys.Range(id, range))
+            ?? throw Violation($"there is no object for {range.First} to {range.Next}");
         return RangeObject.Open(content, id, range).Batches;
     }
 
-    private SimulationFailure Wrong(string what) => new($"group {check.Name}: {what}");
+    private SimulationFailure Violation(string what) => new($"group {check.Name}: {what}");
 }

@@ -57,7 +57,7 @@ internal sealed class RecordBooks
     {
         long expected = Math.Max(start.Value, _transactions.StableBelow(watermark.Value));
         if (stable.Value != expected)
-            throw Wrong($"node {node} shows last stable offset {stable} below high watermark {watermark}, it is {expected}");
+            throw Violation($"node {node} shows last stable offset {stable} below high watermark {watermark}, it is {expected}");
     }
 
     public bool IsAborted(long offset) => _transactions.Aborted.Contains(offset);
@@ -70,7 +70,7 @@ internal sealed class RecordBooks
         foreach ((long producer, long offset) in _transactions.Records)
         {
             if (offset < start || offset >= end || isAborted(producer, new KafkaOffset(offset)) == IsAborted(offset)) continue;
-            throw Wrong($"node {node} has the transaction of producer {producer} at {offset} for the opposite of what it is");
+            throw Violation($"node {node} has the transaction of producer {producer} at {offset} for the opposite of what it is");
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class RecordBooks
             if (last == wanted || (last < 0 && Batches.IsTombstone(wanted))) continue;
             if (wanted >= 0 && _offsetOf[(int)wanted] < _filledTo && _lostBehind.Exists(lost => Batches.KeyOf(lost, keys) == key)) continue;
             string what = Batches.IsTombstone(wanted) ? ", and deletes it" : "";
-            throw Wrong(
+            throw Violation(
                 $"the last record of key {key} is {last} at node {node}, {wanted} was committed last, at offset "
                 + $"{_offsetOf[(int)wanted]}{what}");
         }
@@ -132,13 +132,13 @@ internal sealed class RecordBooks
     /// <summary>Checks that a restored log is complete.</summary>
     public void RequireRestored(long begin, int keys)
     {
-        if (Former?.FindMissing(begin, _offsetOf, keys) is { } record) throw Wrong($"record {record} is not restored");
-        if (_transactions.OpenCount > 0) throw Wrong($"{_transactions.OpenCount} restored transactions stay open");
+        if (Former?.FindMissing(begin, _offsetOf, keys) is { } record) throw Violation($"record {record} is not restored");
+        if (_transactions.OpenCount > 0) throw Violation($"{_transactions.OpenCount} restored transactions stay open");
         foreach (long offset in _offsetOf.Where(offset => offset >= begin))
         {
             if (Former?.IsAborted(offset) == IsAborted(offset)) continue;
             string what = IsAborted(offset) ? "committed, and is aborted now" : "aborted, and is committed now";
-            throw Wrong($"the record at {offset} was {what}");
+            throw Violation($"the record at {offset} was {what}");
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed class RecordBooks
         for (int record = 0; record < _offsetOf.Count; record++)
         {
             bool isMissing = _offsetOf[record] >= from && _offsetOf[record] < to && !found.Contains((record, _offsetOf[record]));
-            if (isMissing) throw Wrong($"the store lacks record {record} at {_offsetOf[record]}");
+            if (isMissing) throw Violation($"the store lacks record {record} at {_offsetOf[record]}");
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class RecordBooks
         {
             _markers.Add(start, Batches.Hash(payload));
             _transactions.End(Batches.TransactionOf(payload), start, Batches.Commits(payload));
-            if (entry.NextOffset.Value != start + 1) throw Wrong($"entry {entry.Index} is a marker and ends at {entry.NextOffset}");
+            if (entry.NextOffset.Value != start + 1) throw Violation($"entry {entry.Index} is a marker and ends at {entry.NextOffset}");
             return;
         }
 
@@ -169,21 +169,22 @@ internal sealed class RecordBooks
         bool isRestored = Former?.Includes(payload) == true; // A restored batch may be compacted.
         bool isNew = entry.Index > _takenAt;
         if (isNew && _records.Count == 0) return; // The batch fills a gap of unused offsets.
-        if (isNew && start < _lostEnd) throw Wrong($"offset {start} is given out again, the lost cluster had come to {_lostEnd}");
-        if (!isRestored && entry.NextOffset.Value != start + _records.Count) throw Wrong($"entry {entry.Index} ends at {entry.NextOffset}");
+        if (isNew && start < _lostEnd) throw Violation($"offset {start} is given out again, the lost cluster had come to {_lostEnd}");
+        if (!isRestored && entry.NextOffset.Value != start + _records.Count)
+            throw Violation($"entry {entry.Index} ends at {entry.NextOffset}");
         long producer = Batches.TransactionOf(payload);
         if (producer >= 0) _transactions.Write(producer, [.. _records.Select(one => one.Offset)]);
         for (int i = 0; i < _records.Count; i++)
         {
             int key = (int)_records[i].Record;
-            if (key < 0 || key >= _nextKey) throw Wrong($"entry {entry.Index} has a record that nobody wrote");
-            if (_offsetOf[key] == -2) throw Wrong($"record {key} was refused, and is at offset {start + i}");
-            if (_offsetOf[key] >= 0) throw Wrong($"record {key} is at offsets {_offsetOf[key]} and {start + i}");
+            if (key < 0 || key >= _nextKey) throw Violation($"entry {entry.Index} has a record that nobody wrote");
+            if (_offsetOf[key] == -2) throw Violation($"record {key} was refused, and is at offset {start + i}");
+            if (_offsetOf[key] >= 0) throw Violation($"record {key} is at offsets {_offsetOf[key]} and {start + i}");
             long offset = isRestored ? _records[i].Offset : start + i;
-            if (isRestored && !Former!.Had(key, offset)) throw Wrong($"record {key} is restored at {offset}, where it never was");
+            if (isRestored && !Former!.Had(key, offset)) throw Violation($"record {key} is restored at {offset}, where it never was");
             _offsetOf[key] = offset;
         }
     }
 
-    private SimulationFailure Wrong(string what) => new($"group {_name}: {what}");
+    private SimulationFailure Violation(string what) => new($"group {_name}: {what}");
 }

@@ -23,7 +23,7 @@ internal sealed class RightsBooks(Simulation sim)
     public static readonly AclOperation[] Operations = [AclOperation.Read, AclOperation.Write, AclOperation.Describe];
 
     private readonly Authorizer _authorizer = new([]);
-    private readonly List<(KafkaOffset Next, Rights Rights)> _versions = [(KafkaOffset.Zero, Rights.None)];
+    private readonly List<(KafkaOffset Next, SecurityModel Model)> _versions = [(KafkaOffset.Zero, SecurityModel.None)];
     private readonly Dictionary<(Node, int, Client, AclOperation, string), bool> _remembered = []; // Only with the planted fault.
     private KafkaOffset _next;
 
@@ -32,26 +32,27 @@ internal sealed class RightsBooks(Simulation sim)
     {
         if (at < _next) return;
         _next = at + 1;
-        Rights before = _versions[^1].Rights;
-        Rights after = before.With(record);
+        SecurityModel before = _versions[^1].Model;
+        SecurityModel after = before.With(record);
         if (after != before) _versions.Add((_next, after));
     }
 
     /// <summary>Compares a node that has applied the metadata up to an offset with the model.</summary>
     public void Require(Node node, SecurityImage image, KafkaOffset next)
     {
-        Rights rights = _versions.FindLast(version => version.Next <= next).Rights;
+        SecurityModel model = _versions.FindLast(version => version.Next <= next).Model;
         foreach (Client client in Clients)
             foreach (string topic in Topics)
                 foreach (AclOperation operation in Operations)
-                    if (Allows(node, image, client, operation, topic) != rights.Allows(client, operation, topic))
-                        throw Wrong(node, next, $"lets {client.Principal} from {client.Host} {operation} {topic}, or refuses it, wrongly");
-        if (image.Credentials.Count != rights.Users.Count
-            || rights.Users.Any(user => !user.Value.Equals(image.Credentials.GetValueOrDefault(user.Key))))
-            throw Wrong(node, next, "has other users");
-        if (image.Quotas.Sum(entity => entity.Value.Count) != rights.Quotas.Count
-            || rights.Quotas.Any(quota => image.LimitOf(quota.Key.Entity, quota.Key.Key) != quota.Value))
-            throw Wrong(node, next, "has other quotas");
+                    if (Allows(node, image, client, operation, topic) != model.Allows(client, operation, topic))
+                        throw Violation(
+                            node, next, $"lets {client.Principal} from {client.Host} {operation} {topic}, or refuses it, wrongly");
+        if (image.Credentials.Count != model.Users.Count
+            || model.Users.Any(user => !user.Value.Equals(image.Credentials.GetValueOrDefault(user.Key))))
+            throw Violation(node, next, "has other users");
+        if (image.Quotas.Sum(entity => entity.Value.Count) != model.Quotas.Count
+            || model.Quotas.Any(quota => image.LimitOf(quota.Key.Entity, quota.Key.Key) != quota.Value))
+            throw Violation(node, next, "has other quotas");
     }
 
     /// <summary>At the end: every node reaches the newest rules.</summary>
@@ -74,18 +75,18 @@ internal sealed class RightsBooks(Simulation sim)
         return _remembered.TryAdd(key, isAllowed) ? isAllowed : _remembered[key];
     }
 
-    private static SimulationFailure Wrong(Node node, KafkaOffset next, string what) =>
+    private static SimulationFailure Violation(Node node, KafkaOffset next, string what) =>
         new($"node {node.Id}, with the metadata up to {next}, {what}");
 
     /// <summary>The rules in sets, decided upon one by one.</summary>
-    private sealed record Rights(
+    private sealed record SecurityModel(
         ImmutableHashSet<AclRule> Rules, ImmutableDictionary<ScramUser, ScramCredential> Users,
         ImmutableDictionary<(QuotaEntity Entity, string Key), double> Quotas)
     {
-        public static readonly Rights None = new([], ImmutableDictionary<ScramUser, ScramCredential>.Empty,
+        public static readonly SecurityModel None = new([], ImmutableDictionary<ScramUser, ScramCredential>.Empty,
             ImmutableDictionary<(QuotaEntity Entity, string Key), double>.Empty);
 
-        public Rights With(MetadataRecord record) => record switch
+        public SecurityModel With(MetadataRecord record) => record switch
         {
             AclAdded added => this with { Rules = Rules.Add(added.Rule) },
             AclRemoved removed => this with { Rules = Rules.Remove(removed.Rule) },

@@ -32,10 +32,11 @@ internal sealed class ShareBooks(string name)
         {
             for (long at = range.First.Value; at < range.Next.Value; at++)
             {
-                if (_finished.Contains(at)) throw Wrong($"record {at} is delivered again by node {leader.Node.Id}, and it was finished");
+                if (_finished.Contains(at))
+                    throw Violation($"record {at} is delivered again by node {leader.Node.Id}, and it was finished");
                 (ReplicaHost, Term, long) key = (leader, leader.Core.Term, at);
                 if (_held.TryGetValue(key, out (ShareMember Member, long Until) held) && held.Until > leader.Node.Now + 1_000)
-                    throw Wrong($"node {leader.Node.Id} gives record {at} to {member}, and {held.Member} has it");
+                    throw Violation($"node {leader.Node.Id} gives record {at} to {member}, and {held.Member} has it");
                 _held[key] = (member, until);
                 _deliveries[at] = _deliveries.GetValueOrDefault(at) + 1;
                 if (_deliveries[at] >= ShareTerms.Default.MaxDeliveries) _mayBeFinished.Add(at);
@@ -65,9 +66,10 @@ internal sealed class ShareBooks(string name)
     {
         if (!leader.IsLeading || !leader.Replica.Lease.IsValid || leader.Sim.Leases.IsVoid(leader.Node)) return;
         if (leader.View.Shares.Find(ShareClient.GroupId) is not { } state) return;
-        if (state.Start < _start) throw Wrong($"node {leader.Node.Id} starts at {state.Start}, another one at {_start} before");
+        if (state.Start < _start) throw Violation($"node {leader.Node.Id} starts at {state.Start}, another one at {_start} before");
         for (; _start < state.Start; _start += 1)
-            if (_start >= leader.View.LogStartOffset && !_mayBeFinished.Contains(_start.Value)) throw Wrong($"the start passes {_start}");
+            if (_start >= leader.View.LogStartOffset && !_mayBeFinished.Contains(_start.Value))
+                throw Violation($"the start passes {_start}");
     }
 
     private static void Add(HashSet<long> set, KafkaOffset first, KafkaOffset next)
@@ -75,5 +77,5 @@ internal sealed class ShareBooks(string name)
         for (long at = first.Value; at < next.Value; at++) set.Add(at);
     }
 
-    private SimulationFailure Wrong(string what) => new($"group {name}, its share group: {what}");
+    private SimulationFailure Violation(string what) => new($"group {name}, its share group: {what}");
 }

@@ -74,8 +74,8 @@ internal abstract class SimMember(GroupClients clients, string groupId)
 internal abstract class AssignedMember : SimMember
 {
     private HashSet<Work> _assigned = [];
-    private bool _hasNews;
-    private bool _mustSayAll;
+    private bool _mustReportOwned;
+    private bool _needsFullHeartbeat;
 
     protected AssignedMember(GroupClients clients, string groupId)
         : base(clients, groupId) => Id = clients.NewId().ToString()[..8];
@@ -96,22 +96,22 @@ internal abstract class AssignedMember : SimMember
     {
         if (Clients.IsCalm || Clients.Random.Chance(0.5))
             foreach (Work work in Owned.Keys.Except(_assigned).ToList())
-                _hasNews |= Owned.Remove(work);
-        bool isFull = _mustSayAll || Epoch == 0;
-        return Heartbeat(Epoch, isFull, isFull || _hasNews ? [.. Owned.Keys] : null);
+                _mustReportOwned |= Owned.Remove(work);
+        bool isFull = _needsFullHeartbeat || Epoch == 0;
+        return Heartbeat(Epoch, isFull, isFull || _mustReportOwned ? [.. Owned.Keys] : null);
     }
 
     protected sealed override void Hear(IResponseMessage? answer)
     {
-        _mustSayAll = true;
+        _needsFullHeartbeat = true;
         if (answer is null) return;
         (short error, int epoch, IEnumerable<Work>? assigned) = Read(answer);
         switch ((KafkaError)error)
         {
             case KafkaError.None:
                 Epoch = epoch;
-                _mustSayAll = false;
-                _hasNews = assigned is not null && (AcknowledgesRepetitions || !assigned.All(Owned.ContainsKey));
+                _needsFullHeartbeat = false;
+                _mustReportOwned = assigned is not null && (AcknowledgesRepetitions || !assigned.All(Owned.ContainsKey));
                 if (assigned is not null) Take(_assigned = [.. assigned]);
                 break;
             case KafkaError.FencedMemberEpoch or KafkaError.UnknownMemberId:

@@ -11,8 +11,8 @@ public sealed class InTransitTests
     {
         FakeTimeProvider clock = new();
         InTransit near = new(clock);
-        Acknowledge(near, clock, ms: 2, underWay: MiB);
-        Acknowledge(near, clock, ms: 400, underWay: MiB); // The other node was busy.
+        Acknowledge(near, clock, ms: 2, inFlight: MiB);
+        Acknowledge(near, clock, ms: 400, inFlight: MiB); // The other node was busy.
         Assert.Equal(0, near.Bytes);
     }
 
@@ -21,17 +21,17 @@ public sealed class InTransitTests
     {
         FakeTimeProvider clock = new();
         InTransit far = new(clock);
-        Acknowledge(far, clock, ms: 100, underWay: 256 << 10);
-        Acknowledge(far, clock, ms: 100, underWay: MiB);
+        Acknowledge(far, clock, ms: 100, inFlight: 256 << 10);
+        Acknowledge(far, clock, ms: 100, inFlight: MiB);
         Assert.Equal(MiB, far.Bytes); // All bytes were travelling, so the window may grow.
-        Acknowledge(far, clock, ms: 200, underWay: 4 * MiB);
+        Acknowledge(far, clock, ms: 200, inFlight: 4 * MiB);
         Assert.Equal(2 * MiB, far.Bytes); // Half of the bytes were waiting.
     }
 
-    private static void Acknowledge(InTransit way, FakeTimeProvider clock, int ms, long underWay)
+    private static void Acknowledge(InTransit way, FakeTimeProvider clock, int ms, long inFlight)
     {
         long sentAt = clock.GetTimestamp();
         clock.Advance(TimeSpan.FromMilliseconds(ms));
-        way.Acknowledged(sentAt, underWay);
+        way.Acknowledged(sentAt, inFlight);
     }
 }

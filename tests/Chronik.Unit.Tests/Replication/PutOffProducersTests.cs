@@ -2,25 +2,25 @@ namespace Chronik.Replication.Tests;
 
 public sealed class PutOffProducersTests
 {
-    private readonly PutOffProducers _putOff = new();
+    private readonly PutOffProducers _deferred = new();
 
     [Fact]
     public void Batches_after_a_refused_one_wait_for_its_repetition()
     {
-        _putOff.Add(Batch(1, 0), 0);
-        _putOff.Add(Batch(1, 3), 0);
-        Assert.True(_putOff.IsBefore(Batch(1, 3), 1));
-        Assert.False(_putOff.IsBefore(Batch(2, 3), 1));
-        Assert.False(_putOff.IsBefore(Batch(1, 0), 2));
-        Assert.False(_putOff.IsBefore(Batch(1, 3), 3));
+        _deferred.Add(Batch(1, 0), 0);
+        _deferred.Add(Batch(1, 3), 0);
+        Assert.True(_deferred.HasEarlierBatch(Batch(1, 3), 1));
+        Assert.False(_deferred.HasEarlierBatch(Batch(2, 3), 1));
+        Assert.False(_deferred.HasEarlierBatch(Batch(1, 0), 2));
+        Assert.False(_deferred.HasEarlierBatch(Batch(1, 3), 3));
     }
 
     [Fact]
     public void An_abandoned_batch_is_not_waited_for()
     {
-        _putOff.Add(Batch(1, 0), 0);
-        Assert.True(_putOff.IsBefore(Batch(1, 3), 119_999));
-        Assert.False(_putOff.IsBefore(Batch(1, 3), 120_000));
+        _deferred.Add(Batch(1, 0), 0);
+        Assert.True(_deferred.HasEarlierBatch(Batch(1, 3), 119_999));
+        Assert.False(_deferred.HasEarlierBatch(Batch(1, 3), 120_000));
     }
 
     private static ProducerBatch Batch(long producer, int sequence) => new(producer, 0, sequence, sequence, 0);

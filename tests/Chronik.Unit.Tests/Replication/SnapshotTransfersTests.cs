@@ -34,13 +34,13 @@ public sealed class SnapshotTransfersTests
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits(), _time);
         SnapshotProgress progress = transfers.Send(Name, new NodeId(2), () => { });
         Assert.Null(Assert.Single(transfers.All).Remaining);
-        progress.Lacks(1_000);
+        progress.SetRemaining(1_000);
         _time.Advance(TimeSpan.FromSeconds(2));
         progress.Advance(200);
         Assert.Equal(
             new SnapshotTransferStatus(Name, new NodeId(2), true, false, 200, 1_000, TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(8)),
             Assert.Single(transfers.All));
-        progress.Lacks(400); // The transfer was interrupted, and asks again.
+        progress.SetRemaining(400); // The transfer was interrupted, and asks again.
         Assert.Equal(600, Assert.Single(transfers.All).BytesTotal);
     }
 
@@ -50,18 +50,18 @@ public sealed class SnapshotTransfersTests
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits(), _time);
         SnapshotProgress first = transfers.Receive(Name, new NodeId(2));
         SnapshotProgress second = transfers.Receive(Name, new NodeId(3));
-        transfers.Send(Name, new NodeId(3), () => { }).Lacks(5_000); // It needs no space on this node.
-        Assert.True(transfers.TryPromise(first, 1_000, free: 1_000, out long promised));
-        Assert.Equal(0, promised);
+        transfers.Send(Name, new NodeId(3), () => { }).SetRemaining(5_000); // It needs no space on this node.
+        Assert.True(transfers.TryReserve(first, 1_000, free: 1_000, out long reserved));
+        Assert.Equal(0, reserved);
         first.Advance(300);
-        Assert.False(transfers.TryPromise(second, 301, free: 1_000, out promised));
-        Assert.Equal(700, promised);
-        Assert.True(transfers.TryPromise(second, 300, free: 1_000, out _));
-        Assert.False(transfers.TryPromise(first, 701, free: 1_000, out promised));
-        Assert.Equal(300, promised);
-        Assert.True(transfers.TryPromise(first, 5_000, free: -1, out _));
+        Assert.False(transfers.TryReserve(second, 301, free: 1_000, out reserved));
+        Assert.Equal(700, reserved);
+        Assert.True(transfers.TryReserve(second, 300, free: 1_000, out _));
+        Assert.False(transfers.TryReserve(first, 701, free: 1_000, out reserved));
+        Assert.Equal(300, reserved);
+        Assert.True(transfers.TryReserve(first, 5_000, free: -1, out _));
         first.Dispose();
-        Assert.True(transfers.TryPromise(second, 1_000, free: 1_000, out _));
+        Assert.True(transfers.TryReserve(second, 1_000, free: 1_000, out _));
     }
 
     [Fact]
@@ -69,8 +69,8 @@ public sealed class SnapshotTransfersTests
     {
         using SnapshotTransfers transfers = new(new NodeMeters(), new PartitionLimits(), _time);
         SnapshotProgress[] all = [.. Enumerable.Range(0, 8).Select(_ => transfers.Receive(Name, new NodeId(2)))];
-        bool[] promised = await Task.WhenAll(all.Select(one => Task.Run(() => transfers.TryPromise(one, 600, free: 1_000, out _))));
-        Assert.Single(promised, got => got);
+        bool[] reserved = await Task.WhenAll(all.Select(one => Task.Run(() => transfers.TryReserve(one, 600, free: 1_000, out _))));
+        Assert.Single(reserved, got => got);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class SnapshotTransfersTests
         listener.Start();
         SnapshotProgress first = transfers.Send(Name, new NodeId(2), () => { });
         transfers.Send(Name, new NodeId(3), () => { });
-        first.Lacks(1_000);
+        first.SetRemaining(1_000);
         _time.Advance(TimeSpan.FromSeconds(1));
         first.Advance(250);
         listener.RecordObservableInstruments();
