@@ -7,7 +7,7 @@ namespace Chronik.Broker.Controller;
 
 /// <summary>
 /// /user/chronik/controller/balancer: on the controller, carries out the plan of <see cref="Balancer"/>, a few partitions at a time, and
-/// removes brokers that leave the cluster. On every node, answers questions about that node.
+/// removes brokers that leave the cluster. On every node, answers requests about that node.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -64,7 +64,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _describer = new NodeDescriber(setup);
         _tracker = new MoveTracker(setup.Node.Time);
         _rest = new RemainingMoves(setup.Node.Time);
-        Receive<Look>(_ => LookAround());
+        Receive<Look>(_ => RunChecks());
         Receive<DescribeNode>(_ => _describer.DescribeAsync().PipeTo(Sender));
         Receive<LeaveCluster>(_ => Leave());
         Receive<BalancerRequest>(Take);
@@ -102,7 +102,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
                 _isStarted = true;
                 _refusal = null;
                 _settledVersion = null;
-                LookAround();
+                RunChecks();
                 break;
             case BalancerOrder.Stop:
                 _isStopped = true;
@@ -134,18 +134,18 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         (BalancerScope scope, string state, string? reason) = Scope(input);
         BalancerPlan rest = _rest.Count(Image, input);
         int left = rest.Moves.Count(move => move.MovesReplica);
-        bool hasMore = rest.Moves.Count > 0;
-        if (_isStopped) (state, reason) = ("stopped", "an operator stopped it; chronik cluster balance starts it again");
-        else if (Image.Level < FeatureLevel.Operable)
-            (state, reason) = ("off", $"moving needs {FeatureLevel.Name} {FeatureLevel.Operable}, the cluster is at {Image.Level}");
-        else if (_refusal is not null) (state, reason) = ("paused", _refusal);
-        else if (_tracker.Count > 0) state = "moving";
-        else if (scope == BalancerScope.All && !hasMore) state = "balanced";
-        else if (scope != BalancerScope.All && !hasMore && state == "waiting") (state, reason) = ("balanced", null);
-        return new BalancerStatus(_setup.Balances, state, reason, left, _tracker.SecondsLeft(left));
+        if (_isStopped) return Status("stopped", "an operator stopped it; chronik cluster balance starts it again");
+        if (Image.Level < FeatureLevel.Operable)
+            return Status("off", $"moving needs {FeatureLevel.Name} {FeatureLevel.Operable}, the cluster is at {Image.Level}");
+        if (_refusal is not null) return Status("paused", _refusal);
+        if (_tracker.Count > 0) return Status("moving", reason);
+        bool isBalanced = rest.Moves.Count == 0 && (scope == BalancerScope.All || state == "waiting");
+        return isBalanced ? Status("balanced", why: null) : Status(state, reason);
+
+        BalancerStatus Status(string shown, string? why) => new(_setup.Balances, shown, why, left, _tracker.SecondsLeft(left));
     }
 
-    private void LookAround()
+    private void RunChecks()
     {
         if (!IsController)
         {
@@ -161,7 +161,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _tracker.Follow(Image);
         AskLeaders();
         if (_isBusy || Image.Level < FeatureLevel.Operable) return;
-        if (SeeOff()) return;
+        if (RemoveLeavingBrokers()) return;
         if (_refusal is not null && _setup.Node.Time.GetElapsedTime(_refusedAt) < RefusalPause) return;
         bool isDue = _downSince.Count > 0 && _setup.Node.Time.GetElapsedTime(_settledAt) >= DownPause;
         if (_settledVersion != Image.Version || isDue) MoveNext();
@@ -197,12 +197,12 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     /// <summary>True when neither the brokers have changed nor an operator has placed partitions lately.</summary>
     private bool IsQuiet =>
-        _setup.Node.Time.GetElapsedTime(_brokersChangedAt) >= QuietTime && !_setup.OperatorMoves.IsRespected(Image);
+        _setup.Node.Time.GetElapsedTime(_brokersChangedAt) >= QuietTime && !_setup.OperatorMoves.IsInGracePeriod(Image);
 
     /// <summary>
     /// Tells brokers that have nothing left and leave the cluster to stop, then unregisters them. True if it started a step.
     /// </summary>
-    private bool SeeOff()
+    private bool RemoveLeavingBrokers()
     {
         foreach (BrokerImage broker in Image.Brokers.Values.OrderBy(broker => broker.Id.Value))
         {
@@ -246,12 +246,13 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     {
         if (_isStopped) return;
         BalancerInput input = Input;
-        IReadOnlyList<(string Topic, int Partition)> hopeless = Balancer.Hopeless(Image, input);
-        if (hopeless.Count > 0)
+        IReadOnlyList<(string Topic, int Partition)> stuck = Balancer.Hopeless(Image, input);
+        if (stuck.Count > 0)
         {
-            foreach ((string topic, int partition) in hopeless)
+            foreach ((string topic, int partition) in stuck)
                 _logger.Warning("the move of {0}-{1} is cancelled: a target broker is lost", topic, partition);
-            Submit(new AlterReassignments([.. hopeless.Select(move => new Reassignment(move.Topic, move.Partition, null))], true));
+            Submit(new AlterReassignments(
+                [.. stuck.Select(move => new Reassignment(move.Topic, move.Partition, null))], AllowFactorChange: true));
             return;
         }
 
@@ -265,7 +266,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
             if (_tracker.Count > 0 || !isQuiet) return;
             bool isPaused = Balancer.WhyPaused(Image, input) is not null;
             if (isPaused && _downSince.Count == 0) return;
-            (_settledVersion, _settledAt) = (Image.Version, _setup.Node.Time.GetTimestamp());
+            _settledVersion = Image.Version;
+            _settledAt = _setup.Node.Time.GetTimestamp();
             _isStarted &= isPaused;
             return;
         }
@@ -289,8 +291,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (!_setup.Balances && !_isStarted)
             return (BalancerScope.Draining, "off", "chronik.balancer.enabled is off on the controller: only draining brokers are emptied");
         if (IsQuiet || _isStarted) return (BalancerScope.All, "moving", null);
-        string why = _setup.OperatorMoves.IsRespected(Image)
-            ? $"an operator placed partitions less than {OperatorMoves.Respected.TotalMinutes} minutes ago; "
+        string why = _setup.OperatorMoves.IsInGracePeriod(Image)
+            ? $"an operator placed partitions less than {OperatorMoves.GracePeriod.TotalMinutes} minutes ago; "
               + "chronik cluster balance does not wait"
             : "the brokers have just changed, and more may join";
         return (BalancerScope.Draining, "waiting", why);

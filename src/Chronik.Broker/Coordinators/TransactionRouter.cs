@@ -52,10 +52,9 @@ internal sealed class TransactionRouter(
         if (PartitionOf(join.TransactionalId) is not var (topic, partition)) return Refused(KafkaError.CoordinatorNotAvailable);
         NodeId leader = locator.LeaderOf(new PartitionId(topic.Id, partition));
         if (leader == node.Self) return (await JoinHereAsync(join).ConfigureAwait(false)).Errors;
-        return await calls.AskAsync(leader, join).ConfigureAwait(false) is TransactionJoined joined
-            && joined.Errors.Count == join.Partitions.Count
-            ? joined.Errors
-            : Refused(KafkaError.CoordinatorNotAvailable);
+        object? answer = await calls.AskAsync(leader, join).ConfigureAwait(false);
+        if (answer is TransactionJoined joined && joined.Errors.Count == join.Partitions.Count) return joined.Errors;
+        return Refused(KafkaError.CoordinatorNotAvailable);
     }
 
     /// <summary>As <see cref="JoinAsync"/>, for a transaction that this node coordinates.</summary>
@@ -89,7 +88,7 @@ internal sealed class TransactionRouter(
     private async Task<IReadOnlyList<KafkaError>> WriteMarkersAsync(TransactionMarker marker, LeaderEpoch coordinatorEpoch)
     {
         KafkaError[] errors = new KafkaError[marker.Partitions.Count];
-        Dictionary<NodeId, List<(int Slot, MarkerOrder Order)>> byLeader = [];
+        Dictionary<NodeId, List<(int Slot, MarkerOrder Marker)>> byLeader = [];
         bool isFresh = false;
         for (int i = 0; i < errors.Length; i++)
         {
@@ -108,8 +107,9 @@ internal sealed class TransactionRouter(
                 continue;
             }
 
-            if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerOrder)>? orders)) byLeader.Add(location.Leader, orders = []);
-            orders.Add((i, new MarkerOrder(
+            if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerOrder)>? requests))
+                byLeader.Add(location.Leader, requests = []);
+            requests.Add((i, new MarkerOrder(
                 at.Topic, at.Partition, marker.ProducerId, marker.ProducerEpoch, marker.IsCommit, coordinatorEpoch.Value)
             {
                 IsRaised = marker.IsRaised,
@@ -121,10 +121,10 @@ internal sealed class TransactionRouter(
 
         await Task.WhenAll(byLeader.Select(async leader =>
         {
-            WriteMarkers order = new([.. leader.Value.Select(one => one.Order)]);
+            WriteMarkers request = new([.. leader.Value.Select(one => one.Marker)]);
             object? answer = leader.Key == node.Self
-                ? await markers.WriteAsync(order).ConfigureAwait(false)
-                : await calls.AskAsync(leader.Key, order).ConfigureAwait(false);
+                ? await markers.WriteAsync(request).ConfigureAwait(false)
+                : await calls.AskAsync(leader.Key, request).ConfigureAwait(false);
             MarkersWritten? written = answer as MarkersWritten;
             for (int i = 0; i < leader.Value.Count; i++)
             {
@@ -150,8 +150,8 @@ internal sealed class TransactionRouter(
     {
         try
         {
-            CommandDone done = await commands.SubmitAsync(new AllocateProducerIds(count), NodeCalls.Patience).ConfigureAwait(false);
-            await node.Metadata.WaitForAsync(done.End, NodeCalls.Patience).ConfigureAwait(false);
+            CommandDone done = await commands.SubmitAsync(new AllocateProducerIds(count), NodeCalls.RequestTimeout).ConfigureAwait(false);
+            await node.Metadata.WaitForAsync(done.End, NodeCalls.RequestTimeout).ConfigureAwait(false);
             return done.Results[0] is ProducerIdsResult { Error: KafkaError.None } ids ? (ids.First, ids.Count) : null;
         }
         catch (Exception e) when (e is TimeoutException or AskTimeoutException or MetadataAppendException)

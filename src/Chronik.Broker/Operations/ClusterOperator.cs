@@ -132,14 +132,14 @@ public sealed class ClusterOperator
     }
 
     /// <summary>Balances the cluster, even if the balancer is off or was stopped.</summary>
-    public Task<ItemResult> BalanceAsync() => OrderAsync(BalancerOrder.Start);
+    public Task<ItemResult> BalanceAsync() => CommandBalancerAsync(BalancerOrder.Start);
 
     /// <summary>
     /// Cancels all moves. The balancer then rests until it is asked to start, or until another node becomes the controller.
     /// </summary>
-    public Task<ItemResult> CancelMovesAsync() => OrderAsync(BalancerOrder.Stop);
+    public Task<ItemResult> CancelMovesAsync() => CommandBalancerAsync(BalancerOrder.Stop);
 
-    private async Task<ItemResult> OrderAsync(BalancerOrder order)
+    private async Task<ItemResult> CommandBalancerAsync(BalancerOrder command)
     {
         if (Image.Level < FeatureLevel.Operable)
         {
@@ -148,7 +148,7 @@ public sealed class ClusterOperator
         }
 
         ThrowWithoutController();
-        return await AskBalancerAsync(order).ConfigureAwait(false) switch
+        return await AskBalancerAsync(command).ConfigureAwait(false) switch
         {
             null => throw new TimeoutException("there is no controller, or it does not answer"),
             { Refused: { } reason } => new ItemResult(KafkaError.InvalidRequest, reason),
@@ -179,17 +179,10 @@ public sealed class ClusterOperator
         bool isReachable = _setup.Node.Peers.IsAlive(broker.Id);
         bool isStopping = _setup.Node.Peers.IsStopping(broker.Id);
         BrokerEndpoint kafka = broker.Endpoints[0];
-        Address? akka = _setup.Others.Find(broker.Id)?.Address;
         return new NodeStatus
         {
             Id = broker.Id,
-            State = broker.IsLeaving ? "leaving"
-                : broker.IsStandby ? "standby"
-                : broker.IsDraining ? "draining"
-                : !broker.IsLive ? "down"
-                : !isReachable ? "unreachable"
-                : isStopping ? "stopping"
-                : "live",
+            State = StateOf(broker, isReachable, isStopping),
             IsLive = broker.IsLive,
             IsReachable = isReachable,
             IsDraining = broker.IsDraining,
@@ -198,7 +191,7 @@ public sealed class ClusterOperator
             Rack = broker.Rack,
             DataCenter = broker.DataCenter,
             Kafka = $"{kafka.Host}:{kafka.Port}",
-            Akka = broker.Id == Self ? _address() : akka is null ? null : $"{akka.Host}:{akka.Port}",
+            Akka = AkkaAddressOf(broker.Id),
             Version = facts?.Version,
             NewestLevel = broker.Protocol.Max,
             Leaders = census.LeadersOf(broker.Id),
@@ -211,6 +204,22 @@ public sealed class ClusterOperator
         };
     }
 
+    private static string StateOf(BrokerImage broker, bool isReachable, bool isStopping)
+    {
+        if (broker.IsLeaving) return "leaving";
+        if (broker.IsStandby) return "standby";
+        if (broker.IsDraining) return "draining";
+        if (!broker.IsLive) return "down";
+        if (!isReachable) return "unreachable";
+        return isStopping ? "stopping" : "live";
+    }
+
+    private string? AkkaAddressOf(NodeId node)
+    {
+        if (node == Self) return _address();
+        return _setup.Others.Find(node)?.Address is { } akka ? $"{akka.Host}:{akka.Port}" : null;
+    }
+
     private async Task<QuorumStatus?> DescribeQuorumAsync()
     {
         try
@@ -219,8 +228,8 @@ public sealed class ClusterOperator
             if (!state.Leader.IsSome) return null;
             return new QuorumStatus(state.Leader, state.Epoch.Value, [.. state.Voters.Select(Voter), .. state.Observers.Select(Observer)]);
 
-            QuorumMemberStatus Voter(QuorumReplica member) => new(member.Node, true, Lag(member));
-            QuorumMemberStatus Observer(QuorumReplica member) => new(member.Node, false, Lag(member));
+            QuorumMemberStatus Voter(QuorumReplica member) => new(member.Node, IsVoter: true, Lag(member));
+            QuorumMemberStatus Observer(QuorumReplica member) => new(member.Node, IsVoter: false, Lag(member));
             long Lag(QuorumReplica member) =>
                 member.LogEndOffset.Value < 0 ? -1 : Math.Max(0, state.HighWatermark.Value - member.LogEndOffset.Value);
         }
@@ -245,14 +254,14 @@ public sealed class ClusterOperator
         }
     }
 
-    private async Task<BalancerAnswer?> AskBalancerAsync(BalancerOrder order)
+    private async Task<BalancerAnswer?> AskBalancerAsync(BalancerOrder command)
     {
         try
         {
-            BalancerRequest request = new(order);
+            BalancerRequest request = new(command);
 
-            // A status does without the balancer's part, but an order waits for a controller like every other command.
-            object? answer = order == BalancerOrder.Describe
+            // A status does without the balancer's part, but Start and Stop wait for a controller like other commands.
+            object? answer = command == BalancerOrder.Describe
                 ? await _router.AskControllerAsync(request, AnswerTimeout).ConfigureAwait(false)
                 : await _router.AskUntilAnsweredAsync(_ => request, CommandTimeout).ConfigureAwait(false);
             return answer as BalancerAnswer;

@@ -10,14 +10,14 @@ namespace Chronik.Replication;
 /// <remarks>
 /// The leader asks all members, including learners, how far their logs are compacted, and tells them the smallest answer. An answer stays
 /// true until the member loses its log; then a leader that is compacted as far fills it again. So an answer only counts if no member was
-/// filled since the question.
+/// filled since the request.
 /// </remarks>
 internal sealed class SettledMembers(GroupContext group, StateMachine machine, Leadership leadership, SnapshotSending sending)
 {
     private readonly Dictionary<NodeId, KafkaOffset> _answers = [];
     private Membership? _asked; // Null while no answer is expected.
     private long _round;
-    private long _snapshots; // Snapshots begun before the question.
+    private long _snapshots; // Snapshots begun before the request.
 
     /// <summary>Asks the members if this one leads and is compacted further than the last result.</summary>
     public void Ask()
@@ -30,31 +30,31 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         _answers[group.Self] = machine.Log.Compaction.DurablyCleanedTo;
         _snapshots = sending.Begun;
         _round = Math.Max(_round, core.Term.Value << 32) + 1; // No number is used twice, not even by another leader.
-        Tell(SnapshotPart.HowSettled, _round);
-        Conclude();
+        Broadcast(SnapshotPart.CleanedOffsetRequest, _round);
+        TryAdvance();
     }
 
-    /// <summary>Handles a leader's question or a member's answer; false for any other message.</summary>
+    /// <summary>Handles a leader's request or a member's answer; false for any other message.</summary>
     public bool TryReceive(SnapshotMessage message)
     {
         switch (message.Part)
         {
-            case SnapshotPart.HowSettled:
+            case SnapshotPart.CleanedOffsetRequest:
                 machine.Log.Compaction.TombstonesMayGoTo = message.Offset;
                 if (message.Transfer == 0) return true;
-                Send(message.From, SnapshotPart.Settled, message.Transfer, machine.Log.Compaction.DurablyCleanedTo);
+                Send(message.From, SnapshotPart.CleanedOffsetReply, message.Transfer, machine.Log.Compaction.DurablyCleanedTo);
                 return true;
-            case SnapshotPart.Settled:
+            case SnapshotPart.CleanedOffsetReply:
                 if (_asked is null || message.Transfer != _round) return true;
                 _answers[message.From] = message.Offset;
-                Conclude();
+                TryAdvance();
                 return true;
             default:
                 return false;
         }
     }
 
-    private void Conclude()
+    private void TryAdvance()
     {
         Membership members = group.Core.Membership;
         if (!leadership.IsServing || !members.Equals(_asked) || sending.IsSending || sending.Begun != _snapshots)
@@ -74,10 +74,10 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
         _asked = null;
         if (settled <= machine.Log.Compaction.TombstonesMayGoTo) return;
         machine.Log.Compaction.TombstonesMayGoTo = settled;
-        Tell(SnapshotPart.HowSettled, round: 0); // Round 0 needs no answer.
+        Broadcast(SnapshotPart.CleanedOffsetRequest, round: 0); // Round 0 needs no answer.
     }
 
-    private void Tell(SnapshotPart part, long round)
+    private void Broadcast(SnapshotPart part, long round)
     {
         foreach (NodeId member in group.Others) Send(member, part, round, machine.Log.Compaction.TombstonesMayGoTo);
     }

@@ -20,66 +20,73 @@ namespace Chronik.Replication;
 /// </remarks>
 internal sealed class SnapshotSender : SnapshotEndpoint
 {
-    private const int SilencesAllowed = 40;
+    private const int MaxTimeouts = 40;
 
     // The member's replica may start a little later than its node.
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan UntilThereIsRoom = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan ReceiverTimeout = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan SendRetryDelay = TimeSpan.FromMilliseconds(5);
 
     // A limit may be raised or lifted while a chunk waits for it.
-    private static readonly TimeSpan UntilLimitsAreReadAgain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxThrottleDelay = TimeSpan.FromSeconds(1);
 
-    private readonly SnapshotOrder _order;
+    private readonly SnapshotOrder _request;
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private readonly SnapshotPacker _packer;
-    private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long UnderWay)> _underWay = new();
+    private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long InFlight)> _inFlight = new();
     private readonly InTransit _inTransit;
     private SnapshotProgress? _progress;
     private bool _waits; // True while the sender waits for time or room.
     private Chunk? _ready; // Read, but not sent: time or room is missing.
     private SnapshotEnd? _end;
     private KafkaOffset _next = KafkaOffset.Unknown; // Unknown until the member asks.
-    private long _bytesUnderWay;
+    private long _bytesInFlight;
     private uint _checksum;
     private bool _manifestIsDue;
     private KafkaOffset _tombstonesTo; // As named in the last manifest.
     private bool _isEndWanted;
     private bool _isEndSent;
-    private int _silences;
+    private int _timeouts;
 
-    public SnapshotSender(SnapshotOrder order, ReplicaServices node, ISnapshotEffects effects)
+    public SnapshotSender(SnapshotOrder request, ReplicaServices node, ISnapshotEffects effects)
     {
-        _order = order;
+        _request = request;
         _node = node;
         _effects = effects;
         _packer = new SnapshotPacker(node.Buffers);
         _inTransit = new InTransit(node.Time);
     }
 
-    private bool IsOld => _order.Level < FeatureLevel.Operable;
+    private bool UsesOldProtocol => _request.Level < FeatureLevel.Operable;
 
-    private bool HasWindow =>
-        _underWay.Count == 0
-        || (!IsOld && _bytesUnderWay + _node.SnapshotChunkBytes <= _node.Snapshots.ShareOf(_order.To) + _inTransit.Bytes);
+    private bool HasWindow
+    {
+        get
+        {
+            if (_inFlight.Count == 0) return true;
+            if (UsesOldProtocol) return false;
+            long window = _node.Snapshots.ShareOf(_request.To) + _inTransit.Bytes;
+            return _bytesInFlight + _node.SnapshotChunkBytes <= window;
+        }
+    }
 
     /// <summary>Where the batches of the snapshot end.</summary>
-    private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _order.Log.NextOffset;
+    private KafkaOffset LogEnd => _end?.Point.LogEnd ?? _request.Log.NextOffset;
 
-    public override void Start() => _progress = _node.Snapshots.Send(_order.Name, _order.To, _effects.HasTurn);
+    public override void Start() => _progress = _node.Snapshots.Send(_request.Name, _request.To, _effects.HasTurn);
 
     public override void Take(ISnapshotInput input) => Try(() =>
     {
         switch (input)
         {
             case SnapshotMessage { Part: SnapshotPart.Ask } ask:
-                _silences = 0;
+                _timeouts = 0;
                 Acknowledge(ask.Offset);
-                GoOnAt(ask.Offset);
+                ResumeAt(ask.Offset);
                 SendMore();
                 break;
             case SnapshotMessage { Part: SnapshotPart.Received } received:
-                _silences = 0;
+                _timeouts = 0;
                 Acknowledge(received.Offset);
                 SendMore();
                 break;
@@ -91,7 +98,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 End(isDone: true);
                 break;
             case SnapshotMessage { Part: SnapshotPart.Refused }:
-                _effects.Warn($"{_order.Name}: node {_order.To} refuses the snapshot; its log says why");
+                _effects.Warn($"{_request.Name}: node {_request.To} refuses the snapshot; its log says why");
                 End(isDone: false);
                 break;
         }
@@ -102,19 +109,19 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         switch (task)
         {
             case SnapshotTask.Begin:
-                _effects.Schedule(SnapshotTask.LookAgain, Patience);
+                _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
                 Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
             case SnapshotTask.GoOn:
                 _waits = false;
                 SendMore();
                 break;
-            case SnapshotTask.LookAgain when ++_silences > SilencesAllowed || !_node.Nodes.IsAlive(_order.To):
+            case SnapshotTask.CheckTimeout when ++_timeouts > MaxTimeouts || !_node.Nodes.IsAlive(_request.To):
                 End(isDone: false);
                 break;
-            case SnapshotTask.LookAgain:
-                _effects.Schedule(SnapshotTask.LookAgain, Patience);
-                if (_silences > 1) Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
+            case SnapshotTask.CheckTimeout:
+                _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
+                if (_timeouts > 1) Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
         }
     });
@@ -136,14 +143,14 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         {
             // Damaged data is never sent. Another replica may have it undamaged. The member that lacks it cannot lead, so this replica,
             // which has all other data, must not stop because of it.
-            _effects.Warn($"the snapshot for node {_order.To} cannot be sent: {damage.Message}");
+            _effects.Warn($"the snapshot for node {_request.To} cannot be sent: {damage.Message}");
             _effects.Tell(new SnapshotDamaged(damage.Message));
             End(isDone: false);
         }
         catch (Exception failure)
         {
             // The replica continues, and so does the group.
-            _effects.Warn($"the snapshot for node {_order.To} cannot be sent: {failure.Message}", failure);
+            _effects.Warn($"the snapshot for node {_request.To} cannot be sent: {failure.Message}", failure);
             End(isDone: false);
         }
     }
@@ -152,31 +159,31 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private void Acknowledge(KafkaOffset offset)
     {
         long bytes = 0;
-        while (_underWay.TryPeek(out (KafkaOffset End, int Bytes, long SentAt, long UnderWay) chunk) && chunk.End <= offset)
+        while (_inFlight.TryPeek(out (KafkaOffset End, int Bytes, long SentAt, long InFlight) chunk) && chunk.End <= offset)
         {
-            _underWay.Dequeue();
+            _inFlight.Dequeue();
             bytes += chunk.Bytes;
-            _inTransit.Acknowledged(chunk.SentAt, chunk.UnderWay);
+            _inTransit.Acknowledged(chunk.SentAt, chunk.InFlight);
         }
 
-        _bytesUnderWay -= bytes;
+        _bytesInFlight -= bytes;
         _progress!.Advance(bytes);
     }
 
     /// <summary>The member's log ends here. Everything sent after this offset is lost or out of date.</summary>
-    private void GoOnAt(KafkaOffset offset)
+    private void ResumeAt(KafkaOffset offset)
     {
         bool isFirst = _next == KafkaOffset.Unknown;
         _next = offset;
-        _underWay.Clear();
-        _bytesUnderWay = 0;
+        _inFlight.Clear();
+        _bytesInFlight = 0;
         _ready?.Message.Release();
         _ready = null;
         _checksum = 0;
         _isEndSent = false;
-        _manifestIsDue = !IsOld;
-        if (isFirst && IsOld) _progress!.Lacks(_order.Log.RangesFrom(offset).Sum(range => range.Bytes));
-        if (IsOld || offset >= LogEnd || _end is null) return;
+        _manifestIsDue = !UsesOldProtocol;
+        if (isFirst && UsesOldProtocol) _progress!.SetRemaining(_request.Log.RangesFrom(offset).Sum(range => range.Bytes));
+        if (UsesOldProtocol || offset >= LogEnd || _end is null) return;
         _end = null; // A later state is requested once all batches are sent.
         _isEndWanted = false;
     }
@@ -190,12 +197,12 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             _ready ??= Read();
             if (_ready is null)
             {
-                if (First < LogEnd) Wait(UntilThereIsRoom); // The log counts these batches already; they are readable in a moment.
+                if (First < LogEnd) Wait(SendRetryDelay); // The log counts these batches already; they are readable in a moment.
                 else SendEnd();
                 return;
             }
 
-            if (!IsOld && _order.Log.Cleaning.TombstonesTo > _tombstonesTo)
+            if (!UsesOldProtocol && _request.Log.Cleaning.TombstonesTo > _tombstonesTo)
             {
                 // A compaction pass that began before this transfer has dropped tombstones. Only the member knows whether it has the
                 // deleted records.
@@ -206,11 +213,11 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 continue;
             }
 
-            if (!_ready.IsPaid && !TryPay(_ready.Message)) return;
-            _ready.IsPaid = true;
+            if (!_ready.HasQuota && !TryAcquireQuota(_ready.Message)) return;
+            _ready.HasQuota = true;
             if (!TrySend(_ready.Message)) return;
-            _bytesUnderWay += _ready.Bytes;
-            _underWay.Enqueue((_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesUnderWay));
+            _bytesInFlight += _ready.Bytes;
+            _inFlight.Enqueue((_ready.End, _ready.Bytes, _node.Time.GetTimestamp(), _bytesInFlight));
             _next = _ready.End;
             _checksum = _ready.Message.Checksum;
             _ready.Message.Release(); // The transport has its own reference.
@@ -220,14 +227,14 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 
     private bool TrySendManifest()
     {
-        _tombstonesTo = _order.Log.Cleaning.TombstonesTo;
-        SnapshotManifest manifest = new(_node.Storage.Identity.ClusterId, _next, _order.Log.RangesFrom(_next))
+        _tombstonesTo = _request.Log.Cleaning.TombstonesTo;
+        SnapshotManifest manifest = new(_node.Storage.Identity.ClusterId, _next, _request.Log.RangesFrom(_next))
         {
             TombstonesTo = _tombstonesTo,
-            HasVote = _order.HasVote,
-            Stored = _order.Level < FeatureLevel.Compacting ? [] : _order.Remote.CoveringFrom(First),
+            HasVote = _request.HasVote,
+            Stored = _request.Level < FeatureLevel.Compacting ? [] : _request.Remote.CoveringFrom(First),
         };
-        _progress!.Lacks(manifest.Bytes);
+        _progress!.SetRemaining(manifest.Bytes);
         BufferSlice payload = _node.Buffers.Copy(manifest.Write());
         bool isSent = TrySend(Make(SnapshotPart.Manifest, _next) with { Payload = payload, Checksum = Crc32C.Compute(payload.Span) });
         payload.Release();
@@ -244,15 +251,15 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         while (First < LogEnd)
         {
             KafkaOffset first = First;
-            BufferSlice raw = _order.Log.ReadBatches(first, LogEnd, _node.SnapshotChunkBytes);
+            BufferSlice raw = _request.Log.ReadBatches(first, LogEnd, _node.SnapshotChunkBytes);
             if (raw.Length == 0 && first == First) return null;
             if (raw.Length == 0) continue; // Retention has just deleted these records.
             try
             {
                 KafkaOffset end = SnapshotChunk.EndOf(raw.Span, first);
                 uint checksum = Crc32C.Append(_checksum, raw.Span);
-                (BufferSlice payload, int rawBytes) = IsOld ? (raw, 0) : _packer.Pack(raw);
-                if (IsOld) raw.Retain();
+                (BufferSlice payload, int rawBytes) = UsesOldProtocol ? (raw, 0) : _packer.Pack(raw);
+                if (UsesOldProtocol) raw.Retain();
                 SnapshotMessage message = Make(SnapshotPart.Batches, first) with
                 {
                     Payload = payload,
@@ -263,7 +270,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             }
             catch (InvalidDataException)
             {
-                _order.Log.Distrust(first);
+                _request.Log.Distrust(first);
                 throw;
             }
             finally
@@ -281,7 +288,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         if (_isEndSent) return;
         if (_end is not { } end)
         {
-            if (!_isEndWanted) _effects.Tell(new SnapshotEndWanted(_order.To, _order.Number));
+            if (!_isEndWanted) _effects.Tell(new SnapshotEndWanted(_request.To, _request.Number));
             _isEndWanted = true;
             return;
         }
@@ -299,7 +306,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     }
 
     /// <summary>Applies the rate limits. False if the message must wait.</summary>
-    private bool TryPay(SnapshotMessage message)
+    private bool TryAcquireQuota(SnapshotMessage message)
     {
         TokenBucket? throttle = _effects.Throttle;
         TimeSpan wait = throttle?.Take(0) ?? TimeSpan.Zero;
@@ -310,7 +317,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
             return true;
         }
 
-        Wait(wait < UntilLimitsAreReadAgain ? wait : UntilLimitsAreReadAgain);
+        Wait(wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return false;
     }
 
@@ -318,7 +325,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool TrySend(SnapshotMessage message)
     {
         bool isSent = Send(message);
-        if (!isSent) Wait(UntilThereIsRoom);
+        if (!isSent) Wait(SendRetryDelay);
         return isSent;
     }
 
@@ -329,42 +336,42 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     }
 
     /// <summary>Where the log begins at this moment. The receiver may lack records before it, but no others.</summary>
-    private KafkaOffset LogStart => _order.Log.LogStartOffset < LogEnd ? _order.Log.LogStartOffset : LogEnd;
+    private KafkaOffset LogStart => _request.Log.LogStartOffset < LogEnd ? _request.Log.LogStartOffset : LogEnd;
 
     private SnapshotMessage Make(SnapshotPart part, KafkaOffset offset)
     {
-        SnapshotPoint point = _order.Point;
+        SnapshotPoint point = _request.Point;
         KafkaOffset logStart = LogStart;
-        if (IsOld && logStart > point.NextOffset) point = point with { NextOffset = logStart };
+        if (UsesOldProtocol && logStart > point.NextOffset) point = point with { NextOffset = logStart };
         if (point.LogEnd < logStart) point = point with { LogEnd = logStart };
         return new SnapshotMessage
         {
-            Group = _order.Group,
+            Group = _request.Group,
             Part = part,
-            Level = _order.Level,
-            Transfer = _order.Number,
+            Level = _request.Level,
+            Transfer = _request.Number,
             Offset = offset,
             Point = point with { LogStartOffset = logStart },
         };
     }
 
-    private bool Send(SnapshotMessage message) => _effects.Send(_order.To, message);
+    private bool Send(SnapshotMessage message) => _effects.Send(_request.To, message);
 
     private void End(bool isDone)
     {
         _progress!.IsDone = isDone;
-        _effects.Tell(new SnapshotSent(_order.To, _order.Number, isDone));
+        _effects.Tell(new SnapshotSent(_request.To, _request.Number, isDone));
         _effects.End();
     }
 
     private sealed record Chunk(SnapshotMessage Message, KafkaOffset End, int Bytes)
     {
-        public bool IsPaid { get; set; }
+        public bool HasQuota { get; set; }
     }
 }
 
 /// <summary>The member to fill, and the state to send.</summary>
-/// <param name="Point">Where the replica stands when the transfer begins.</param>
+/// <param name="Point">The replica's position when the transfer begins.</param>
 internal sealed record SnapshotOrder(
     TopicPartition Name, NodeId To, PartitionId Group, long Number, PartitionLog Log, SnapshotPoint Point, int Level)
 {

@@ -39,14 +39,15 @@ internal sealed class SnapshotTransfers : IDisposable
         _duration = _meter.CreateHistogram<double>(
             "chronik.snapshot.duration", "s", "Seconds that sending or receiving a snapshot took, without the wait for its turn.");
         _meter.CreateObservableGauge(
-            "chronik.snapshot.running", () => new Measurement<int>[] { new(Running(true), Sent), new(Running(false), Received) },
+            "chronik.snapshot.running",
+            () => new Measurement<int>[] { new(Running(isSending: true), Sent), new(Running(isSending: false), Received) },
             "{transfer}", "Snapshots that are being sent or received.");
         _meter.CreateObservableGauge(
             "chronik.snapshot.waiting", () => All.Count(transfer => transfer.IsWaiting), "{transfer}",
             "Snapshots that wait until this node has sent others.");
         _meter.CreateObservableGauge(
             "chronik.snapshot.remaining.bytes",
-            () => new Measurement<long>[] { new(Remaining(true), Sent), new(Remaining(false), Received) }, "By",
+            () => new Measurement<long>[] { new(Remaining(isSending: true), Sent), new(Remaining(isSending: false), Received) }, "By",
             "Bytes that running snapshots still have to transfer, as far as known.");
         _meter.CreateObservableGauge(
             "chronik.snapshot.remaining.seconds",
@@ -98,14 +99,14 @@ internal sealed class SnapshotTransfers : IDisposable
 
     /// <summary>Reserves disk space for an incoming transfer. Of two requests at the same time, the second sees the first.</summary>
     /// <param name="free">Free space on the disk; negative if unknown.</param>
-    /// <param name="promised">Bytes that the other transfers to this node will still bring.</param>
-    public bool TryPromise(SnapshotProgress progress, long bytes, long free, out long promised)
+    /// <param name="reserved">Bytes that the other transfers to this node will still bring.</param>
+    public bool TryReserve(SnapshotProgress progress, long bytes, long free, out long reserved)
     {
         lock (_lock)
         {
-            promised = _all.Where(other => other != progress && !other.IsSending).Sum(other => other.BytesLeft);
-            if (free >= 0 && bytes > free - promised) return false;
-            progress.Lacks(bytes);
+            reserved = _all.Where(other => other != progress && !other.IsSending).Sum(other => other.BytesLeft);
+            if (free >= 0 && bytes > free - reserved) return false;
+            progress.SetRemaining(bytes);
             return true;
         }
     }
@@ -206,7 +207,7 @@ internal sealed class SnapshotProgress : IDisposable
 
     public void Begin() => Volatile.Write(ref _beganAt, Math.Max(1, _transfers.Time.GetTimestamp()));
 
-    public void Lacks(long bytes) => Volatile.Write(ref _total, _done + bytes);
+    public void SetRemaining(long bytes) => Volatile.Write(ref _total, _done + bytes);
 
     public void Advance(long bytes)
     {

@@ -10,7 +10,7 @@ internal sealed class GroupBooks(GroupClients clients)
 {
     private const short TargetTasksType = 21; // Kafka's record with the tasks that a member is to have.
 
-    private static readonly IRequestMessage[] Questions =
+    private static readonly IRequestMessage[] DescribeRequests =
     [
         new ConsumerGroupDescribeRequest { GroupIds = [SimConsumer.Group] },
         new ShareGroupDescribeRequest { GroupIds = [ShareClient.GroupId] },
@@ -57,9 +57,10 @@ internal sealed class GroupBooks(GroupClients clients)
         if (host != _newest && clients.IsMixed) _groups.Remove(SimConsumer.Group); // A change of its kind may not be in the log.
         bool hasLooked = host == _newest && _hasTopics;
         _hasTopics = host.Topics is not null;
-        (_newest, _changes) = (host, host.Changes);
+        _newest = host;
+        _changes = host.Changes;
         if (host.Topics is null) return;
-        foreach ((string id, Described? group) in Questions.Select(question => Read(host.Get(question))))
+        foreach ((string id, Described? group) in DescribeRequests.Select(request => Read(host.Get(request))))
         {
             _groups.Remove(id, out Described? before);
             bool mayVanish = before is null or { Epoch: 0 } || (clients.IsMixed && id == SimConsumer.Group);
@@ -85,8 +86,9 @@ internal sealed class GroupBooks(GroupClients clients)
         {
             bool hasIt = other != member && other.Owned.ContainsKey(work);
             bool isSameProcess = member is SimStreamsThread thread && ((SimStreamsThread)other).Process == thread.Process;
-            if (isSameProcess ? hasIt || other.Owned.ContainsKey(work with { IsStandby = !work.IsStandby }) : hasIt && !work.IsStandby)
-                throw new SimulationFailure($"{work} has two owners: {member}; {other}");
+            bool hasOtherRole = other.Owned.ContainsKey(work with { IsStandby = !work.IsStandby });
+            bool conflicts = isSameProcess ? hasIt || hasOtherRole : hasIt && !work.IsStandby;
+            if (conflicts) throw new SimulationFailure($"{work} has two owners: {member}; {other}");
         }
     }
 
@@ -119,13 +121,13 @@ internal sealed class GroupBooks(GroupClients clients)
     public void Replay(GroupHost host)
     {
         if (host.Topics is null || host.Replica.Node.Disk.IsSuspect) return;
-        IResponseMessage[] live = [.. Questions.Select(host.Get)];
+        IResponseMessage[] live = [.. DescribeRequests.Select(host.Get)];
         if (host.IsWriting || host.HasFailedWrites) return; // A change of a group's kind may wait for the next write.
         Func<IRequestMessage, IResponseMessage> ask = host.Replay();
         for (int i = 0; i < live.Length; i++)
         {
             if (Read(live[i]) is not (string id, { } group)) continue;
-            Described? replayed = Read(ask(Questions[i])).Group;
+            Described? replayed = Read(ask(DescribeRequests[i])).Group;
             if (group.ToString() != replayed?.ToString()) throw new SimulationFailure($"group {id} is {group}, but {replayed} in the log");
         }
     }
@@ -242,7 +244,8 @@ internal sealed class GroupBooks(GroupClients clients)
         Look(host);
         OffsetCommitRequest.OffsetCommitRequestPartition partition = commit.Topics[0].Partitions[0];
         int epoch = commit.GenerationIdOrMemberEpoch;
-        (bool mustPass, bool mustFail) = (false, false);
+        bool mustPass = false;
+        bool mustFail = false;
         if (host == _newest && host.Topics?.FindTopic(GroupClients.Orders) is { } orders
             && _groups.GetValueOrDefault(commit.GroupId) is { } group && group.Members.GetValueOrDefault(commit.MemberId) is { } member)
         {
@@ -257,7 +260,8 @@ internal sealed class GroupBooks(GroupClients clients)
         return answer =>
         {
             KafkaError error = (KafkaError)((OffsetCommitResponse)answer).Topics[0].Partitions[0].ErrorCode;
-            if (error == KafkaError.None ? mustFail : mustPass && error is KafkaError.StaleMemberEpoch or KafkaError.IllegalGeneration)
+            bool isFenced = error is KafkaError.StaleMemberEpoch or KafkaError.IllegalGeneration;
+            if ((mustFail && error == KafkaError.None) || (mustPass && isFenced))
                 throw new SimulationFailure($"{commit.MemberId} commits partition {partition.PartitionIndex} at epoch {epoch}: {error}");
             if (error == KafkaError.None) _offsets[partition.PartitionIndex] = partition.CommittedOffset;
         };

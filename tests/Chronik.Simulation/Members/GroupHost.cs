@@ -10,7 +10,7 @@ namespace Chronik.Simulation.Members;
 internal sealed class GroupHost : CoordinatorHost
 {
     private const long TopicsEvery = 50_000;
-    private const long OrderPatience = 1_000_000;
+    private const long ShareRequestTimeout = 1_000_000;
 
     private static readonly RequestOrigin Origin = new("simulated", "/127.0.0.1");
 
@@ -109,7 +109,8 @@ internal sealed class GroupHost : CoordinatorHost
         Later(TopicsEvery, FollowTopics);
         NodeMetadata metadata = Replica.Node.Metadata;
         if (metadata.KnownTo < _clients.TopicsKnownTo || ReferenceEquals(metadata.Followed, Topics)) return;
-        (Topics, _clients.TopicsKnownTo) = (metadata.Followed, metadata.KnownTo);
+        Topics = metadata.Followed;
+        _clients.TopicsKnownTo = metadata.KnownTo;
         Changes++;
         Step(() => _core.SetTopics(Topics));
         _clients.Books.Look(this);
@@ -122,12 +123,13 @@ internal sealed class GroupHost : CoordinatorHost
         input();
         foreach (CoordinatorWrite write in effects.Writes)
         {
-            (Writes, Changes) = (write.Id, Changes + 1);
+            Writes = write.Id;
+            Changes++;
             GroupBooks.Writes(write.Records, Topics);
             Append(write.Id, Pack(write.Records));
         }
 
-        foreach (ShareOrder order in effects.Orders) Send(order);
+        foreach (ShareOrder request in effects.Orders) Send(request);
         if (effects.WakeAtMs is { } wake && wake < _wakeAtMs)
         {
             _wakeAtMs = wake;
@@ -144,16 +146,16 @@ internal sealed class GroupHost : CoordinatorHost
         Step(_core.Tick);
     }
 
-    /// <summary>Passes an order to the leaders of its partitions. Those that are too slow count as lost.</summary>
-    private void Send(ShareOrder order)
+    /// <summary>Passes a request to the leaders of its partitions. Those that are too slow count as lost.</summary>
+    private void Send(ShareOrder request)
     {
-        ShareAnswer[] answers = [.. order.Partitions.Select(_ => new ShareAnswer(KafkaError.LeaderNotAvailable))];
+        ShareAnswer[] answers = [.. request.Partitions.Select(_ => new ShareAnswer(KafkaError.LeaderNotAvailable))];
         int open = answers.Length;
-        Later(OrderPatience, Report);
-        foreach ((int i, SharePlace place) in order.Partitions.Index())
+        Later(ShareRequestTimeout, Report);
+        foreach ((int i, SharePlace place) in request.Partitions.Index())
         {
             if (Sim.Leader(Sim.IndexOf(place.Partition)) is not { } leader) continue;
-            CoordinatorOrder input = new(order.GroupId, order.Kind, Epoch, KafkaOffset.Zero, error =>
+            CoordinatorOrder input = new(request.GroupId, request.Kind, Epoch, KafkaOffset.Zero, error =>
             {
                 answers[i] = new ShareAnswer(error);
                 if (--open == 0) Later(_clients.Delay(), Report);
@@ -161,6 +163,6 @@ internal sealed class GroupHost : CoordinatorHost
             Sim.After(_clients.Delay(), () => leader.Node.Do(() => leader.Input(() => leader.Replica.Share(input))));
         }
 
-        void Report() => Step(() => _core.SharesOrdered(order.Id, [.. answers]));
+        void Report() => Step(() => _core.SharesOrdered(request.Id, [.. answers]));
     }
 }
