@@ -36,22 +36,8 @@ internal sealed class Elections(
     {
         reads.Tick();
         if (IsOnlyVoter && CanStand && !MayBeLed) Campaign(isTransfer: false);
-        else if (!timer.IsOver || (leaderNodeAnswers && stickiness.MayBeBusy && !timer.IsOverForBusyLeader))
-        {
-            bool asksAgain = timer.Waited % (2 * state.Options.HeartbeatTicks) == 0; // The last question may be lost.
-            if (asksAgain) quiescence.WakeLeader();
-        }
-        else if (stickiness.StandsBy.IsSome) GiveUpSleepingLeader();
-        else if (CanStand)
-        {
-            if (!stickiness.IsLoyal) AskForVotes();
-        }
-        else if (members.Latest.Contains(state.Self))
-        {
-            // A member that hears nothing, and cannot start an election, has no other way to wake a sleeping leader.
-            timer.Restart();
-            reads.LookForLeader(members.Latest.Voters);
-        }
+        else if (HasTimedOut(leaderNodeAnswers)) TimeOut();
+        else if (timer.Waited % (2 * state.Options.HeartbeatTicks) == 0) quiescence.WakeLeader(); // The last request may be lost.
     }
 
     /// <summary>The leader wants this member to take over: begins a term, even if a leader is alive (thesis, 3.10).</summary>
@@ -173,6 +159,30 @@ internal sealed class Elections(
         if (state.Leader != node) return; // Another leader is known by now.
         quiescence.Wake(speak: true);
         stickiness.DoubtLeader();
+    }
+
+    private bool HasTimedOut(bool leaderNodeAnswers)
+    {
+        bool mayBeBusy = leaderNodeAnswers && stickiness.MayBeBusy;
+        return mayBeBusy ? timer.IsOverForBusyLeader : timer.IsOver;
+    }
+
+    private void TimeOut()
+    {
+        if (stickiness.StandsBy.IsSome)
+        {
+            GiveUpSleepingLeader();
+        }
+        else if (CanStand)
+        {
+            if (!stickiness.IsLoyal) AskForVotes();
+        }
+        else if (members.Latest.Contains(state.Self))
+        {
+            // A member that hears nothing, and cannot start an election, has no other way to wake a sleeping leader.
+            timer.Restart();
+            reads.LookForLeader(members.Latest.Voters);
+        }
     }
 
     /// <summary>Once no member is loyal to the lost leader, the voters start elections in turn, the preferred one first.</summary>

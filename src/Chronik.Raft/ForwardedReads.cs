@@ -3,12 +3,12 @@ using Chronik.Model;
 
 namespace Chronik.Raft;
 
-/// <summary>A follower's reads. It asks the leader how far they must wait (thesis, 6.4), with one question at a time.</summary>
-internal sealed class ForwardedReads(RaftState state, ulong question)
+/// <summary>A follower's reads. It asks the leader how far they must wait (thesis, 6.4), with one request at a time.</summary>
+internal sealed class ForwardedReads(RaftState state, ulong firstRequestId)
 {
     private readonly List<ulong> _waiting = [];
-    private readonly List<ulong> _asked = []; // Covered by the question under way.
-    private ulong _question = question;
+    private readonly List<ulong> _asked = []; // Covered by the request under way.
+    private ulong _requestId = firstRequestId;
     private long _askedAt;
     private long _waitSince;
 
@@ -23,7 +23,7 @@ internal sealed class ForwardedReads(RaftState state, ulong question)
         Ask();
     }
 
-    /// <summary>Repeats the question to a new leader, with all waiting reads.</summary>
+    /// <summary>Repeats the request to a new leader, with all waiting reads.</summary>
     public void AskAgain()
     {
         _waiting.InsertRange(0, _asked);
@@ -43,7 +43,7 @@ internal sealed class ForwardedReads(RaftState state, ulong question)
 
     public void TakeReply(in RaftMessage reply)
     {
-        if (reply.From != state.Leader || reply.Round != _question || _asked.Count == 0) return;
+        if (reply.From != state.Leader || reply.Round != _requestId || _asked.Count == 0) return;
         foreach (ulong id in _asked)
         {
             if (reply.Has(MessageFlags.Rejected)) state.Effects.ReadsRefused.Add(id);
@@ -55,7 +55,7 @@ internal sealed class ForwardedReads(RaftState state, ulong question)
         Ask();
     }
 
-    /// <summary>Repeats a question that may be lost, and refuses reads that got no answer for two election timeouts.</summary>
+    /// <summary>Repeats a request that may be lost, and refuses reads that got no answer for two election timeouts.</summary>
     public void Tick()
     {
         if (!Any) return;
@@ -70,27 +70,27 @@ internal sealed class ForwardedReads(RaftState state, ulong question)
         {
             // Under its old number: the answer may only be slow, and every copy reached the leader after these reads had begun.
             _askedAt = state.Now;
-            SendQuestion(state.Leader);
+            SendRequest(state.Leader);
         }
     }
 
     /// <summary>Asks all voters, for a read that no client waits for. The leader answers, and is awake then.</summary>
     public void LookForLeader(ImmutableArray<NodeId> voters)
     {
-        _question++;
+        _requestId++;
         foreach (NodeId voter in voters)
         {
-            if (voter != state.Self) SendQuestion(voter);
+            if (voter != state.Self) SendRequest(voter);
         }
     }
 
-    public void SendQuestion(NodeId to) => state.Effects.Messages.Add(new RaftMessage
+    public void SendRequest(NodeId to) => state.Effects.Messages.Add(new RaftMessage
     {
         Kind = MessageKind.ReadIndex,
         From = state.Self,
         To = to,
         Term = state.Term,
-        Round = _question,
+        Round = _requestId,
     });
 
     private void Ask()
@@ -98,8 +98,8 @@ internal sealed class ForwardedReads(RaftState state, ulong question)
         if (_asked.Count > 0 || _waiting.Count == 0 || !state.Leader.IsSome) return;
         _asked.AddRange(_waiting);
         _waiting.Clear();
-        _question++;
+        _requestId++;
         _askedAt = state.Now;
-        SendQuestion(state.Leader);
+        SendRequest(state.Leader);
     }
 }

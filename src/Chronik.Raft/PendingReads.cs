@@ -7,7 +7,7 @@ namespace Chronik.Raft;
 /// <code>
 ///   reader --> follower --ReadIndex--> leader --Heartbeat(round)--> majority
 ///                 |                      |&lt;---HeartbeatReply(round)---|
-///   granted &lt;-----|&lt;--ReadIndexReply-----|   the commit index of when the question came
+///   granted &lt;-----|&lt;--ReadIndexReply-----|   the commit index of when the request came
 /// </code>
 /// </remarks>
 internal sealed class PendingReads(RaftState state)
@@ -69,7 +69,7 @@ internal sealed class PendingReads(RaftState state)
         _reads.Clear();
     }
 
-    public void Refuse(in RaftMessage question) => Reply(question.From, question.Round, LogIndex.Zero, granted: false);
+    public void Refuse(in RaftMessage request) => Reply(request.From, request.Round, LogIndex.Zero, granted: false);
 
     private void Grant(in PendingRead read)
     {
@@ -77,7 +77,7 @@ internal sealed class PendingReads(RaftState state)
         else Reply(read.From, read.Id, read.Index, granted: true);
     }
 
-    private void Reply(NodeId to, ulong question, LogIndex index, bool granted) => state.Effects.Messages.Add(new RaftMessage
+    private void Reply(NodeId to, ulong requestId, LogIndex index, bool granted) => state.Effects.Messages.Add(new RaftMessage
     {
         Kind = MessageKind.ReadIndexReply,
         Flags = granted ? MessageFlags.None : MessageFlags.Rejected,
@@ -85,7 +85,7 @@ internal sealed class PendingReads(RaftState state)
         To = to,
         Term = state.Term,
         Index = index,
-        Round = question,
+        Round = requestId,
     });
 
     private readonly record struct PendingRead(NodeId From, ulong Id, LogIndex Index, ulong Round)

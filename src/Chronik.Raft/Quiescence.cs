@@ -114,7 +114,7 @@ internal sealed class Quiescence(
     public void WakeLeader()
     {
         if (stickiness.StandsBy.IsSome && state.Role == RaftRole.Follower && !forwarded.IsAsking)
-            forwarded.SendQuestion(stickiness.StandsBy);
+            forwarded.SendRequest(stickiness.StandsBy);
     }
 
     private void SleepIfAllDo()

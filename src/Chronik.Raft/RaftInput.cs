@@ -49,7 +49,9 @@ public readonly struct RaftInput
 
     internal ulong Number { get; private init; }
 
-    internal bool Ok { get; private init; }
+    internal bool LeaderNodeAnswers { get; private init; }
+
+    internal bool IsInstalled { get; private init; }
 
     /// <summary>For a tick: true while many groups of this node are awake. A leader without work then sleeps as soon as it can.</summary>
     public bool IsCrowded { get; init; }
@@ -62,7 +64,7 @@ public readonly struct RaftInput
     /// True if the node of <see cref="RaftCore.Leader"/> was heard from within half an election timeout. Then the leader may be silent only
     /// because its node is busy.
     /// </param>
-    public static RaftInput Tick(bool leaderNodeAnswers = false) => new(InputKind.Tick) { Ok = leaderNodeAnswers };
+    public static RaftInput Tick(bool leaderNodeAnswers = false) => new(InputKind.Tick) { LeaderNodeAnswers = leaderNodeAnswers };
 
     /// <summary>Appends all of these with one disk write, or none (<see cref="RaftEffects.ProposalRefused"/>).</summary>
     /// <param name="entries">At least one, and no membership change. Only read during the step.</param>
@@ -99,7 +101,7 @@ public readonly struct RaftInput
     public static RaftInput ChangeMembership(Membership target) => new(InputKind.ChangeMembership) { Membership = target };
 
     /// <summary>The receiver has installed a snapshot from <see cref="RaftEffects.SnapshotsNeeded"/>, or the transfer has failed.</summary>
-    public static RaftInput SnapshotSent(NodeId peer, bool ok) => new(InputKind.SnapshotSent) { Node = peer, Ok = ok };
+    public static RaftInput SnapshotSent(NodeId peer, bool ok) => new(InputKind.SnapshotSent) { Node = peer, IsInstalled = ok };
 
     /// <summary>
     /// A snapshot is complete and about to become durable. Later entries that contradict it must go first: if the step has a write, the

@@ -68,7 +68,7 @@ public readonly record struct RaftMessage
 
     /// <summary>
     /// Append and Heartbeat: the leader's latest round of contact; 0 in a heartbeat that needs no answer. ReadIndex: the follower's number
-    /// for its question. Votes: the candidate's tick; 0 if either member has an older version. Replies repeat the number.
+    /// for its request. Votes: the candidate's tick; 0 if either member has an older version. Replies repeat the number.
     /// </summary>
     public ulong Round { get; init; }
 

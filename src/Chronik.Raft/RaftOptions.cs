@@ -36,7 +36,7 @@ public sealed record RaftOptions
 
     /// <summary>
     /// The seed of all random numbers, together with <see cref="Self"/>: members may share it, and the same pair gives the same waits. It
-    /// should differ between two starts of a member, so that late answers to earlier questions can be told apart.
+    /// should differ between two starts of a member, so that late answers to earlier requests can be told apart.
     /// </summary>
     public ulong Seed { get; init; }
 

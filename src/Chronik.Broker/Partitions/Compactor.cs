@@ -150,8 +150,8 @@ internal sealed class Compactor : IDisposable
         _stop.Token.ThrowIfCancellationRequested();
     }
 
-    private TAnswer Ask<TAnswer>(Partition partition, object question) =>
-        partition.Replica.Ask<TAnswer>(question, LocalAsk.Timeout, _stop.Token).GetAwaiter().GetResult();
+    private TAnswer Ask<TAnswer>(Partition partition, object request) =>
+        partition.Replica.Ask<TAnswer>(request, LocalAsk.Timeout, _stop.Token).GetAwaiter().GetResult();
 
     private void Pace(int bytes)
     {

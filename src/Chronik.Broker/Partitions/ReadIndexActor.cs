@@ -92,6 +92,6 @@ internal sealed class ReadIndexActor : UntypedActor, IWithTimers, IReadEffects
 
 /// <summary>From a replica to read-index: the answer to <see cref="AskReadIndex"/>.</summary>
 /// <param name="IsCurrent">
-/// True if the replica shows everything that was committed at the question; false if no leader could say how much that is.
+/// True if the replica shows everything that was committed at the request; false if no leader could say how much that is.
 /// </param>
 internal sealed record ReadIndexAnswer(ulong Round, bool IsCurrent) : IDeadLetterSuppression;

@@ -120,7 +120,7 @@ internal sealed record ReplicaRemoved(bool IsElsewhere);
 
 /// <summary>
 /// To a replica, from read-index: answer once you show everything that is committed now. Answered with <see cref="ReadIndexAnswer"/>,
-/// unless a later question replaces this one.
+/// unless a later request replaces this one.
 /// </summary>
 internal sealed record AskReadIndex(ulong Round) : IDeadLetterSuppression;
 

@@ -98,8 +98,9 @@ internal sealed class LeaderLease(INodes nodes, long length)
         if (Volatile.Read(ref _sleepers) is not { } sleepers) return 0;
         (ImmutableArray<NodeId> agreed, int voters, long since) = sleepers;
         Span<long> confirmed = stackalloc long[voters];
-        for (int i = 0; i < voters; i++)
-            confirmed[i] = i >= agreed.Length ? 0 : agreed[i] == nodes.Self ? long.MaxValue : nodes.ConfirmedAt(agreed[i], since);
+        confirmed.Clear(); // A voter that has not agreed confirms nothing.
+        for (int i = 0; i < agreed.Length; i++)
+            confirmed[i] = agreed[i] == nodes.Self ? long.MaxValue : nodes.ConfirmedAt(agreed[i], since);
         confirmed.Sort();
         long majority = confirmed[PlantedFault == ReplicaFault.TrustOneFollower ? Math.Max(0, voters - 2) : (voters - 1) / 2];
         return majority == 0 ? 0 : majority + length; // No overflow: this node alone is no majority.
