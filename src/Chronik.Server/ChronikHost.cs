@@ -12,21 +12,20 @@ using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Tls;
 using Chronik.Groups;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
-using Chronik.Server.Api;
-using Chronik.Server.Bearer;
 using Chronik.Server.Configuration;
 using Chronik.Server.Discovery;
 using Chronik.Server.Entrances;
 using Chronik.Server.Hosting;
 using Chronik.Server.Logging;
-using Chronik.Server.Page;
 using Chronik.Server.Resources;
 using Chronik.Storage;
+using Chronik.WebConsole;
 using Microsoft.AspNetCore.Connections;
 
 namespace Chronik.Server;
@@ -54,6 +53,8 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly WaitingClients _clients;
     private readonly HostPorts _ports;
     private readonly HostStop _stop;
+    private readonly NodeEntrances _entrances;
+    private readonly HttpLogins _httpLogins;
     private readonly BufferPool _buffers = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -62,10 +63,8 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly NodeMeters _meters = new();
     private readonly GatewayMetrics _gatewayMetrics;
     private volatile NodeMetrics? _metrics;
-    private volatile ClusterPage? _page;
-    private ConsoleApi? _api;
+    private volatile NodeConsole? _console;
     private readonly CancellationTokenSource _backgroundWork = new();
-    private Samples? _samples;
     private NodeStorage? _storage;
     private IObjectStore? _objectStore;
     private ChronikNode? _node;
@@ -81,13 +80,12 @@ public sealed class ChronikHost : IAsyncDisposable
         _log = logs.CreateLogger("chronik");
         _clients = new WaitingClients(options, files, _log);
         _stop = new HostStop(_log);
-        Names = new HttpNames(options, _log);
-        Entrances = new NodeEntrances(options);
-        HttpLogins = new HttpLogins(options.Gateway.Access, new HttpAdmission(Entrances));
-        HttpCommands = new HttpCommandLog(new AuditLog(logs.CreateLogger(AuditLog.Category), parts.Time));
-        _ports = new HostPorts(
-            _options, maxFrameBytes, logs, files, new HttpLimit(options, files, _log), _clients,
-            context => HttpEndpoints.RespondAsync(this, context));
+        _entrances = new NodeEntrances(options);
+        _httpLogins = new HttpLogins(options.Gateway.Access, _entrances.HttpPolicy);
+        _ports = new HostPorts(_options, maxFrameBytes, logs, files, _clients);
+        HttpGuard guard = new(HostHttp.NamesOf(options, _log), _httpLogins);
+        AuditLog audit = new(logs.CreateLogger(AuditLog.Category), parts.Time);
+        _ports.App.Run(HostHttp.RoutesOf(this, guard, audit, _ports.App.Services).RespondAsync);
         _gatewayMetrics = new GatewayMetrics(_meters);
     }
 
@@ -100,7 +98,7 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>Where Kafka clients connect. Port 0 in the options is replaced by the port that was chosen.</summary>
     public IReadOnlyList<IPEndPoint> KafkaEndpoints => _ports.Kafka;
 
-    /// <summary>The address of health, metrics and the cluster's page.</summary>
+    /// <summary>The address of health, metrics and the console.</summary>
     public Uri HttpAddress => new($"{(_options.Http.Tls is null ? "http" : "https")}://{_ports.Http}");
 
     /// <summary>The port for other nodes, with port 0 replaced by the port that was chosen; null for a node without a cluster.</summary>
@@ -144,13 +142,14 @@ public sealed class ChronikHost : IAsyncDisposable
         ChronikHost host = new(fitting, progress, parts, files, options.Gateway.Limits.MaxRequestBytes + (1 << 20));
         if (lowered is not null) host._log.Say(LogLevel.Warning, lowered);
         foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);
-        foreach (BearerKeys keys in options.BearerKeys) _ = keys.RefreshAsync(host._log, host._backgroundWork.Token);
+        foreach (BearerKeys keys in options.BearerKeys)
+            _ = keys.RefreshAsync((level, line) => host._log.Say(level, line), host._backgroundWork.Token);
         try
         {
             await host._ports.BindAsync().ConfigureAwait(false);
             host.Open();
-            foreach (string row in host.Entrances.Table) host._log.Say(LogLevel.Information, row);
-            foreach (string warning in host.Entrances.Warnings) host._log.Say(LogLevel.Warning, warning);
+            foreach (string row in host._entrances.Table) host._log.Say(LogLevel.Information, row);
+            foreach (string warning in host._entrances.Warnings) host._log.Say(LogLevel.Warning, warning);
             host.Serve();
             return host;
         }
@@ -223,36 +222,17 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>Tells the node that a test has set its clock ahead.</summary>
     internal void NoteTime() => _node?.NoteTime();
 
-    /// <summary>The node's ports, and whom they admit.</summary>
-    internal NodeEntrances Entrances { get; }
-
-    /// <summary>The names under which the HTTP port answers.</summary>
-    internal HttpNames Names { get; }
-
-    /// <summary>Asks HTTP clients for a login where rights are checked.</summary>
-    internal HttpLogins HttpLogins { get; }
-
-    /// <summary>Logs who sends commands to the HTTP port.</summary>
-    internal HttpCommandLog HttpCommands { get; }
-
     /// <summary>Null until the node is ready. The metrics are built right after that; the result is null for a node without them.</summary>
     internal Task<NodeMetrics?>? Metrics => _ready.Task.IsCompletedSuccessfully ? _metricsBuilt.Task : null;
 
     /// <summary>Null until the storage is open.</summary>
     internal ClusterOperator? Operator => _node?.Operator;
 
-    /// <summary>Null until the storage is open.</summary>
-    internal ClusterRestore? Restore => _node?.Restore;
-
     /// <summary>How many of this node's replicas know a leader, and how many replicas there are.</summary>
     internal (int Led, int All) Progress => _node?.Progress ?? default;
 
     /// <summary>Null while the node is starting.</summary>
-    internal ClusterPage? Page => _page;
-
-    /// <summary>Created on first use; null while the node is starting.</summary>
-    internal ConsoleApi? Api =>
-        _page is { } page ? LazyInitializer.EnsureInitialized(ref _api, () => new ConsoleApi(this, _node!, page, _options)) : null;
+    internal NodeConsole? Console => _console;
 
     /// <summary>A problem of a node that serves clients, such as a full disk; null if there is none.</summary>
     internal string? Remark
@@ -264,7 +244,7 @@ public sealed class ChronikHost : IAsyncDisposable
                     + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}";
             if (_node?.Progress is var (led, all) && led < all) return $"{all - led} of {all} partitions have no leader";
             return Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null)
-                ?? (Entrances.Nodes is { NeedsProof: false, Warning: not null }
+                ?? (_entrances.Nodes is { NeedsProof: false, Warning: not null }
                     ? $"anybody can join as a node: {NodeEntrances.NodesCure}"
                     : null);
         }
@@ -372,13 +352,31 @@ public sealed class ChronikHost : IAsyncDisposable
             _ = nodes.RunAsync(_backgroundWork.Token);
         }
 
-        _samples = new Samples(() => Reading.Of(_node, _gatewayMetrics, _storage!), TimeProvider.System);
-        ClusterSamples heard = new(TimeProvider.System);
-        _page = new ClusterPage(_node, heard);
-        _node.Answers = new NodeReporter(this, _node, _storage!, _gatewayMetrics, _samples, heard).AnswerAsync;
+        _console = StartConsole(_node);
         _ = AdmitClientsAsync(system, _node);
         _ = StopWhenRefusedAsync(_node);
         _ = StopWhenLeftAsync(_node);
+    }
+
+    private NodeConsole StartConsole(ChronikNode node) => new(new ConsoleHost
+    {
+        Node = node,
+        Storage = _storage!,
+        GatewayMetrics = _gatewayMetrics,
+        Access = _options.Gateway.Access,
+        SearchLimits = _options.Searches,
+        HasTls = _options.Http.Tls is not null,
+        Listeners = [.. _entrances.All.Select(one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning))],
+        Certificates = Certificates,
+        Problem = () => WhyNotReady ?? Remark,
+        Connect = ConnectConsole,
+        Ended = Ended,
+    });
+
+    private (Stream Requests, Stream Answers) ConnectConsole(Client caller)
+    {
+        InProcessConnection opened = InProcessConnection.Open(connection => ServeAsync(connection, caller), Ended, NodeDialer.ClientId);
+        return (opened.Requests, opened.Answers);
     }
 
     private async Task AdmitClientsAsync(ActorSystem system, ChronikNode node)
@@ -396,7 +394,7 @@ public sealed class ChronikHost : IAsyncDisposable
                 Answered = _parts.Answered,
                 ForwardingTls = InterBrokerTls,
             };
-            HttpLogins.Begin(services);
+            _httpLogins.Begin(services);
             IActorRef connections = await node.ActorOfAsync(ConnectionsActor.Props(services), "connections").ConfigureAwait(false);
             _clients.Admit(new KafkaConnectionHandler(services, connections, () => _files.ForClients, _files.Limit));
             _ready.TrySetResult();
@@ -443,8 +441,7 @@ public sealed class ChronikHost : IAsyncDisposable
         if (_node is { Refused.IsCompleted: false } node && _options.Cluster is not null)
             await _stop.AttemptAsync(() => _stop.TransferLeadershipsAsync(node)).ConfigureAwait(false);
         _clients.Dismiss();
-        _page?.Dispose();
-        _samples?.Dispose();
+        _console?.Dispose();
         await _stop.AttemptAsync(() => _stop.StopServingAsync(_ports.App, _node is null ? null : Actors)).ConfigureAwait(false);
         _ready.TrySetException(new ChronikStartException("the node was stopped before it could serve"));
         _ports.Certificates.Dispose();

@@ -6,6 +6,7 @@ using Akka.Dispatch;
 using Chronik.Broker;
 using Chronik.Broker.Operations;
 using Chronik.Gateway;
+using Chronik.Http;
 using Chronik.Model;
 using Chronik.Server.Configuration;
 using Chronik.Storage;
@@ -85,7 +86,7 @@ internal sealed class NodeMetrics : IDisposable
         if (Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT") is { Length: > 0 }) builder.AddOtlpExporter();
         _provider = builder.Build();
         ApplicationBuilder branch = new(services);
-        branch.UseOpenTelemetryPrometheusScrapingEndpoint(_provider, null, HttpEndpoints.Metrics, null, null);
+        branch.UseOpenTelemetryPrometheusScrapingEndpoint(_provider, null, MetricsRoutes.Path, null, null);
         _scrape = branch.Build();
     }
 

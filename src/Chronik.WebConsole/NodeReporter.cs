@@ -3,40 +3,36 @@ using System.Text.Json;
 using Chronik.Broker;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
-using Chronik.Gateway;
 using Chronik.Model;
-using Chronik.Storage;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>Answers questions of the cluster's page about this node. The page may be open on any node.</summary>
-internal sealed class NodeReporter(
-    ChronikHost host, ChronikNode node, NodeStorage storage, GatewayMetrics gateway, Samples samples, ClusterSamples heard)
+internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples heard)
 {
-    /// <summary>The most partitions or groups of one answer.</summary>
-    public const int Most = 500;
-
     private const int TransfersMax = 100;
 
     private static readonly Lazy<DateTime> StartTime = new(() => Process.GetCurrentProcess().StartTime);
+
+    private readonly ChronikNode _node = host.Node;
 
     /// <summary>Answers a question. Ignores parts of it that only newer versions know.</summary>
     public async Task<JsonElement> AnswerAsync(JsonElement question)
     {
         NodeQuestion asked = question.Deserialize(PageJson.Default.NodeQuestion) ?? throw new JsonException("there is no question");
-        int most = Math.Clamp(asked.Most, 0, Most);
+        int most = Math.Clamp(asked.Most, 0, NodeAnswer.RowsMax);
         NodeAnswer answer = asked.About switch
         {
             NodeQuestion.Self => new NodeAnswer { Self = Self(asked.Newest ?? Samples.Count) },
             NodeQuestion.Heard => new NodeAnswer { Heard = heard.Tell() },
             NodeQuestion.Partitions => new NodeAnswer { Partitions = Partitions(asked, most) },
-            NodeQuestion.Groups => new NodeAnswer { Groups = await host.Page!.OwnGroups.AnswerAsync(asked).ConfigureAwait(false) },
+            NodeQuestion.Groups => new NodeAnswer { Groups = await console.Page.OwnGroups.AnswerAsync(asked).ConfigureAwait(false) },
             NodeQuestion.Logs => new NodeAnswer
             {
-                Logs = await Task.Run(() => ClusterLogs.OfNode(node, asked.Topics, asked.After ?? "")).ConfigureAwait(false),
+                Logs = await Task.Run(() => ClusterLogs.OfNode(_node, asked.Topics, asked.After ?? "")).ConfigureAwait(false),
             },
             NodeQuestion.Relay when asked.Piece is { } piece =>
-                new NodeAnswer { Relayed = await host.Api!.Relays.ServeAsync(piece).ConfigureAwait(false) },
+                new NodeAnswer { Relayed = await console.Api.Relays.ServeAsync(piece).ConfigureAwait(false) },
             _ => new NodeAnswer(),
         };
         return JsonSerializer.SerializeToElement(answer, PageJson.Default.NodeAnswer);
@@ -44,29 +40,29 @@ internal sealed class NodeReporter(
 
     private NodeReport Self(int newest)
     {
-        StorageStatus status = node.Storage;
-        CompactionReport compaction = node.Compaction;
+        StorageStatus status = _node.Storage;
+        CompactionReport compaction = _node.Compaction;
         return new NodeReport
         {
             Version = typeof(NodeReporter).Assembly.GetName().Version?.ToString(3) ?? "",
             UptimeSeconds = (long)(DateTime.Now - StartTime.Value).TotalSeconds,
             Clock = DateTimeOffset.UtcNow.ToUnixTimeSeconds(),
-            Problem = host.WhyNotReady ?? host.Remark ?? node.DiskProblem,
+            Problem = host.Problem() ?? _node.DiskProblem,
             Directory = status.DataDirectory,
             DiskTotal = status.TotalBytes,
             DiskFree = status.FreeBytes,
-            WalBytes = storage.Wal.SizeBytes,
+            WalBytes = host.Storage.Wal.SizeBytes,
             Compaction = new CompactionNote(
                 compaction.DirtyBytes, compaction.Running?.ToString(), compaction.Last?.ToString(),
                 compaction.LastEnd?.ToUnixTimeSeconds()),
             CertificateDays = host.Certificates.Select(certificate => (int?)Math.Floor(certificate.DaysLeft)).Min(),
-            Connections = gateway.Connections,
-            Replicas = node.Replicas.All,
-            Leading = node.Replicas.Led,
+            Connections = host.GatewayMetrics.Connections,
+            Replicas = _node.Replicas.All,
+            Leading = _node.Replicas.Led,
             Samples = samples.Series.Newest(Math.Max(0, newest)),
             Transfers =
             [
-                .. node.SnapshotTransfers.Take(TransfersMax).Select(one => new TransferReport(
+                .. _node.SnapshotTransfers.Take(TransfersMax).Select(one => new TransferReport(
                     one.Partition.ToString(), one.Peer.Value, one.IsSending, one.IsWaiting, one.BytesDone, one.BytesTotal,
                     one.Remaining?.TotalSeconds)),
             ],
@@ -76,8 +72,8 @@ internal sealed class NodeReporter(
     private IReadOnlyList<LedReport> Partitions(NodeQuestion asked, int most)
     {
         IEnumerable<LedPartition> found = asked.Keys is { } keys
-            ? keys.Take(most).Select(key => node.DescribeLed(new PartitionId(new TopicId(key.Topic), key.Partition))).OfType<LedPartition>()
-            : node.FindLed(most, asked.Order == "size" ? PartitionOrder.Size : PartitionOrder.Lag, asked.Filter);
+            ? keys.Take(most).Select(key => _node.DescribeLed(new PartitionId(new TopicId(key.Topic), key.Partition))).OfType<LedPartition>()
+            : _node.FindLed(most, asked.Order == "size" ? PartitionOrder.Size : PartitionOrder.Lag, asked.Filter);
         return
         [
             .. found.Select(led => new LedReport(

@@ -4,11 +4,14 @@ using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Telemetry;
 using Chronik.Groups;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Server.Configuration;
+using Chronik.Server.Hosting;
 using Chronik.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Server.Tests;
 
@@ -249,8 +252,9 @@ public sealed class OptionsTests : IDisposable
     [Fact]
     public void A_browser_may_use_addresses_the_nodes_own_names_and_the_configured_ones()
     {
-        HttpNames names = new(Parse(
-            "--set", "chronik.http-hosts=[\"kafka1.example\"]", "--advertise", "broker.example:9092", "--kafka", "localhost:0"));
+        ChronikOptions options = Parse(
+            "--set", "chronik.http-hosts=[\"kafka1.example\"]", "--advertise", "broker.example:9092", "--kafka", "localhost:0");
+        HostNames names = HostHttp.NamesOf(options, NullLogger.Instance);
         Assert.All(
             ["127.0.0.1", "[::1]", "10.1.2.3", "localhost", "LOCALHOST", "Kafka1.example", "kafka1.example.", "broker.example",
                 Environment.MachineName],

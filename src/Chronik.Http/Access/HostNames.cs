@@ -1,19 +1,17 @@
 using System.Net;
 using System.Net.Sockets;
-using Chronik.Server.Configuration;
-using Chronik.Server.Logging;
 
-namespace Chronik.Server;
+namespace Chronik.Http;
 
 /// <summary>
 /// The host names under which the HTTP port answers. A web page can make its own host name point at this node (DNS rebinding). The browser
 /// then treats the page and this node as one site, and only the host name in the request shows the difference.
 /// </summary>
-/// <param name="options">They name the node's addresses.</param>
-/// <param name="log">Gets a line for the first request that is refused; null: none does.</param>
-internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
+/// <param name="configured">The names in the node's configuration.</param>
+/// <param name="warn">Gets a line for the first request that is refused.</param>
+internal sealed class HostNames(IEnumerable<string> configured, Action<string> warn)
 {
-    private readonly HashSet<string> _names = NamesOf(options);
+    private readonly HashSet<string> _names = new(configured, StringComparer.OrdinalIgnoreCase) { "localhost", Environment.MachineName };
     private readonly Lazy<Task<string?>> _fullName = new(FindFullNameAsync);
     private bool _hasLogged;
 
@@ -37,7 +35,7 @@ internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
         if (!Interlocked.Exchange(ref _hasLogged, true))
         {
             string client = $"{request.HttpContext.Connection.RemoteIpAddress}";
-            log?.Say(LogLevel.Warning, $"refusing an HTTP request of {client}: {refusal}; logged once");
+            warn($"refusing an HTTP request of {client}: {refusal}; logged once");
         }
 
         return refusal;
@@ -48,7 +46,7 @@ internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
     /// Browsers name the site that such a request comes from, and the host name by which they found this node. They send forms of other
     /// sites without asking this node first, but only with one of three content types. No endpoint accepts those.
     /// </remarks>
-    public string? WhyForeign(HttpRequest request)
+    public string? CrossSiteReason(HttpRequest request)
     {
         bool isBrowser = request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
         if (isBrowser && !Has(request.Host.Host))
@@ -71,16 +69,6 @@ internal sealed class HttpNames(ChronikOptions options, ILogger? log = null)
         return request.ContentType is { } type && !type.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
             ? $"the content type is {type}; send none, or application/json"
             : null;
-    }
-
-    private static HashSet<string> NamesOf(ChronikOptions options)
-    {
-        HashSet<string> names = new(options.HttpHosts, StringComparer.OrdinalIgnoreCase) { "localhost", Environment.MachineName };
-        IEnumerable<Listener> own = options.Kafka.Append(options.Http).Concat(options.Cluster is { } cluster ? [cluster.Listener] : []);
-        foreach (Listener listener in own) names.Add(listener.Text[..listener.Text.LastIndexOf(':')]);
-        names.UnionWith(options.Kafka.Select(listener => options.Gateway.AdvertisedBy(listener.Info).Host).OfType<string>());
-        names.Remove(string.Empty);
-        return names;
     }
 
     /// <summary>The machine's name with its domain, which takes a look-up; null when there is none.</summary>

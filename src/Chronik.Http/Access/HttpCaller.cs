@@ -2,26 +2,13 @@ using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Security;
 
-namespace Chronik.Server.Hosting;
-
-/// <summary>The callers that a path of the HTTP port answers.</summary>
-internal enum HttpAudience
-{
-    /// <summary>With chronik.kafka.acls = on, users with rights on the cluster. Otherwise every caller.</summary>
-    Operators,
-
-    /// <summary>Callers that a Kafka port would serve. Each request then needs the rights that it needs there.</summary>
-    Clients,
-
-    /// <summary>Operators and clients.</summary>
-    Both,
-}
+namespace Chronik.Http;
 
 /// <summary>The user behind an HTTP request. It is a feature of the request.</summary>
 /// <param name="Client">The user and the address.</param>
 /// <param name="Access">Knows the rights; null where they are not asked.</param>
-/// <param name="WhyNoClient">Why no Kafka port would serve this caller; null if one would.</param>
-internal sealed record HttpCaller(Client Client, AccessControl? Access, string? WhyNoClient)
+/// <param name="ClientDenialReason">Why no Kafka port would serve this caller; null if one would.</param>
+internal sealed record HttpCaller(Client Client, AccessControl? Access, string? ClientDenialReason)
 {
     private static readonly HttpCaller Unasked = new(new Client(Principal.Anonymous, "unknown"), null, "the caller has not logged in");
 

@@ -1,12 +1,11 @@
-using Chronik.Server.Configuration;
-using Chronik.Server.Logging;
-using Chronik.Server.Resources;
 using Microsoft.AspNetCore.Connections;
 
-namespace Chronik.Server.Hosting;
+namespace Chronik.Http;
 
-/// <summary>Limits the connections to the HTTP port, so that clients and partitions can still open files.</summary>
-internal sealed class HttpLimit(ChronikOptions options, OpenFiles files, ILogger log)
+/// <summary>Limits the connections to an HTTP port, so that clients and partitions can still open files.</summary>
+/// <param name="setting">The port's key and its value, for the warning.</param>
+/// <param name="openFileLimit">How many files the process may open, for the warning.</param>
+internal sealed class HttpConnectionLimit(int maxConnections, string setting, int openFileLimit, Action<string> warn)
 {
     private int _open;
     private bool _isFull; // True from the warning until there is room again.
@@ -15,7 +14,7 @@ internal sealed class HttpLimit(ChronikOptions options, OpenFiles files, ILogger
     {
         try
         {
-            if (Interlocked.Increment(ref _open) <= files.HttpConnections)
+            if (Interlocked.Increment(ref _open) <= maxConnections)
             {
                 Volatile.Write(ref _isFull, false);
                 await next(connection).ConfigureAwait(false);
@@ -24,10 +23,9 @@ internal sealed class HttpLimit(ChronikOptions options, OpenFiles files, ILogger
 
             connection.Abort();
             if (Interlocked.Exchange(ref _isFull, true)) return;
-            log.Say(
-                LogLevel.Warning,
-                $"closing {connection.RemoteEndPoint}: {files.HttpConnections} connections are open to chronik.http = "
-                + $"{options.Http.Text}, all that ulimit -n = {files.Limit} allows; logged once until there are fewer");
+            warn(
+                $"closing {connection.RemoteEndPoint}: {maxConnections} connections are open to {setting}, "
+                + $"all that ulimit -n = {openFileLimit} allows; logged once until there are fewer");
         }
         finally
         {

@@ -8,16 +8,15 @@ using Chronik.Gateway.Access;
 using Chronik.Gateway.Tls;
 using Chronik.Metadata;
 using Chronik.Security;
-using Chronik.Server.Entrances;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Chronik.Server.Hosting;
+namespace Chronik.Http;
 
 /// <summary>
 /// Finds out who sends an HTTP request, and asks for a login where one is needed. Where rights are checked, an operator needs Describe on
-/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAdmission"/>).
+/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAccessPolicy"/>).
 /// </summary>
-internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
+internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 {
     private const string LogIn = "log in with a user and a password";
     private const string Overheard = "a password could be read on its way: set chronik.http = https://HOST:PORT";
@@ -46,24 +45,23 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
     public static string HostOf(HttpContext context) =>
         context.Connection.RemoteIpAddress is { } address ? Client.HostOf(address.GetAddressBytes()) : "unknown";
 
-    /// <summary>Why a request is not answered, with the status; null when it is. Sets the request's <see cref="HttpCaller"/>.</summary>
-    public async ValueTask<(int Status, string Reason)?> RefusalAsync(HttpContext context, HttpAudience audience)
+    /// <summary>Why a request is not served; null if it is. Sets the request's <see cref="HttpCaller"/>.</summary>
+    public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, HttpAudience audience)
     {
         bool hasRights = _mode == AccessMode.On;
 
         // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
         bool isForAnybody = !hasRights && audience == HttpAudience.Operators;
         if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
-        if (_services is not { } services)
-            return hasRights || audience == HttpAudience.Clients ? (StatusCodes.Status503ServiceUnavailable, "the node is starting") : null;
+        if (_services is not { } services) return hasRights || audience == HttpAudience.KafkaClients ? HttpRefusal.Starting : null;
         HttpArrival arrival = ArrivalOf(context);
-        Client client = new(admission.CertifiedUser(arrival) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
-        bool isPrivate = admission.IsPrivate(arrival);
+        Client client = new(policy.CertifiedUser(arrival) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
+        bool isPrivate = policy.IsPrivate(arrival);
         if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, Overheard);
-        if (!isPrivate && hasRights) return (StatusCodes.Status403Forbidden, Overheard);
+        if (!isPrivate && hasRights) return HttpRefusal.Forbidden(Overheard);
 
         // Without users, a password in the request is that of a proxy.
-        bool hasUsers = admission.TakesPasswords || hasRights || (isForAnybody && _mode == AccessMode.Log);
+        bool hasUsers = policy.TakesPasswords || hasRights || (isForAnybody && _mode == AccessMode.Log);
         if (isPrivate && hasUsers && BasicToken(context.Request) is { } token)
         {
             Principal? user = await LogInAsync(services, client, token).ConfigureAwait(false);
@@ -72,12 +70,12 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
             arrival = arrival with { HasPassword = user is not null };
         }
 
-        HttpCaller caller = new(client, services.Access, admission.WhyClosed(arrival));
+        HttpCaller caller = new(client, services.Access, policy.DenialReason(arrival));
         context.Features.Set(caller);
-        if (audience != HttpAudience.Operators && caller.WhyNoClient is null) return null;
-        if (audience != HttpAudience.Clients) return RefuseOperator(context, services, caller, arrival);
-        bool mayLogIn = isPrivate && admission.TakesPasswords && !arrival.HasPassword;
-        return mayLogIn ? AskForLogin(context) : (StatusCodes.Status403Forbidden, caller.WhyNoClient!);
+        if (audience != HttpAudience.Operators && caller.ClientDenialReason is null) return null;
+        if (audience != HttpAudience.KafkaClients) return RefuseOperator(context, services, caller, arrival);
+        bool mayLogIn = isPrivate && policy.TakesPasswords && !arrival.HasPassword;
+        return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
     }
 
     private static HttpArrival ArrivalOf(HttpContext context) => new(
@@ -93,13 +91,13 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
 
     private static AclOperation OperationOf(HttpRequest request) => Reads(request) ? AclOperation.Describe : AclOperation.Alter;
 
-    private static (int Status, string Reason) AskForLogin(HttpContext context)
+    private static HttpRefusal AskForLogin(HttpContext context)
     {
         context.Response.Headers.WWWAuthenticate = "Basic realm=\"chronik\", charset=\"UTF-8\"";
-        return (StatusCodes.Status401Unauthorized, LogIn);
+        return new HttpRefusal(StatusCodes.Status401Unauthorized, LogIn);
     }
 
-    private (int Status, string Reason)? RefuseOperator(
+    private HttpRefusal? RefuseOperator(
         HttpContext context, GatewayServices services, HttpCaller caller, HttpArrival arrival)
     {
         if (_mode == AccessMode.Off) return null;
@@ -111,8 +109,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
 
         // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
         bool isStranger = isAnonymous
-            ? caller.WhyNoClient is not null
-            : !admission.HasKafkaIdentity(arrival) && !IsNamed(services, client, operation);
+            ? caller.ClientDenialReason is not null
+            : !policy.HasKafkaIdentity(arrival) && !IsNamed(services, client, operation);
         if (isStranger && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
         bool isAllowed = isStranger
             ? _mode == AccessMode.Log
@@ -120,7 +118,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAdmission admission)
         if (isAllowed) return null;
         if (isAnonymous) return AskForLogin(context);
         string refusal = $"{client.Principal} needs the right {operation} on the cluster";
-        return (StatusCodes.Status403Forbidden, isStranger ? $"{refusal}: {Unnamed}" : refusal);
+        return HttpRefusal.Forbidden(isStranger ? $"{refusal}: {Unnamed}" : refusal);
     }
 
     /// <summary>True for a super user, and for a user about whose operation a rule with its name decides.</summary>

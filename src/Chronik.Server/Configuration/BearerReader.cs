@@ -1,5 +1,5 @@
+using Chronik.Gateway.Access;
 using Chronik.Security;
-using Chronik.Server.Bearer;
 
 namespace Chronik.Server.Configuration;
 

@@ -2,13 +2,13 @@ using System.Net;
 using Akka.Configuration;
 using Chronik.Broker.Tls;
 using Chronik.Gateway;
+using Chronik.Gateway.Access;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
-using Chronik.Server.Api;
-using Chronik.Server.Bearer;
 using Chronik.Storage;
+using Chronik.WebConsole;
 
 namespace Chronik.Server.Configuration;
 

@@ -3,7 +3,6 @@ using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
-using Chronik.Server.Bearer;
 using Chronik.Server.Hosting;
 
 namespace Chronik.Server.Configuration;

@@ -5,7 +5,6 @@ using Chronik.Gateway.Handlers;
 using Chronik.Metadata;
 using Chronik.Protocol.Clients;
 using Chronik.Security;
-using Chronik.Server.Bearer;
 
 namespace Chronik.Server.Configuration;
 

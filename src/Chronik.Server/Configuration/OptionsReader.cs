@@ -12,10 +12,10 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
-using Chronik.Server.Api;
 using Chronik.Server.Configuration.Hocon;
 using Chronik.Server.Hosting;
 using Chronik.Storage;
+using Chronik.WebConsole;
 
 namespace Chronik.Server.Configuration;
 

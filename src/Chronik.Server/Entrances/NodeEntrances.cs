@@ -1,6 +1,7 @@
 using Chronik.Broker.Tls;
 using Chronik.Broker.Transport;
 using Chronik.Gateway.Access;
+using Chronik.Http;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Entrances;
@@ -50,6 +51,12 @@ internal sealed class NodeEntrances
         All.All(one => one is { IsLocal: true, NeedsProof: false, IsEncrypted: false }) ? [] : All.Select(one => one.ToString());
 
     public IEnumerable<string> Warnings => All.Select(one => one.Warning).OfType<string>();
+
+    /// <summary>Decides from the same table whether a Kafka listener would serve a caller of the HTTP port.</summary>
+    public HttpAccessPolicy HttpPolicy => new(SecurityOf(Http), [.. Kafka.Select(SecurityOf)]);
+
+    private static ListenerSecurity SecurityOf(Entrance entrance) =>
+        new(entrance.Port.Endpoint.Address, entrance.Port.Info, entrance.Port.Tls, entrance.NeedsProof);
 
     private static Entrance Judge(Entrance entrance, Func<Entrance, string?> weaknessOf) =>
         !entrance.IsLocal && weaknessOf(entrance) is { } weakness

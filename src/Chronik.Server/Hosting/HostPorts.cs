@@ -6,6 +6,7 @@ using Chronik.Broker;
 using Chronik.Broker.Transport;
 using Chronik.Gateway;
 using Chronik.Gateway.Tls;
+using Chronik.Http;
 using Chronik.Server.Configuration;
 using Chronik.Server.Logging;
 using Chronik.Server.Resources;
@@ -26,19 +27,19 @@ internal sealed class HostPorts
     /// <param name="maxFrameBytes">
     /// The largest message between nodes. Does not depend on this node's memory: nodes with more memory may send larger messages.
     /// </param>
-    /// <param name="respond">Answers requests on the HTTP port.</param>
     /// <exception cref="ChronikStartException">An address is not available.</exception>
-    public HostPorts(
-        ChronikOptions options, int maxFrameBytes, LineLoggerProvider logs, OpenFiles files, HttpLimit limit, WaitingClients clients,
-        RequestDelegate respond)
+    public HostPorts(ChronikOptions options, int maxFrameBytes, LineLoggerProvider logs, OpenFiles files, WaitingClients clients)
     {
         foreach (Listener listener in options.Kafka.Append(options.Http)) Try(listener);
         ILogger log = logs.CreateLogger("chronik");
         Certificates = new NodeCertificates(options, log);
         if (options.Cluster is { } cluster) Try(cluster.Listener);
+        HttpConnectionLimit limit = new(
+            files.HttpConnections, $"chronik.http = {options.Http.Text}", files.Limit, line => log.Say(LogLevel.Warning, line));
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.SetMinimumLevel(options.LogLevel).AddProvider(logs);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.AddRoutingCore();
         builder.Services.AddAkka("chronik", akka => WithTls(akka, options.Cluster)
             .AddHocon(options.Akka, HoconAddMode.Prepend)
             .AddHocon(options.Cluster?.ToHocon(maxFrameBytes) ?? Config.Empty, HoconAddMode.Append)
@@ -76,7 +77,6 @@ internal sealed class HostPorts
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), () => files.ForPorts));
         App = builder.Build();
-        App.Run(respond);
     }
 
     public WebApplication App { get; }

@@ -3,7 +3,6 @@ using Chronik.Broker.Tls;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Security;
-using Chronik.Server.Bearer;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Hosting;

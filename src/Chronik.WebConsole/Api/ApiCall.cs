@@ -4,24 +4,22 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Clients;
 using Chronik.Gateway.Access;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
-using Chronik.Server.Hosting;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>One request to the API: its parameters, its caller, and a Kafka client with that caller's rights.</summary>
-/// <param name="path">The values of the placeholders in the route's path.</param>
-internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDictionary<string, string> path) : IDisposable
+internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 {
     /// <summary>How long a read waits for a broker. An election ends well within this time.</summary>
     public static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(5);
 
-    private const int PackedFromBytes = 1024;
+    public static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(30);
+    private const int PackedFromBytes = 1024;
 
     private KafkaCluster? _cluster;
 
@@ -39,12 +37,13 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDict
     /// <summary>Connects on first use. Its work ends when the caller goes away.</summary>
     public KafkaCluster Cluster => _cluster ??= api.Connect(Caller.Client, Patience, context.RequestAborted);
 
-    public TimeSpan Patience { get; init; } = ChangePatience;
+    public required TimeSpan Patience { get; init; }
 
     public ListQuery List => new(Text("filter") ?? "", Text("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
 
-    /// <summary>A placeholder of the path.</summary>
-    public string this[string name] => path[name];
+    /// <summary>A placeholder of the path. The web server has decoded everything in it but slashes.</summary>
+    public string this[string name] =>
+        ((string)context.Request.RouteValues[name]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>A parameter; null if it is missing or empty.</summary>
     public string? Text(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
@@ -52,7 +51,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDict
     public int? Number(string name) => Text(name) is { } text ? Parse<int>(name, text) : null;
 
     public T NumberInPath<T>(string name)
-        where T : struct, System.Numerics.IBinaryInteger<T> => Parse<T>(name, path[name]);
+        where T : struct, System.Numerics.IBinaryInteger<T> => Parse<T>(name, this[name]);
 
     /// <summary>A parameter without a value is refused: it must not turn a dry run into a change.</summary>
     public bool Flag(string name) => context.Request.Query.ContainsKey(name) && Choice(name, null, "true", "false") == "true";
@@ -69,7 +68,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDict
     /// <exception cref="ClientException">The topic does not exist. Only callers with the right learn that.</exception>
     public TopicImage Topic(AclOperation needed)
     {
-        string name = path["topic"];
+        string name = this["topic"];
         Require(needed, AclResource.Topic(name));
         return Metadata.Topics.GetValueOrDefault(name) ?? throw Refusal.Of(name, KafkaError.UnknownTopicOrPartition);
     }
@@ -107,9 +106,9 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context, IReadOnlyDict
 
     public static Task WriteAsync(HttpContext context, byte[] json)
     {
-        if (json.Length >= PackedFromBytes && PageFiles.TakesGzip(context.Request))
+        if (json.Length >= PackedFromBytes && Gzip.IsAccepted(context.Request))
         {
-            json = PageFiles.Gzip(json, CompressionLevel.Fastest);
+            json = Gzip.Compress(json, CompressionLevel.Fastest);
             context.Response.Headers.ContentEncoding = "gzip";
         }
 

@@ -2,9 +2,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Chronik.Broker.Partitions;
 using Chronik.Clients;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>The answer to a change, or to its dry run.</summary>
 /// <param name="Summary">What the change does.</param>
@@ -109,10 +108,6 @@ internal sealed record QuotaPage(int Total, int Offset, IReadOnlyList<QuotaRow> 
 
 /// <summary>The limits of a user, a client id or an address. An empty name stands for all without a quota of their own.</summary>
 internal sealed record QuotaRow(string? User, string? ClientId, string? Address, IReadOnlyDictionary<string, double> Limits);
-
-/// <summary>A port of the node that answers, and whom it admits.</summary>
-/// <param name="Warning">Why it is weaker than the Kafka listeners, and which key to set; null if it is not.</param>
-internal sealed record EntranceRow(string Name, string Address, bool HasTls, string Admits, string? Warning);
 
 /// <summary>The JSON of the API. A body with an unknown field is refused.</summary>
 [JsonSourceGenerationOptions(

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Server.Hosting;
+using Chronik.Http;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>A parameter after the question mark.</summary>
 /// <param name="Type">The type in JSON Schema.</param>
@@ -9,15 +9,11 @@ internal sealed record ApiParameter(string Name, string Type, string Meaning);
 
 /// <summary>A route of the API. The same entry serves requests, and describes itself in the OpenAPI document.</summary>
 /// <param name="Path">Below /api/v1, with placeholders such as {topic}.</param>
-internal sealed record ApiRoute(string Method, string Path, string Summary, Func<ApiCall, Task> ServeAsync)
+internal sealed record ApiRoute(HttpAudience Audience, string Method, string Path, string Summary, Func<ApiCall, Task> ServeAsync)
 {
     public const string Json = "application/json";
 
     private static readonly ApiParameter DryRun = new("dry-run", "boolean", "true: check the change and describe it, but change nothing");
-
-    private readonly string[] _parts = Path.Split('/');
-
-    public HttpAudience Audience { get; init; } = HttpAudience.Clients;
 
     public IReadOnlyList<ApiParameter> Parameters { get; init; } = [];
 
@@ -31,39 +27,31 @@ internal sealed record ApiRoute(string Method, string Path, string Summary, Func
 
     public bool IsChange => Parameters.Contains(DryRun);
 
-    public IEnumerable<string> Placeholders => _parts.Where(part => part[0] == '{').Select(part => part[1..^1]);
+    public IEnumerable<string> Placeholders => Path.Split('/').Where(part => part[0] == '{').Select(part => part[1..^1]);
 
     public static ApiRoute Get<T>(
-        string path, string summary, JsonTypeInfo<T> type, Func<ApiCall, Task<T>> read, params ApiParameter[] parameters) =>
-        new("GET", path, summary, async call => await ApiCall.WriteAsync(call.Context, await read(call), type))
+        HttpAudience audience, string path, string summary, JsonTypeInfo<T> type, Func<ApiCall, Task<T>> read,
+        params ApiParameter[] parameters) =>
+        new(audience, "GET", path, summary, async call => await ApiCall.WriteAsync(call.Context, await read(call), type))
         {
             Answer = type,
             Parameters = parameters,
         };
 
     public static ApiRoute Change(
-        string method, string path, string summary, Func<ApiCall, Task<Change>> change, params ApiParameter[] more) =>
-        Get(path, summary, ApiJson.Default.Change, async call =>
+        HttpAudience audience, string method, string path, string summary, Func<ApiCall, Task<Change>> change, params ApiParameter[] more)
+    {
+        return Get(audience, path, summary, ApiJson.Default.Change, ServeAsync, [DryRun, .. more]) with { Method = method };
+
+        async Task<Change> ServeAsync(ApiCall call)
         {
             bool isDry = call.IsDry; // A wrong value is refused before anything changes.
             return await change(call) with { IsDone = !isDry };
-        }, [DryRun, .. more]) with
-        {
-            Method = method,
-        };
+        }
+    }
 
     public static ApiRoute Change<T>(
-        string method, string path, string summary, JsonTypeInfo<T> body, Func<ApiCall, T, Task<Change>> change,
+        HttpAudience audience, string method, string path, string summary, JsonTypeInfo<T> body, Func<ApiCall, T, Task<Change>> change,
         params ApiParameter[] more) =>
-        Change(method, path, summary, async call => await change(call, await call.ReadAsync(body)), more) with { Body = body };
-
-    /// <summary>The values of the placeholders; null if the path is not this route's.</summary>
-    public Dictionary<string, string>? Match(string[] parts)
-    {
-        if (parts.Length != _parts.Length || parts.Where((part, i) => _parts[i][0] != '{' && _parts[i] != part).Any()) return null;
-
-        // The web server decodes everything in a path but slashes.
-        return parts.Index().Where(part => _parts[part.Index][0] == '{').ToDictionary(
-            part => _parts[part.Index][1..^1], part => part.Item.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase));
-    }
+        Change(audience, method, path, summary, async call => await change(call, await call.ReadAsync(body)), more) with { Body = body };
 }

@@ -1,13 +1,14 @@
 using Chronik.Clients;
-using Chronik.Server.Hosting;
-using Chronik.Server.Page;
-using static Chronik.Server.Api.ApiRoute;
+using static Chronik.Http.HttpAudience;
+using static Chronik.WebConsole.ApiRoute;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
-/// <summary>All routes below /api/v1. A route is for the callers that a Kafka port would serve, unless it names another audience.</summary>
-internal static class ApiRoutes
+/// <summary>All routes below /api/v1. Each begins with its audience.</summary>
+internal static class ApiV1
 {
+    public const string Prefix = "/api/v1/";
+
     private const string Lines = "application/x-ndjson";
 
     private static readonly ApiParameter Internal = new("internal", "boolean", "true: also the topics that brokers use themselves");
@@ -38,51 +39,57 @@ internal static class ApiRoutes
         .. Formats,
     ];
 
-    public static IReadOnlyList<ApiRoute> All { get; } = [.. OfCluster(), .. OfTopics(), .. OfRecords(), .. OfGroups()];
+    public static IReadOnlyList<ApiRoute> Routes { get; } = [.. OfCluster(), .. OfTopics(), .. OfRecords(), .. OfGroups()];
 
     private static ApiParameter Order(string orders) => new("order", "string", orders);
 
     private static ApiRoute[] OfCluster() =>
     [
-        new("GET", "openapi.json", "This document", call => ApiCall.WriteAsync(call.Context, OpenApi.Document))
-        {
-            Audience = HttpAudience.Both,
-        },
-        Get("session", "The caller, and its rights on the cluster", ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync)
-            with { Audience = HttpAudience.Both },
-        Get("cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",
-            PageJson.Default.ClusterReport, call => call.Api.Page.ClusterAsync()) with { Audience = HttpAudience.Operators },
-        Get("nodes", "The nodes", ApiJson.Default.IReadOnlyListNodeRow, async call => (await call.Api.Page.ClusterAsync()).Nodes)
-            with { Audience = HttpAudience.Operators },
-        Change("POST", "nodes/{node}/drain", "Move all replicas of a node to other nodes", call => ClusterApi.DrainAsync(call, true)),
-        Change("DELETE", "nodes/{node}/drain", "Use a drained node again", call => ClusterApi.DrainAsync(call, false)),
-        Get("partitions", "The partitions of all topics", PageJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
-            [.. Paging, Order("name (the default), lag or size"), Problems, Internal]) with { Audience = HttpAudience.Operators },
-        Get("rights", "The access control list, and the users", ApiJson.Default.RightsPage, RightsApi.RightsAsync, Paging),
-        Get("quotas", "The quotas of users, clients and addresses", ApiJson.Default.QuotaPage, RightsApi.QuotasAsync, Paging),
-        Get("entrances", "The ports of this node, and whom they admit", ApiJson.Default.IReadOnlyListEntranceRow, RightsApi.EntrancesAsync),
+        new(OperatorsAndClients, "GET", "openapi.json", "This document", call => ApiCall.WriteAsync(call.Context, OpenApi.Document)),
+        Get(OperatorsAndClients, "session", "The caller, and its rights on the cluster",
+            ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync),
+        Get(Operators, "cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",
+            PageJson.Default.ClusterReport, call => call.Api.Page.ClusterAsync()),
+        Get(Operators, "nodes", "The nodes",
+            ApiJson.Default.IReadOnlyListNodeRow, async call => (await call.Api.Page.ClusterAsync()).Nodes),
+        Change(KafkaClients, "POST", "nodes/{node}/drain", "Move all replicas of a node to other nodes",
+            call => ClusterApi.DrainAsync(call, drains: true)),
+        Change(KafkaClients, "DELETE", "nodes/{node}/drain", "Use a drained node again", call => ClusterApi.DrainAsync(call, drains: false)),
+        Get(Operators, "partitions", "The partitions of all topics", PageJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
+            [.. Paging, Order("name (the default), lag or size"), Problems, Internal]),
+        Get(KafkaClients, "rights", "The access control list, and the users", ApiJson.Default.RightsPage, RightsApi.RightsAsync, Paging),
+        Get(KafkaClients, "quotas", "The quotas of users, clients and addresses", ApiJson.Default.QuotaPage, RightsApi.QuotasAsync, Paging),
+        Get(KafkaClients, "entrances", "The ports of this node, and whom they admit",
+            ApiJson.Default.IReadOnlyListEntranceRow, RightsApi.EntrancesAsync),
     ];
 
     private static ApiRoute[] OfTopics() =>
     [
-        Get("topics", "The topics", ApiJson.Default.TopicPage, TopicsApi.ListAsync,
+        Get(KafkaClients, "topics", "The topics", ApiJson.Default.TopicPage, TopicsApi.ListAsync,
             [.. Paging, Order("name (the default), partitions, records or size"), Internal]),
-        Change("POST", "topics", "Create a topic", ApiJson.Default.TopicCreation, TopicChangesApi.CreateAsync),
-        Get("topics/{topic}", "A topic, and the caller's rights on it", ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),
-        Change("DELETE", "topics/{topic}", "Delete a topic with its records", TopicChangesApi.DeleteAsync),
-        Get("topics/{topic}/partitions", "The partitions of a topic", PageJson.Default.PartitionPage, TopicsApi.PartitionsAsync,
+        Change(KafkaClients, "POST", "topics", "Create a topic", ApiJson.Default.TopicCreation, TopicChangesApi.CreateAsync),
+        Get(KafkaClients, "topics/{topic}", "A topic, and the caller's rights on it", ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),
+        Change(KafkaClients, "DELETE", "topics/{topic}", "Delete a topic with its records", TopicChangesApi.DeleteAsync),
+        Get(KafkaClients, "topics/{topic}/partitions", "The partitions of a topic", PageJson.Default.PartitionPage, TopicsApi.PartitionsAsync,
             [.. Paging, Problems]),
-        Change("POST", "topics/{topic}/partitions", "Add partitions", ApiJson.Default.TopicGrowth, TopicChangesApi.GrowAsync),
-        Get("topics/{topic}/settings", "The settings of a topic", ApiJson.Default.IReadOnlyListSettingRow, TopicsApi.SettingsAsync),
-        Change("PATCH", "topics/{topic}/settings", "Change settings. Null gives a setting its default",
+        Change(KafkaClients, "POST", "topics/{topic}/partitions", "Add partitions", ApiJson.Default.TopicGrowth, TopicChangesApi.GrowAsync),
+        Get(KafkaClients, "topics/{topic}/settings", "The settings of a topic",
+            ApiJson.Default.IReadOnlyListSettingRow, TopicsApi.SettingsAsync),
+        Change(KafkaClients, "PATCH", "topics/{topic}/settings", "Change settings. Null gives a setting its default",
             ApiJson.Default.DictionaryStringString, TopicChangesApi.AlterAsync),
     ];
 
     private static ApiRoute[] OfRecords() =>
     [
-        new("GET", "topics/{topic}/records", "Search records. Each line has a record or the progress; the last one says why it ended",
-            call => RecordsApi.SearchAsync(call, null)) { Parameters = Search, Answer = ApiJson.Default.SearchLine, ContentType = Lines },
-        new("POST", "topics/{topic}/search", "The same search, with the range in the body: bookmarks of many partitions are long",
+        new(KafkaClients, "GET", "topics/{topic}/records",
+            "Search records. Each line has a record or the progress; the last one says why it ended",
+            call => RecordsApi.SearchAsync(call, range: null))
+        {
+            Parameters = Search,
+            Answer = ApiJson.Default.SearchLine,
+            ContentType = Lines,
+        },
+        new(KafkaClients, "POST", "topics/{topic}/search", "The same search, with the range in the body: bookmarks of many partitions are long",
             async call => await RecordsApi.SearchAsync(call, await call.ReadAsync(ApiJson.Default.SearchRange)))
         {
             Parameters = Search,
@@ -90,12 +97,12 @@ internal static class ApiRoutes
             Answer = ApiJson.Default.SearchLine,
             ContentType = Lines,
         },
-        Change("POST", "topics/{topic}/records", "Write a record. The body is an object as `chronik produce --json` reads it",
+        Change(KafkaClients, "POST", "topics/{topic}/records", "Write a record. The body is an object as `chronik produce --json` reads it",
             ApiJson.Default.JsonElement, RecordsApi.WriteAsync, new ApiParameter("partition", "integer", "By default the key decides")),
-        Change("DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
-        Get("topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
+        Change(KafkaClients, "DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
+        Get(KafkaClients, "topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
             ApiJson.Default.ShownRecord, RecordsApi.OneAsync, Formats),
-        new("GET", "topics/{topic}/records/{partition}/{offset}/{part}",
+        new(KafkaClients, "GET", "topics/{topic}/records/{partition}/{offset}/{part}",
             "Download a record's key or value, or the whole record as `chronik consume --json` prints it", RecordsApi.DownloadAsync)
         {
             ContentType = "application/octet-stream",
@@ -104,13 +111,12 @@ internal static class ApiRoutes
 
     private static ApiRoute[] OfGroups() =>
     [
-        Get("groups", "The groups with their lag", PageJson.Default.GroupPage, GroupsApi.ListAsync,
+        Get(OperatorsAndClients, "groups", "The groups with their lag", PageJson.Default.GroupPage, GroupsApi.ListAsync,
             [.. Paging, Order("name (the default) or lag"),
-                new("topic", "string", "Only groups that read this topic, with their lag there")])
-            with { Audience = HttpAudience.Both },
-        Get("groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
+                new("topic", "string", "Only groups that read this topic, with their lag there")]),
+        Get(KafkaClients, "groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
             ApiJson.Default.GroupAnswer, GroupsApi.DescribeAsync, [.. Paging, Order("name (the default) or lag"), GroupId]),
-        Change("POST", "groups/{group}/reset", "Change the offsets of a group without members", ApiJson.Default.OffsetReset,
+        Change(KafkaClients, "POST", "groups/{group}/reset", "Change the offsets of a group without members", ApiJson.Default.OffsetReset,
             GroupsApi.ResetAsync, GroupId),
     ];
 }

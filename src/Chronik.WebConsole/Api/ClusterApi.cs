@@ -3,7 +3,7 @@ using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>The caller's session, and changes of nodes.</summary>
 internal static class ClusterApi
@@ -15,7 +15,7 @@ internal static class ClusterApi
         return Task.FromResult(new SessionAnswer(
             call.Caller.Client.Principal.Text, call.Api.Node.Id.Value, call.KafkaAddress(),
             call.OperationsOn(AclResource.Cluster), mayCreate,
-            call.Caller.WhyNoClient));
+            call.Caller.ClientDenialReason));
     }
 
     /// <param name="drains">False to use the node again.</param>

@@ -5,7 +5,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using Chronik.Clients;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Writes the commands that do the same as the API. They name this node, so that a copy never changes another cluster.</summary>
 internal static class Commands
@@ -25,7 +25,7 @@ internal static class Commands
     /// <summary>A command of <c>chronik cluster</c>, which uses the HTTP port.</summary>
     public static string ClusterCommand(this ApiCall call, params IEnumerable<string> arguments)
     {
-        string http = $"{(call.Api.Options.Http.Tls is null ? "" : "https://")}{call.Context.Request.Host}";
+        string http = $"{(call.Api.Host.HasTls ? "https://" : "")}{call.Context.Request.Host}";
         return Line(http == DefaultHttp ? ["cluster", .. arguments] : ["cluster", .. arguments, "--http", http]);
     }
 

@@ -1,30 +1,27 @@
 using Chronik.Broker;
 using Chronik.Clients;
 using Chronik.Security;
-using Chronik.Server.Configuration;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>The parts that all requests of the API share. A node creates them for its first request.</summary>
 internal sealed class ConsoleApi
 {
-    private readonly ChronikHost _host;
-
-    public ConsoleApi(ChronikHost host, ChronikNode node, ClusterPage page, ChronikOptions options)
+    public ConsoleApi(ConsoleHost host, ClusterPage page)
     {
-        (_host, Node, Page, Options) = (host, node, page, options);
-        Searches = new SearchSlots(options.Searches);
+        Host = host;
+        Page = page;
+        Searches = new SearchSlots(host.SearchLimits);
         Relays = new Relays(host);
         Lags = new LagWatches(this, host.Ended);
-        AllLogs = new(() => ClusterLogs.CollectAsync(node, null), TimeSpan.FromSeconds(1));
+        AllLogs = new(() => ClusterLogs.CollectAsync(host.Node, topics: null), TimeSpan.FromSeconds(1));
     }
 
-    public ChronikNode Node { get; }
+    public ConsoleHost Host { get; }
+
+    public ChronikNode Node => Host.Node;
 
     public ClusterPage Page { get; }
-
-    public ChronikOptions Options { get; }
 
     public SearchSlots Searches { get; }
 
@@ -37,5 +34,5 @@ internal sealed class ConsoleApi
 
     /// <summary>A Kafka client with the rights of a user.</summary>
     public KafkaCluster Connect(Client caller, TimeSpan patience, CancellationToken stop) =>
-        new(new NodeDialer(_host, Node, caller), patience, stop);
+        new(new NodeDialer(Host, caller), patience, stop);
 }

@@ -4,7 +4,7 @@ using System.Text.Json.Schema;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Clients;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Describes the API in OpenAPI 3.1. The document comes from the routes and their types, so it is never outdated.</summary>
 internal static class OpenApi
@@ -17,7 +17,7 @@ internal static class OpenApi
     {
         JsonObject schemas = [];
         JsonObject paths = [];
-        foreach (ApiRoute route in ApiRoutes.All)
+        foreach (ApiRoute route in ApiV1.Routes)
             (paths[$"/{route.Path}"] ??= new JsonObject())[route.Method.ToLowerInvariant()] = Operation(route, schemas);
         JsonObject document = new()
         {

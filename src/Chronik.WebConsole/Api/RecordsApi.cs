@@ -8,7 +8,7 @@ using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Searches, shows, downloads and writes records.</summary>
 internal static class RecordsApi
@@ -29,7 +29,7 @@ internal static class RecordsApi
             Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax),
             new RecordFilter(FilterParser.Parse(call.Text("filter") ?? ""), FormatOf(call, "key"), FormatOf(call, "value")),
             ViewerOf(call, isOpened: false));
-        SearchLimits limits = call.Api.Options.Searches;
+        SearchLimits limits = call.Api.Host.SearchLimits;
         HttpResponse response = call.Context.Response;
         using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
 

@@ -1,9 +1,7 @@
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
-using Chronik.Server.Entrances;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Lists rules, users, quotas and entrances. The caller needs the rights that Kafka's requests for them need.</summary>
 internal static class RightsApi
@@ -12,7 +10,7 @@ internal static class RightsApi
     {
         call.Require(AclOperation.Describe, AclResource.Cluster);
         ListQuery query = call.List;
-        AccessSettings access = call.Api.Options.Gateway.Access;
+        AccessSettings access = call.Api.Host.Access;
         SecurityImage security = call.Metadata.Security;
         AclRule[] rules =
         [
@@ -48,8 +46,6 @@ internal static class RightsApi
     public static Task<IReadOnlyList<EntranceRow>> EntrancesAsync(ApiCall call)
     {
         call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
-        IEnumerable<EntranceRow> rows = new NodeEntrances(call.Api.Options).All.Select(
-            one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning));
-        return Task.FromResult<IReadOnlyList<EntranceRow>>([.. rows]);
+        return Task.FromResult(call.Api.Host.Listeners);
     }
 }

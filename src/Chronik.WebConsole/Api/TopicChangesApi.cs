@@ -3,9 +3,8 @@ using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Changes topics with the requests of a Kafka client, and says what each change does.</summary>
 internal static class TopicChangesApi

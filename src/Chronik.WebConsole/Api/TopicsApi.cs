@@ -2,9 +2,8 @@ using Chronik.Broker.Partitions;
 using Chronik.Clients;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Lists and describes topics from this node's metadata. Leaders are asked only about the rows that are shown.</summary>
 internal static class TopicsApi

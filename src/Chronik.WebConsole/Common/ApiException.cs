@@ -2,7 +2,7 @@ using Chronik.Broker.Controller;
 using Chronik.Clients;
 using Chronik.Model;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>The API refuses a request. The message says why, and what to do.</summary>
 /// <param name="status">The HTTP status.</param>

@@ -1,4 +1,4 @@
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>Asks for one page of a long list.</summary>
 /// <param name="Filter">A part of the name; empty for all.</param>

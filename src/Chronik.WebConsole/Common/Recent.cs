@@ -1,4 +1,4 @@
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>A value that takes work to collect. All callers share it for a short time. Thread-safe.</summary>
 /// <param name="age">How long the value is used. A value that took long lives up to 5 s, so that collecting leaves time for work.</param>

@@ -1,4 +1,4 @@
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Limits what searches for records cost the broker.</summary>
 /// <param name="AtOnce">How many searches a node runs at once.</param>

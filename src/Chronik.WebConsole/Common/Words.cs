@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Writes numbers and words for people.</summary>
 internal static class Words

@@ -1,23 +1,21 @@
 using System.Globalization;
-using Chronik.Broker;
 using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Security;
-using Chronik.Server.Hosting;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Connects the API to the brokers as its caller. So each broker checks rights, counts quotas and writes its audit log as it does on a
 /// Kafka port. This node is reached without a socket, other nodes through the connections between nodes.
 /// </summary>
-internal sealed class NodeDialer(ChronikHost host, ChronikNode node, Client caller) : IDialer
+internal sealed class NodeDialer(ConsoleHost host, Client caller) : IDialer
 {
     public const string ClientId = "chronik-console";
 
     private const string Prefix = "node ";
 
-    public IEnumerable<string> First => [$"{Prefix}{node.Id}"];
+    public IEnumerable<string> First => [$"{Prefix}{host.Node.Id}"];
 
     public string AdviceForFirst => "The node may be stopping.";
 
@@ -28,13 +26,13 @@ internal sealed class NodeDialer(ChronikHost host, ChronikNode node, Client call
     public Task<ClientConnection> OpenAsync(string address, TimeSpan patience, CancellationToken stop)
     {
         NodeId id = new(int.Parse(address.AsSpan(Prefix.Length), CultureInfo.InvariantCulture));
-        if (id == node.Id)
+        if (id == host.Node.Id)
         {
-            (Stream requests, Stream answers) = InProcessConnection.Open(one => host.ServeAsync(one, caller), host.Ended, ClientId);
+            (Stream requests, Stream answers) = host.Connect(caller);
             return Task.FromResult(new ClientConnection(address, ClientId, requests, answers, patience, stop));
         }
 
-        RelayStream relay = new(node, id, caller, patience);
+        RelayStream relay = new(host.Node, id, caller, patience);
         return Task.FromResult(new ClientConnection(address, ClientId, relay, relay, patience, stop));
     }
 }

@@ -1,9 +1,8 @@
 using Chronik.Broker;
 using Chronik.Model;
 using Chronik.Security;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// A Kafka connection to another node, which serves it in the caller's name (<see cref="Relays"/>). The bytes travel in questions between

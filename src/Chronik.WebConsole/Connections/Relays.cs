@@ -1,16 +1,14 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Chronik.Security;
-using Chronik.Server.Hosting;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Serves the Kafka connections of consoles on other nodes (<see cref="RelayStream"/>). Thread-safe.</summary>
 /// <remarks>
 /// Nodes trust each other, so this node believes the name of the user. The connections count for chronik.gateway.max-connections.
 /// </remarks>
-internal sealed class Relays(ChronikHost host)
+internal sealed class Relays(ConsoleHost host)
 {
     /// <summary>Small pieces do not hold up the messages of Raft groups, which share the connection between two nodes.</summary>
     public const int PieceBytes = 128 << 10;
@@ -40,7 +38,7 @@ internal sealed class Relays(ChronikHost host)
 
     private Relay Open(Guid id, Client caller)
     {
-        Relay relay = _open[id] = new Relay(InProcessConnection.Open(one => host.ServeAsync(one, caller), host.Ended, NodeDialer.ClientId));
+        Relay relay = _open[id] = new Relay(host.Connect(caller));
         relay.Ended.Token.Register(() =>
         {
             _open.TryRemove(id, out _);
@@ -50,7 +48,7 @@ internal sealed class Relays(ChronikHost host)
         return relay;
     }
 
-    private sealed record Relay(InProcessConnection Connection)
+    private sealed record Relay((Stream Requests, Stream Answers) Connection)
     {
         private int _left; // Of the answer that is being read.
 

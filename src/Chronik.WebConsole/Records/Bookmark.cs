@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>An offset for each partition, as text: <c>0@15,2@7</c>. A partition that it does not name is at its start.</summary>
 internal static class Bookmark

@@ -3,7 +3,7 @@ using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Goes through the whole batches that a fetch has returned for one partition.</summary>
 internal ref struct FetchedBatches(FetchResponse.PartitionData answer)

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Reads a filter. <c>not</c> binds before <c>and</c>, and that before <c>or</c>; terms side by side must all hold.

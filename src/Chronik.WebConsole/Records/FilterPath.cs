@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Reads the left side of a comparison: <c>a.b[0]</c>, <c>$.a</c>, <c>.a</c>, <c>key.id</c>, <c>header["a b"]</c>.</summary>
 internal static partial class FilterPath

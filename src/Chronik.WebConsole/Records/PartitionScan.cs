@@ -1,7 +1,7 @@
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>The terms that all partitions of a search share.</summary>
 /// <param name="Ahead">How many found records a partition keeps before the search takes them.</param>

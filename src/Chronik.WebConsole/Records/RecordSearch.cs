@@ -4,7 +4,7 @@ using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>A request for a search.</summary>
 /// <param name="From">A position or a bookmark.</param>

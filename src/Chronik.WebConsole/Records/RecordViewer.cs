@@ -2,7 +2,7 @@ using System.Text;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Makes records ready to show. Long keys and values are cut here, so that they never reach a browser's page.</summary>
 /// <param name="keyFormat">One of <see cref="ValueFormats.All"/>, or auto.</param>

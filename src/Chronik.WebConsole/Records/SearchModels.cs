@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>A key or a value as text that is ready to show. Browsers never parse it, so large numbers stay exact.</summary>
 /// <param name="Format">One of <see cref="ValueFormats.All"/>.</param>

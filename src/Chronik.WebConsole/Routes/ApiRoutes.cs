@@ -1,16 +1,22 @@
 using Chronik.Clients;
-using Chronik.Server.Hosting;
+using Chronik.Http;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
-/// <summary>Answers the requests below /api: finds the route, checks the caller, and turns failures into answers.</summary>
-internal static class ApiEndpoints
+/// <summary>The requests below /api: serves the routes of <see cref="ApiV1"/>, and turns failures into answers.</summary>
+/// <param name="api">Returns null while the node is starting.</param>
+internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) : RouteFamily
 {
-    public const string Prefix = "/api";
+    private const string Nodes = $"{ApiV1.Prefix}nodes";
 
-    public const string Version = "/api/v1/";
+    public override IEnumerable<HttpRoute> Routes => ApiV1.Routes.Select(route =>
+        new HttpRoute(route.Method, ApiV1.Prefix + route.Path, new RouteAccess(route.Audience), context => ServeAsync(route, context)));
 
-    public static async Task RespondAsync(ChronikHost host, HttpContext context)
+    public override RouteAccess AccessWithoutRoute => new(HttpAudience.Anybody, CrossSiteCheck.None);
+
+    public override bool Owns(PathString path) => path.StartsWithSegments("/api", StringComparison.Ordinal);
+
+    public override async Task AroundChecksAsync(HttpContext context, RequestDelegate next)
     {
         IHeaderDictionary headers = context.Response.Headers;
         headers.CacheControl = "no-store";
@@ -19,12 +25,7 @@ internal static class ApiEndpoints
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
         try
         {
-            if (await host.Names.RefusalAsync(context.Request) is { } unknown) throw Forbidden(unknown);
-            (ApiRoute route, Dictionary<string, string> path) = Find(context);
-            await AdmitAsync(host, context, route);
-            ConsoleApi api = host.Api ?? throw new ApiException(StatusCodes.Status503ServiceUnavailable, "the node is starting");
-            using ApiCall call = route.IsChange ? new(api, context, path) : new(api, context, path) { Patience = ApiCall.ReadPatience };
-            await route.ServeAsync(call);
+            await next(context);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -32,47 +33,44 @@ internal static class ApiEndpoints
         }
         catch (Exception e) when (!context.Response.HasStarted && ApiException.Of(e) is { } refusal)
         {
-            context.Response.StatusCode = refusal.Status;
-            await ApiCall.WriteAsync(context, refusal.Answer, ClusterJson.Default.OperationAnswer);
+            await WriteAsync(context, refusal);
         }
-    }
-
-    private static async Task AdmitAsync(ChronikHost host, HttpContext context, ApiRoute route)
-    {
-        HttpRequest request = context.Request;
-        if (route.Audience == HttpAudience.Clients && !host.Names.Has(request.Host.Host))
-            throw Forbidden(HttpNames.Unknown(request.Host.Host));
-
-        // A page of another site cannot read an answer, but it could keep this node busy with searches. Links from there are fine.
-        bool isLink = HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document";
-        bool isOwnRead = HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Site"] is [] or ["same-origin"];
-        if (!isLink && !isOwnRead && host.Names.WhyForeign(request) is { } foreign) throw Forbidden(foreign);
-        if (await host.HttpLogins.RefusalAsync(context, route.Audience) is var (status, reason)) throw new ApiException(status, reason);
-
-        // A misspelt dry-run must not make the change.
-        if (request.Query.Keys.FirstOrDefault(key => !route.Parameters.Any(known => known.Name == key)) is { } stray)
+        finally
         {
-            string known = string.Join(", ", route.Parameters.Select(one => one.Name).DefaultIfEmpty("none"));
-            throw ApiException.Misuse($"{stray} is not a parameter here; there are: {known}");
+            if (context.Request.Path.StartsWithSegments(Nodes, StringComparison.Ordinal)) commands.Note(context);
         }
     }
 
-    private static (ApiRoute Route, Dictionary<string, string> Path) Find(HttpContext context)
+    public override Task RefuseAsync(HttpContext context, HttpRefusal refusal) =>
+        WriteAsync(context, new ApiException(refusal.Status, refusal.Reason));
+
+    public override Task NotFoundAsync(HttpContext context) =>
+        RefuseAsync(context, new HttpRefusal(StatusCodes.Status404NotFound, $"{ApiV1.Prefix}openapi.json lists all routes"));
+
+    /// <summary>Names the path without its escapes, as the other messages of the API name topics and groups.</summary>
+    public override Task MethodNotAllowedAsync(HttpContext context, string allowed) =>
+        RefuseAsync(context, new HttpRefusal(StatusCodes.Status405MethodNotAllowed, $"{context.Request.Path.Value} takes {allowed}"));
+
+    private static Task WriteAsync(HttpContext context, ApiException refusal)
     {
-        string path = context.Request.Path.Value!;
-        string[] parts = path.StartsWith(Version, StringComparison.Ordinal) ? path[Version.Length..].Split('/') : [];
-        List<string> methods = [];
-        foreach (ApiRoute route in ApiRoutes.All)
-        {
-            if (route.Match(parts) is not { } values) continue;
-            if (route.Method == context.Request.Method) return (route, values);
-            methods.Add(route.Method);
-        }
-
-        if (methods.Count == 0) throw new ApiException(StatusCodes.Status404NotFound, $"{Version}openapi.json lists all routes");
-        context.Response.Headers.Allow = string.Join(", ", methods);
-        throw new ApiException(StatusCodes.Status405MethodNotAllowed, $"{path} takes {string.Join(", ", methods)}");
+        context.Response.StatusCode = refusal.Status;
+        return ApiCall.WriteAsync(context, refusal.Answer, ClusterJson.Default.OperationAnswer);
     }
 
-    private static ApiException Forbidden(string reason) => new(StatusCodes.Status403Forbidden, reason);
+    /// <summary>A misspelt dry-run must not make the change.</summary>
+    private static void RequireKnownParameters(ApiRoute route, HttpRequest request)
+    {
+        string? unknown = request.Query.Keys.FirstOrDefault(key => !route.Parameters.Any(known => known.Name == key));
+        if (unknown is null) return;
+        string all = string.Join(", ", route.Parameters.Select(one => one.Name).DefaultIfEmpty("none"));
+        throw ApiException.Misuse($"{unknown} is not a parameter here; there are: {all}");
+    }
+
+    private async Task ServeAsync(ApiRoute route, HttpContext context)
+    {
+        RequireKnownParameters(route, context.Request);
+        ConsoleApi started = api() ?? throw new ApiException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason);
+        using ApiCall call = new(started, context) { Patience = route.IsChange ? ApiCall.ChangePatience : ApiCall.ReadPatience };
+        await route.ServeAsync(call);
+    }
 }

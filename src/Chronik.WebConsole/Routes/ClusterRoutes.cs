@@ -1,159 +1,104 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Chronik.Broker;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Operations;
-using Chronik.Broker.Remote;
 using Chronik.Clients;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 
-namespace Chronik.Server.Cluster;
+namespace Chronik.WebConsole;
 
 /// <summary>
-/// The endpoints under /cluster: the cluster's status, and the commands of operators. Every node serves them, and forwards changes to the
+/// The routes below /cluster: the cluster's status, and the commands of operators. Every node serves them, and forwards changes to the
 /// controller.
 /// </summary>
 /// <remarks>
-/// <code>
-///   GET    /cluster/status                  200 ClusterStatus
-///   POST   /cluster/nodes/N/drain           drain a broker                      DELETE: cancel, and use the broker again
-///   POST   /cluster/nodes/N/remove          drain it, then remove it            DELETE: the same
-///   POST   /cluster/nodes/N/standby         make it a standby                   DELETE: the same
-///   POST   /cluster/balance[?dry-run=true]  balance replicas and leaders, or list the moves
-///   DELETE /cluster/moves                   cancel all moves, and begin no new ones
-///   POST   /cluster/level?level=N[&amp;dry-run=true]
-///   POST   /cluster/restore[?dry-run=true]  restore topics of another cluster from the object store, or list them
-/// </code>
 /// 200 accepted, 400 malformed, 403 sent by a page of another site or under an unknown host name, 404 no such broker, 405, 409 refused with
 /// the reason, 503 no controller. Without chronik.kafka.acls, every client that reaches the port may send commands. Browsers are protected
 /// from pages of other sites that try to send commands through them.
 /// </remarks>
-internal static class ClusterEndpoints
+/// <param name="node">Returns null while the node is starting.</param>
+internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog commands) : RouteFamily
 {
-    public const string Prefix = "/cluster";
+    private const string Prefix = "/cluster";
 
-    public static async Task RespondAsync(ClusterOperator? cluster, ClusterRestore? restore, HttpNames names, HttpContext context)
+    private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.Commands);
+
+    public override IEnumerable<HttpRoute> Routes =>
+    [
+        new("GET", "/cluster/status", Operators, StatusAsync),
+        new("POST", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, DrainAsync)),
+        new("POST", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, RemoveAsync)),
+        new("POST", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, MakeStandbyAsync)),
+        new("DELETE", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
+        new("DELETE", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
+        new("DELETE", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
+        new("POST", "/cluster/balance", Operators, context => WithDryRunAsync(context, BalanceAsync)),
+        new("DELETE", "/cluster/moves", Operators, CancelMovesAsync),
+        new("POST", "/cluster/level", Operators, context => WithDryRunAsync(context, RaiseLevelAsync)),
+        new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
+    ];
+
+    public override RouteAccess AccessWithoutRoute => Operators;
+
+    // AfterChecksAsync serves no route before the node has started.
+    private ChronikNode Node => node()!;
+
+    public override bool Owns(PathString path) => path.StartsWithSegments(Prefix, StringComparison.Ordinal);
+
+    /// <summary>Doubled slashes and a slash at the end do not count here.</summary>
+    public override string Normalize(string path) => "/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries));
+
+    public override async Task AroundChecksAsync(HttpContext context, RequestDelegate next)
     {
-        if (!HttpMethods.IsGet(context.Request.Method) && names.WhyForeign(context.Request) is { } foreign)
-        {
-            await RefuseAsync(context, foreign).ConfigureAwait(false);
-            return;
-        }
-
-        if (cluster is null || restore is null)
-        {
-            await SayAsync(context, StatusCodes.Status503ServiceUnavailable, false, null, "the node is starting").ConfigureAwait(false);
-            return;
-        }
-
         try
         {
-            await RouteAsync(cluster, restore, context).ConfigureAwait(false);
+            await next(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            commands.Note(context);
+        }
+    }
+
+    public override async Task AfterChecksAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            Task answer = node() is null ? RefuseAsync(context, HttpRefusal.Starting) : next(context);
+            await answer.ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or MetadataAppendException or Akka.Actor.AskTimeoutException)
         {
-            await SayAsync(context, StatusCodes.Status503ServiceUnavailable, false, nameof(KafkaError.NotController), e.Message)
-                .ConfigureAwait(false);
+            await FailAsync(context, StatusCodes.Status503ServiceUnavailable, e.Message, KafkaError.NotController).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Answers a request that comes from where none may.</summary>
-    public static Task RefuseAsync(HttpContext context, string reason, int status = StatusCodes.Status403Forbidden) =>
-        SayAsync(context, status, false, null, reason);
+    public override Task RefuseAsync(HttpContext context, HttpRefusal refusal) => FailAsync(context, refusal.Status, refusal.Reason);
 
-    private static Task RouteAsync(ClusterOperator cluster, ClusterRestore restore, HttpContext context)
+    public override Task NotFoundAsync(HttpContext context) => FailAsync(
+        context, StatusCodes.Status404NotFound,
+        "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
+        + "/cluster/balance, /cluster/moves, /cluster/level and /cluster/restore.");
+
+    private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
     {
-        string method = context.Request.Method;
-        string[] parts = context.Request.Path.Value!.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        return (method, parts) switch
-        {
-            ("GET", [_, "status"]) => StatusAsync(cluster, context),
-            ("POST", [_, "nodes", var node, "drain"]) => DrainAsync(cluster, context, node, drains: true, remove: false),
-            ("POST", [_, "nodes", var node, "remove"]) => DrainAsync(cluster, context, node, drains: true, remove: true),
-            ("POST", [_, "nodes", var node, "standby"]) =>
-                DrainAsync(cluster, context, node, drains: true, remove: false, standby: true),
-            ("DELETE", [_, "nodes", var node, "drain" or "remove" or "standby"]) =>
-                DrainAsync(cluster, context, node, drains: false, remove: false),
-            ("POST", [_, "balance"]) => BalanceAsync(cluster, context),
-            ("DELETE", [_, "moves"]) => CancelAsync(cluster, context),
-            ("POST", [_, "level"]) => LevelAsync(cluster, context),
-            ("POST", [_, "restore"]) => RestoreAsync(restore, context),
-            (_, [_, "status"]) => NotAllowedAsync(context, "GET"),
-            (_, [_, "nodes", _, "drain" or "remove" or "standby"]) => NotAllowedAsync(context, "POST, DELETE"),
-            (_, [_, "balance" or "level" or "restore"]) => NotAllowedAsync(context, "POST"),
-            (_, [_, "moves"]) => NotAllowedAsync(context, "DELETE"),
-            _ => SayAsync(
-                context, StatusCodes.Status404NotFound, false, null,
-                "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
-                + "/cluster/balance, /cluster/moves, /cluster/level and /cluster/restore."),
-        };
+        string text = (string)context.Request.RouteValues["node"]!;
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int id)
+            ? command(context, new NodeId(id))
+            : FailAsync(context, StatusCodes.Status400BadRequest, $"{text} is not the id of a broker");
     }
 
-    private static async Task StatusAsync(ClusterOperator cluster, HttpContext context) => await WriteAsync(
-        context, StatusCodes.Status200OK, await cluster.DescribeAsync().ConfigureAwait(false), ClusterJson.Default.ClusterStatus)
-        .ConfigureAwait(false);
-
-    private static async Task DrainAsync(
-        ClusterOperator cluster, HttpContext context, string node, bool drains, bool remove, bool standby = false)
+    private static Task WithDryRunAsync(HttpContext context, Func<HttpContext, bool, Task> command)
     {
-        if (!int.TryParse(node, NumberStyles.None, CultureInfo.InvariantCulture, out int id))
-        {
-            await SayAsync(context, StatusCodes.Status400BadRequest, false, null, $"{node} is not the id of a broker")
-                .ConfigureAwait(false);
-            return;
-        }
-
-        ItemResult result = await cluster.DrainAsync(new NodeId(id), drains, remove, standby).ConfigureAwait(false);
-        await SayAsync(context, result, (drains, remove) switch
-        {
-            (true, true) => $"Broker {id} is being drained, and will be removed when it is empty.",
-            (true, false) when standby => $"Broker {id} is being drained, and copies every partition as a standby.",
-            (true, false) => $"Broker {id} is being drained.",
-            _ => $"Broker {id} is in normal use.",
-        }).ConfigureAwait(false);
-    }
-
-    private static async Task BalanceAsync(ClusterOperator cluster, HttpContext context)
-    {
-        if (Flag(context, "dry-run") is not { } dry)
-        {
-            await SayAsync(context, StatusCodes.Status400BadRequest, false, null, "dry-run is true or false").ConfigureAwait(false);
-            return;
-        }
-
-        if (dry)
-        {
-            PlannedBalance planned = await cluster.PlanAsync().ConfigureAwait(false);
-            await WriteAsync(
-                context, StatusCodes.Status200OK, new PlanAnswer(planned.Plan.Moves, planned.Plan.Stuck, planned.Reason),
-                ClusterJson.Default.PlanAnswer).ConfigureAwait(false);
-            return;
-        }
-
-        await SayAsync(context, await cluster.BalanceAsync().ConfigureAwait(false), "Replicas and leaders are being balanced.")
-            .ConfigureAwait(false);
-    }
-
-    private static async Task RestoreAsync(ClusterRestore restore, HttpContext context)
-    {
-        if (Flag(context, "dry-run") is not { } dry)
-        {
-            await SayAsync(context, StatusCodes.Status400BadRequest, false, null, "dry-run is true or false").ConfigureAwait(false);
-            return;
-        }
-
-        try
-        {
-            RestorePlan plan = await restore.RestoreAsync(dry).ConfigureAwait(false);
-            await WriteAsync(context, StatusCodes.Status200OK, Describe(plan), ClusterJson.Default.RestoreAnswer)
-                .ConfigureAwait(false);
-        }
-        catch (ObjectStoreException refused)
-        {
-            await SayAsync(context, StatusCodes.Status409Conflict, false, null, refused.Message).ConfigureAwait(false);
-        }
+        string dryRun = context.Request.Query["dry-run"].ToString();
+        return dryRun is "" or "false" or "true"
+            ? command(context, dryRun == "true")
+            : FailAsync(context, StatusCodes.Status400BadRequest, "dry-run is true or false");
     }
 
     private static RestoreAnswer Describe(RestorePlan plan) => new(plan.ClusterId, [.. plan.Topics.Select(topic =>
@@ -165,56 +110,23 @@ internal static class ClusterEndpoints
             topic.Topic.Name, partitions.Length, offsets - missing, missing, topic.LatestUpload?.ToUniversalTime());
     })]);
 
-    private static async Task CancelAsync(ClusterOperator cluster, HttpContext context) => await SayAsync(
-        context, await cluster.CancelMovesAsync().ConfigureAwait(false), "All moves are cancelled, and no new ones begin.")
-        .ConfigureAwait(false);
-
-    private static async Task LevelAsync(ClusterOperator cluster, HttpContext context)
+    /// <param name="granted">The message if the command succeeds.</param>
+    private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
     {
-        if (Flag(context, "dry-run") is not { } dry)
+        ItemResult result = await command.ConfigureAwait(false);
+        if (result.Error == KafkaError.None)
         {
-            await SayAsync(context, StatusCodes.Status400BadRequest, false, null, "dry-run is true or false").ConfigureAwait(false);
+            OperationAnswer done = new(true, null, granted);
+            await WriteAsync(context, StatusCodes.Status200OK, done, ClusterJson.Default.OperationAnswer).ConfigureAwait(false);
             return;
         }
 
-        string text = context.Request.Query["level"].ToString();
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int level))
-        {
-            await SayAsync(context, StatusCodes.Status400BadRequest, false, null, $"level={text} is not a level; such as ?level=2")
-                .ConfigureAwait(false);
-            return;
-        }
-
-        ItemResult result = await cluster.RaiseLevelAsync(level, dry).ConfigureAwait(false);
-        await SayAsync(context, result, dry ? $"Level {level} would be granted." : $"The cluster is at level {level}.")
-            .ConfigureAwait(false);
+        int status = result.Error == KafkaError.BrokerIdNotRegistered ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict;
+        await FailAsync(context, status, result.Message ?? "refused", result.Error).ConfigureAwait(false);
     }
 
-    /// <summary>A parameter that is true or false. Missing means false; null means that the value is neither.</summary>
-    private static bool? Flag(HttpContext context, string name) => context.Request.Query[name].ToString() switch
-    {
-        "" or "false" => false,
-        "true" => true,
-        _ => null,
-    };
-
-    private static Task NotAllowedAsync(HttpContext context, string methods)
-    {
-        context.Response.Headers.Allow = methods;
-        return SayAsync(context, StatusCodes.Status405MethodNotAllowed, false, null, $"{context.Request.Path} takes {methods}");
-    }
-
-    private static Task SayAsync(HttpContext context, ItemResult result, string granted) => result.Error == KafkaError.None
-        ? SayAsync(context, StatusCodes.Status200OK, true, null, granted)
-        : SayAsync(
-            context,
-            result.Error == KafkaError.BrokerIdNotRegistered ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict,
-            false,
-            result.Error.ToString(),
-            result.Message ?? "refused");
-
-    private static Task SayAsync(HttpContext context, int status, bool ok, string? error, string message) =>
-        WriteAsync(context, status, new OperationAnswer(ok, error, message), ClusterJson.Default.OperationAnswer);
+    private static Task FailAsync(HttpContext context, int status, string message, KafkaError? error = null) =>
+        WriteAsync(context, status, new OperationAnswer(false, error?.ToString(), message), ClusterJson.Default.OperationAnswer);
 
     private static Task WriteAsync<T>(HttpContext context, int status, T value, JsonTypeInfo<T> type)
     {
@@ -222,5 +134,65 @@ internal static class ClusterEndpoints
         context.Response.ContentType = "application/json; charset=utf-8";
         context.Response.Headers.CacheControl = "no-store";
         return JsonSerializer.SerializeAsync(context.Response.Body, value, type, context.RequestAborted);
+    }
+
+    private async Task StatusAsync(HttpContext context)
+    {
+        ClusterStatus status = await Node.Operator.DescribeAsync().ConfigureAwait(false);
+        await WriteAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
+    }
+
+    private Task DrainAsync(HttpContext context, NodeId id) =>
+        AnswerAsync(context, Node.Operator.DrainAsync(id, drains: true), $"Broker {id.Value} is being drained.");
+
+    private Task RemoveAsync(HttpContext context, NodeId id) => AnswerAsync(
+        context, Node.Operator.DrainAsync(id, drains: true, thenRemove: true),
+        $"Broker {id.Value} is being drained, and will be removed when it is empty.");
+
+    private Task MakeStandbyAsync(HttpContext context, NodeId id) => AnswerAsync(
+        context, Node.Operator.DrainAsync(id, drains: true, asStandby: true),
+        $"Broker {id.Value} is being drained, and copies every partition as a standby.");
+
+    private Task UseAgainAsync(HttpContext context, NodeId id) =>
+        AnswerAsync(context, Node.Operator.DrainAsync(id, drains: false), $"Broker {id.Value} is in normal use.");
+
+    /// <summary>Balances replicas and leaders. A dry run lists the moves.</summary>
+    private async Task BalanceAsync(HttpContext context, bool isDry)
+    {
+        if (!isDry)
+        {
+            await AnswerAsync(context, Node.Operator.BalanceAsync(), "Replicas and leaders are being balanced.").ConfigureAwait(false);
+            return;
+        }
+
+        PlannedBalance planned = await Node.Operator.PlanAsync().ConfigureAwait(false);
+        PlanAnswer plan = new(planned.Plan.Moves, planned.Plan.Stuck, planned.Reason);
+        await WriteAsync(context, StatusCodes.Status200OK, plan, ClusterJson.Default.PlanAnswer).ConfigureAwait(false);
+    }
+
+    private Task CancelMovesAsync(HttpContext context) =>
+        AnswerAsync(context, Node.Operator.CancelMovesAsync(), "All moves are cancelled, and no new ones begin.");
+
+    private Task RaiseLevelAsync(HttpContext context, bool isDry)
+    {
+        string text = context.Request.Query["level"].ToString();
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int level))
+            return FailAsync(context, StatusCodes.Status400BadRequest, $"level={text} is not a level; such as ?level=2");
+        string granted = isDry ? $"Level {level} would be granted." : $"The cluster is at level {level}.";
+        return AnswerAsync(context, Node.Operator.RaiseLevelAsync(level, isDry), granted);
+    }
+
+    /// <summary>Restores the topics of another cluster from the object store. A dry run lists them.</summary>
+    private async Task RestoreAsync(HttpContext context, bool isDry)
+    {
+        try
+        {
+            RestorePlan plan = await Node.Restore.RestoreAsync(isDry).ConfigureAwait(false);
+            await WriteAsync(context, StatusCodes.Status200OK, Describe(plan), ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
+        }
+        catch (ObjectStoreException refused)
+        {
+            await FailAsync(context, StatusCodes.Status409Conflict, refused.Message).ConfigureAwait(false);
+        }
     }
 }

@@ -1,13 +1,11 @@
 using System.IO.Compression;
 using System.Text.Json;
+using Chronik.Http;
 using Chronik.Metadata;
-using Chronik.Server.Api;
-using Chronik.Server.Hosting;
-using Chronik.Server.Page;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 
-namespace Chronik.Server;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Serves the console's page together with the API's answers for its first view. A browser needs longer for a request than the broker
@@ -18,18 +16,19 @@ internal static class FirstView
     // The browser needs about so long for the files that the page's head names. The console itself asks for an answer that comes later.
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(80);
 
-    public static async Task SendAsync(ChronikHost host, HttpContext context)
+    public static async Task SendAsync(HttpContext context)
     {
         // As page.js and overview.js ask. Without the right, a request for the cluster would leave a refusal in the audit log.
         List<string> addresses = ["session", "topics?order=records&limit=5", "groups?order=lag&limit=5"];
         if (HttpCaller.Of(context).Sees(AclResourceType.Cluster, AclRule.ClusterName)) addresses.Add("cluster");
-        Task<JsonElement?>[] answers = [.. addresses.Select(address => AskAsync(host, RequestLike(context, address)))];
+        RouteTable routes = RouteTable.Of(context);
+        Task<JsonElement?>[] answers = [.. addresses.Select(address => AskAsync(routes, RequestLike(context, address)))];
 
         HttpResponse response = context.Response;
         response.ContentType = "text/html; charset=utf-8";
         response.Headers.CacheControl = "no-store";
         await using GZipStream? packed =
-            PageFiles.TakesGzip(context.Request) ? new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : null;
+            Gzip.IsAccepted(context.Request) ? new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : null;
         if (packed is not null) response.Headers.ContentEncoding = "gzip";
         Stream body = packed ?? response.Body;
         ReadOnlyMemory<byte> page = PageFiles.Page;
@@ -67,9 +66,10 @@ internal static class FirstView
         DefaultHttpContext copy = new();
         foreach (KeyValuePair<string, StringValues> header in page.Request.Headers) copy.Request.Headers.Add(header);
         copy.Request.Headers.AcceptEncoding = default;
-        (copy.Request.Method, copy.Request.Scheme) = (HttpMethods.Get, page.Request.Scheme);
+        copy.Request.Method = HttpMethods.Get;
+        copy.Request.Scheme = page.Request.Scheme;
         string[] parts = address.Split('?');
-        copy.Request.Path = ApiEndpoints.Version + parts[0];
+        copy.Request.Path = ApiV1.Prefix + parts[0];
         if (parts is [_, var query]) copy.Request.QueryString = new QueryString($"?{query}");
         copy.Connection.RemoteIpAddress = page.Connection.RemoteIpAddress;
         copy.Connection.LocalIpAddress = page.Connection.LocalIpAddress;
@@ -78,11 +78,11 @@ internal static class FirstView
     }
 
     /// <summary>Null for a refusal.</summary>
-    private static Task<JsonElement?> AskAsync(ChronikHost host, HttpContext request) => Task.Run<JsonElement?>(async () =>
+    private static Task<JsonElement?> AskAsync(RouteTable routes, HttpContext request) => Task.Run<JsonElement?>(async () =>
     {
         using MemoryStream body = new();
         request.Response.Body = body;
-        await ApiEndpoints.RespondAsync(host, request);
+        await routes.RespondAsync(request);
         return request.Response.StatusCode == StatusCodes.Status200OK ? JsonElement.Parse(body.ToArray()) : null;
     });
 }

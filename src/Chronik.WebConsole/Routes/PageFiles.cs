@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Net.Http.Headers;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>The files of the folder Web, from the executable. Each is read and compressed when a browser first asks for it.</summary>
 internal static class PageFiles
@@ -30,23 +30,13 @@ internal static class PageFiles
             return true;
         }
 
-        bool isPacked = TakesGzip(context.Request);
+        bool isPacked = Gzip.IsAccepted(context.Request);
         if (isPacked) response.Headers.ContentEncoding = "gzip";
         byte[] bytes = isPacked ? file.Packed : file.Plain;
         response.ContentType = file.Type;
         response.ContentLength = bytes.Length;
         await response.Body.WriteAsync(bytes, context.RequestAborted).ConfigureAwait(false);
         return true;
-    }
-
-    public static bool TakesGzip(HttpRequest request) =>
-        request.GetTypedHeaders().AcceptEncoding.Any(encoding => encoding.Value == "gzip" && encoding.Quality is null or > 0);
-
-    public static byte[] Gzip(byte[] plain, CompressionLevel level)
-    {
-        using MemoryStream packed = new();
-        using (GZipStream gzip = new(packed, level, leaveOpen: true)) gzip.Write(plain);
-        return packed.ToArray();
     }
 
     private static byte[]? Read(string name)
@@ -75,7 +65,7 @@ internal static class PageFiles
 
         // The tag is weak, because the plain and the compressed bytes share it.
         string tag = $"W/\"{Convert.ToHexStringLower(SHA256.HashData(plain), 0, 8)}\"";
-        return Loaded[name] = new PageFile(type, tag, plain, Gzip(plain, CompressionLevel.Optimal));
+        return Loaded[name] = new PageFile(type, tag, plain, Gzip.Compress(plain, CompressionLevel.Optimal));
     }
 
     private sealed record PageFile(string Type, string Tag, byte[] Plain, byte[] Packed);

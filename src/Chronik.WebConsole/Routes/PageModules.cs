@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Joins the console's modules into one script, because a browser needs several milliseconds for each file.

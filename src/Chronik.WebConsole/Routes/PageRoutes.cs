@@ -1,80 +1,88 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Chronik.Server.Hosting;
+using Chronik.Http;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Serves the console at "/", and its files below /page. The console gets its data from /api/v1. The data below /page stays for scripts
 /// that are older than the API.
 /// </summary>
-internal static class PageEndpoints
+/// <param name="cluster">Returns null while the node is starting. Requests for data then get 503.</param>
+internal sealed class PageRoutes(Func<ClusterPage?> cluster) : RouteFamily
 {
     private const string Prefix = "/page/";
+    private const int ParameterLengthMax = 300;
 
-    /// <summary>True if a path belongs to the page.</summary>
-    public static bool Has(PathString path) => path == "/" || path.Value!.StartsWith(Prefix, StringComparison.Ordinal);
+    private static readonly RouteAccess Users = new(HttpAudience.OperatorsAndClients, CrossSiteCheck.None);
+    private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.None);
 
-    /// <summary>True if a path is that of a file, which every user of the console may load.</summary>
-    public static bool IsFile(PathString path) => path == "/" || (Has(path) && Path.HasExtension(path.Value));
+    // AfterChecksAsync refuses all methods but GET, also for paths without a route.
+    public override IEnumerable<HttpRoute> Routes =>
+    [
+        new(HttpRoute.AnyMethod, "/", Users, FirstView.SendAsync),
+        new(HttpRoute.AnyMethod, Prefix + "{**file}", Users, SendFileAsync) { Condition = path => Path.HasExtension(path.Value) },
+        new(HttpRoute.AnyMethod, Prefix + "cluster", Operators, context => WhenStartedAsync(context, SendClusterAsync)),
+        new(HttpRoute.AnyMethod, Prefix + "partitions", Operators, context => WhenStartedAsync(context, SendPartitionsAsync)),
+        new(HttpRoute.AnyMethod, Prefix + "groups", Operators, context => WhenStartedAsync(context, SendGroupsAsync)),
+    ];
 
-    /// <summary>Answers a request. Data requests get 503 while the node is starting.</summary>
-    /// <param name="sendPage">Sends the page at "/".</param>
-    public static async Task RespondAsync(ClusterPage? cluster, HttpContext context, Func<Task> sendPage)
+    public override RouteAccess AccessWithoutRoute => Operators;
+
+    public override bool Owns(PathString path) => path == "/" || $"{path.Value}".StartsWith(Prefix, StringComparison.Ordinal);
+
+    public override Task AfterChecksAsync(HttpContext context, RequestDelegate next)
     {
-        (HttpRequest request, HttpResponse response) = (context.Request, context.Response);
-
-        // The page shows records and names that clients chose. So browsers run only the page's own scripts, never turn text into markup,
-        // and do not let other sites frame the page.
-        response.Headers.ContentSecurityPolicy =
+        // The console shows records and names that clients chose. So browsers run only its own scripts, never turn text into markup, and
+        // do not let other sites frame it.
+        IHeaderDictionary headers = context.Response.Headers;
+        headers.ContentSecurityPolicy =
             "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'; base-uri 'none'; "
             + "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
-        response.Headers.XContentTypeOptions = "nosniff";
-        response.Headers["Referrer-Policy"] = "same-origin";
-        response.Headers.CacheControl = "no-cache";
-        if (!HttpMethods.IsGet(request.Method))
-        {
-            response.StatusCode = StatusCodes.Status405MethodNotAllowed;
-            response.Headers.Allow = "GET";
-        }
-        else if (request.Path == "/")
-        {
-            await sendPage().ConfigureAwait(false);
-        }
-        else if (IsFile(request.Path))
-        {
-            string name = request.Path.Value![Prefix.Length..];
-            if (!await PageFiles.TrySendAsync(name, context).ConfigureAwait(false)) response.StatusCode = StatusCodes.Status404NotFound;
-        }
-        else if (cluster is null)
-        {
-            response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-        }
-        else
-        {
-            await SendDataAsync(cluster, context).ConfigureAwait(false);
-        }
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "same-origin";
+        headers.CacheControl = "no-cache";
+        if (HttpMethods.IsGet(context.Request.Method)) return next(context);
+        headers.Allow = "GET";
+        return SendStatusAsync(context, StatusCodes.Status405MethodNotAllowed);
     }
 
-    private static Task SendDataAsync(ClusterPage cluster, HttpContext context)
+    public override Task NotFoundAsync(HttpContext context) => WhenStartedAsync(context, (_, _) => base.NotFoundAsync(context));
+
+    private static async Task SendFileAsync(HttpContext context)
     {
-        string Text(string name) => context.Request.Query[name].ToString() is { Length: <= 300 } text ? text : "";
-        int Number(string name, int otherwise) => int.TryParse(Text(name), out int number) ? number : otherwise;
-        ListQuery query = new(Text("filter"), Text("order"), Number("offset", 0), Number("limit", ListQuery.Rows));
-        switch (context.Request.Path.Value)
-        {
-            case Prefix + "cluster":
-                return WriteAsync(cluster.ClusterAsync(), PageJson.Default.ClusterReport, context);
-            case Prefix + "partitions":
-                return WriteAsync(
-                    cluster.PartitionsAsync(query, Text("only") == "problems", Text("internal") != "", HttpCaller.Of(context).SeesTopic),
-                    PageJson.Default.PartitionPage, context);
-            case Prefix + "groups":
-                return WriteAsync(cluster.Groups.PageAsync(query, null, HttpCaller.Of(context).Sees), PageJson.Default.GroupPage, context);
-            default:
-                context.Response.StatusCode = StatusCodes.Status404NotFound;
-                return Task.CompletedTask;
-        }
+        string name = (string)context.Request.RouteValues["file"]!;
+        if (!await PageFiles.TrySendAsync(name, context).ConfigureAwait(false)) context.Response.StatusCode = StatusCodes.Status404NotFound;
+    }
+
+    private static Task SendClusterAsync(ClusterPage view, HttpContext context) =>
+        WriteAsync(view.ClusterAsync(), PageJson.Default.ClusterReport, context);
+
+    private static Task SendPartitionsAsync(ClusterPage view, HttpContext context)
+    {
+        bool onlyProblems = Text(context, "only") == "problems";
+        bool withInternal = Text(context, "internal") != "";
+        Task<PartitionPage> page = view.PartitionsAsync(QueryOf(context), onlyProblems, withInternal, HttpCaller.Of(context).SeesTopic);
+        return WriteAsync(page, PageJson.Default.PartitionPage, context);
+    }
+
+    private static Task SendGroupsAsync(ClusterPage view, HttpContext context) =>
+        WriteAsync(view.Groups.PageAsync(QueryOf(context), topic: null, HttpCaller.Of(context).Sees), PageJson.Default.GroupPage, context);
+
+    private static ListQuery QueryOf(HttpContext context)
+    {
+        return new ListQuery(Text(context, "filter"), Text(context, "order"), Number("offset", 0), Number("limit", ListQuery.Rows));
+
+        int Number(string name, int otherwise) => int.TryParse(Text(context, name), out int number) ? number : otherwise;
+    }
+
+    private static string Text(HttpContext context, string name) =>
+        context.Request.Query[name].ToString() is { Length: <= ParameterLengthMax } text ? text : "";
+
+    private static Task SendStatusAsync(HttpContext context, int status)
+    {
+        context.Response.StatusCode = status;
+        return Task.CompletedTask;
     }
 
     private static async Task WriteAsync<T>(Task<T> value, JsonTypeInfo<T> type, HttpContext context)
@@ -83,4 +91,7 @@ internal static class PageEndpoints
         context.Response.ContentType = "application/json; charset=utf-8";
         await JsonSerializer.SerializeAsync(context.Response.Body, found, type, context.RequestAborted).ConfigureAwait(false);
     }
+
+    private Task WhenStartedAsync(HttpContext context, Func<ClusterPage, HttpContext, Task> send) =>
+        cluster() is { } view ? send(view, context) : SendStatusAsync(context, StatusCodes.Status503ServiceUnavailable);
 }

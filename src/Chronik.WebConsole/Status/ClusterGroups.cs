@@ -2,7 +2,7 @@ using Chronik.Broker;
 using Chronik.Metadata;
 using Chronik.Model;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>The groups of all nodes. Filters, sorts and pages them here, so that thousands of groups cost the browser nothing.</summary>
 internal sealed class ClusterGroups
@@ -67,7 +67,7 @@ internal sealed class ClusterGroups
         List<GroupReport> groups = [];
         for (string after = ""; ;)
         {
-            NodeQuestion question = new() { About = NodeQuestion.Groups, Most = NodeReporter.Most, After = after };
+            NodeQuestion question = new() { About = NodeQuestion.Groups, Most = NodeAnswer.RowsMax, After = after };
             if ((await _node.QuestionAsync(id, question, Patience).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
             groups.AddRange(list.Groups);
 

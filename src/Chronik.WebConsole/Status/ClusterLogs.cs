@@ -2,7 +2,7 @@ using Chronik.Broker;
 using Chronik.Metadata;
 using Chronik.Model;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>The first offset, the end and the bytes of a partition, as its leader has them.</summary>
 internal readonly record struct LogFigures(long Start, long End, long Size);

@@ -3,7 +3,7 @@ using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// The data of the cluster's page, as this node knows it: the metadata, the announcements of leaders, and the answers of other nodes about
@@ -189,7 +189,7 @@ internal sealed class ClusterPage : IDisposable
             About = NodeQuestion.Partitions,
             Order = query.Order,
             Filter = query.Filter,
-            Most = (int)Math.Min((long)query.Offset + query.Limit + all - shown.Count, NodeReporter.Most),
+            Most = (int)Math.Min((long)query.Offset + query.Limit + all - shown.Count, NodeAnswer.RowsMax),
         };
         NodeReply[] answers = await _node.QuestionAllAsync(_node.Metadata.Brokers.Keys, _ => question).ConfigureAwait(false);
         List<LedReport> ranked = answers.SelectMany(one => one.Answer?.Partitions ?? []).Where(led => names.Contains(led.Name))
@@ -197,7 +197,7 @@ internal sealed class ClusterPage : IDisposable
             .ThenBy(led => led.Name, StringComparer.Ordinal).ThenBy(led => led.Partition).ToList();
         IEnumerable<PartitionRow> rows = query.PageOf(ranked)
             .Select(led => Row(image, image.Topics[led.Name], led.Partition, led)).OfType<PartitionRow>();
-        return new PartitionPage(Math.Min(shown.Count, NodeReporter.Most), query.Offset, [.. rows], 0);
+        return new PartitionPage(Math.Min(shown.Count, NodeAnswer.RowsMax), query.Offset, [.. rows], 0);
     }
 
     private static IEnumerable<(TopicImage Topic, int Partition)> All(MetadataImage image, string filter, Func<string, bool>? ofTopic)

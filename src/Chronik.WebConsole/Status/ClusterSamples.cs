@@ -1,4 +1,4 @@
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>The samples of all nodes from the last 15 minutes. Keeps those of nodes that were lost or restarted. Thread-safe.</summary>
 /// <remarks>Times are counted in steps of this node's clock, because the clocks of nodes may differ.</remarks>

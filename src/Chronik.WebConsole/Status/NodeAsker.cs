@@ -2,7 +2,7 @@ using System.Text.Json;
 using Chronik.Broker;
 using Chronik.Model;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>A node's answer, or the reason why there is none.</summary>
 internal readonly record struct NodeReply(NodeId Node, NodeAnswer? Answer, string? Why);

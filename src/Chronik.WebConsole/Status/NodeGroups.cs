@@ -6,7 +6,7 @@ using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>The groups that this node coordinates, with their lag. Asks the coordinators directly.</summary>
 internal sealed class NodeGroups
@@ -42,7 +42,7 @@ internal sealed class NodeGroups
         long bytes = 0;
         foreach (GroupReport group in asked.After is { } after
             ? matching.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0)
-            : matching.Take(Math.Min(asked.Most, NodeReporter.Most)))
+            : matching.Take(Math.Min(asked.Most, NodeAnswer.RowsMax)))
         {
             bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(topic => TopicBytes + (2 * topic.Topic.Length));
             if (bytes > NodeAnswer.BytesMax && some.Count > 0)

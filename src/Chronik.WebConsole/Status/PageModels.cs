@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Chronik.Broker.Partitions;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>A question to a node. The page of any node may ask it.</summary>
 internal sealed record NodeQuestion
@@ -63,6 +63,9 @@ internal sealed record NodeAnswer
 {
     /// <summary>A list ends at about this size, because nodes refuse answers of more than 1 MiB.</summary>
     public const int BytesMax = 600_000;
+
+    /// <summary>The most partitions or groups of one answer.</summary>
+    public const int RowsMax = 500;
 
     public NodeReport? Self { get; init; }
 

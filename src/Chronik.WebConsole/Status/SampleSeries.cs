@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Values at equal intervals. The last value of each list belongs to <see cref="End"/>; null means that the value is unknown. Rates are per

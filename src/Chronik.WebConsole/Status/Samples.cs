@@ -3,7 +3,7 @@ using Chronik.Gateway;
 using Chronik.Model;
 using Chronik.Storage;
 
-namespace Chronik.Server.Page;
+namespace Chronik.WebConsole;
 
 /// <summary>Takes a sample of the node's work every 5 s, and keeps those of the last 15 minutes. Thread-safe.</summary>
 internal sealed class Samples : IDisposable

@@ -3,7 +3,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Chronik.Cli;
-using Chronik.Server.Api;
+using Chronik.WebConsole;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
 namespace Chronik.Server.Tests.Api;
@@ -102,7 +102,7 @@ public sealed class ChangeTests(ConsoleBroker broker)
     public async Task OpenApi_describes_every_route_and_its_references_lead_somewhere()
     {
         JsonElement document = await Api.GetAsync("openapi.json");
-        foreach (ApiRoute route in ApiRoutes.All)
+        foreach (ApiRoute route in ApiV1.Routes)
             Assert.Equal(
                 route.Summary, document.At("paths").GetProperty($"/{route.Path}").Text($"{route.Method.ToLowerInvariant()}.summary"));
         Assert.Equal("integer", document.Text("components.schemas.TopicGrowth.properties.count.type"));

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Chronik.Clients;
 using Chronik.Protocol.Messages;
-using Chronik.Server.Api;
+using Chronik.WebConsole;
 using Confluent.Kafka;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 using TopicPartition = Chronik.Model.TopicPartition;

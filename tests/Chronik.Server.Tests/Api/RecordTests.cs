@@ -130,8 +130,8 @@ public sealed class RecordTests(ConsoleBroker broker)
     public async Task A_search_beyond_the_limit_is_refused_until_another_one_ends()
     {
         await broker.CreateAsync("busy");
-        using IDisposable first = await broker.Host.Api!.Searches.TakeAsync(default);
-        using (await broker.Host.Api.Searches.TakeAsync(default))
+        using IDisposable first = await broker.Host.Console!.Api.Searches.TakeAsync(default);
+        using (await broker.Host.Console.Api.Searches.TakeAsync(default))
             Assert.Contains(
                 "chronik.console.searches = 2", await Api.RefusedAsync(HttpStatusCode.TooManyRequests, "GET", "topics/busy/records"));
         Assert.Equal("done", (await Api.SearchAsync("busy")).End.Text("ended"));

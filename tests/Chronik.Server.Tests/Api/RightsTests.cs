@@ -2,13 +2,13 @@ using System.Net;
 using System.Text.Json;
 using Chronik.Broker.Tls;
 using Chronik.Gateway;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Security;
-using Chronik.Server.Api;
 using Chronik.Server.Configuration;
 using Chronik.Server.Entrances;
-using Chronik.Server.Hosting;
 using Chronik.Server.Tests.Logins;
+using Chronik.WebConsole;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
 namespace Chronik.Server.Tests.Api;
@@ -39,7 +39,7 @@ public sealed class RightsTests(ConsoleBroker shared)
         }
 
         await CommitAsync(broker.Host, "secret", "open", 0, "admin");
-        foreach (ApiRoute route in ApiRoutes.All)
+        foreach (ApiRoute route in ApiV1.Routes)
         {
             await nobody.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
             if (route.Path is "openapi.json" or "session" || route is { Method: "GET", Path: "topics" or "groups" }) continue;
@@ -87,7 +87,7 @@ public sealed class RightsTests(ConsoleBroker shared)
         // Without rules, every user may do everything. But Kafka clients still log in.
         await broker.RestartAsync(("chronik.admin-password-file", password.Name));
         using ApiClient stranger = new(broker.Host), user = new(broker.Host, "alice:hers"), guesser = new(broker.Host, "alice:guess");
-        foreach (ApiRoute route in ApiRoutes.All.Where(route => route.Audience == HttpAudience.Clients))
+        foreach (ApiRoute route in ApiV1.Routes.Where(route => route.Audience == HttpAudience.KafkaClients))
             await stranger.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
         await guesser.RefusedAsync(HttpStatusCode.Unauthorized, "GET", "topics/secret/records");
         Assert.Single((await user.SearchAsync("secret")).Records);
@@ -121,7 +121,7 @@ public sealed class RightsTests(ConsoleBroker shared)
             Kafka = [.. listeners.Split(' ').Select(one => one.Split('@')).Select(one => ListenerOf(one[0], one[1]))],
             Http = options.Http with { Tls = Has("https") ? https : null },
         };
-        string? found = new HttpAdmission(new NodeEntrances(options)).WhyClosed(new HttpArrival(
+        string? found = new NodeEntrances(options).HttpPolicy.DenialReason(new HttpArrival(
             Has("near"), IPAddress.Parse(Has("near") ? "127.0.0.1" : "192.0.2.1"), Has("password"), Has("certificate") ? "CN=a" : null));
         if (refusal is null) Assert.Null(found);
         else Assert.Contains(refusal, found);

@@ -1,6 +1,6 @@
 using System.Text;
 using Chronik.Protocol.RecordBatches;
-using Chronik.Server.Api;
+using Chronik.WebConsole;
 
 namespace Chronik.Server.Tests.Api;
 

@@ -3,6 +3,7 @@ using Chronik.Broker.Tls;
 using Chronik.Broker.Transport;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
+using Chronik.Http;
 using Chronik.Security;
 using Chronik.Server.Configuration;
 using Chronik.Server.Entrances;
@@ -78,11 +79,11 @@ public sealed class EntranceTests
     {
         foreach (ChronikOptions options in Combinations().Where(one => one.Cluster!.TlsMode == PeerTlsMode.Off))
         {
-            HttpAdmission admission = new(new NodeEntrances(options));
+            HttpAccessPolicy policy = new NodeEntrances(options).HttpPolicy;
             bool isOpen = !options.Kafka.Any(AsksWho);
             bool hasWay = options.Kafka.Any(port => !IsLocal(port) && (port.Tls is null || options.Http.Tls is not null));
-            Assert.Equal(isOpen, admission.WhyClosed(new HttpArrival(true, IPAddress.Loopback, false, null)) is null);
-            Assert.Equal(isOpen && hasWay, admission.WhyClosed(new HttpArrival(false, IPAddress.Parse("192.0.2.1"), false, null)) is null);
+            Assert.Equal(isOpen, policy.DenialReason(new HttpArrival(true, IPAddress.Loopback, false, null)) is null);
+            Assert.Equal(isOpen && hasWay, policy.DenialReason(new HttpArrival(false, IPAddress.Parse("192.0.2.1"), false, null)) is null);
         }
     }
 

@@ -1,14 +1,13 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
+using Chronik.Gateway.Access;
 using Chronik.Gateway.Tests;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Security;
-using Chronik.Server.Bearer;
 using Chronik.Server.Configuration;
 using Confluent.Kafka;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
@@ -166,7 +165,7 @@ public sealed class BearerTests : IDisposable
         BearerExchange exchange = new(keys, new BearerRules(Issuer, [Audience]));
         byte[] message = Message(Token(new() { ["sub"] = "dave" }));
         using CancellationTokenSource stopping = new();
-        Task refreshing = keys.RefreshAsync(NullLogger.Instance, stopping.Token);
+        Task refreshing = keys.RefreshAsync((_, _) => { }, stopping.Token);
         Assert.NotNull(exchange.Next(message, null!).Identity);
 
         _answer = new Answer(status, text);

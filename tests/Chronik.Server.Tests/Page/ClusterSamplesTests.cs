@@ -1,4 +1,4 @@
-using Chronik.Server.Page;
+using Chronik.WebConsole;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Server.Tests.Page;

@@ -1,4 +1,4 @@
-using Chronik.Server.Page;
+using Chronik.WebConsole;
 
 namespace Chronik.Server.Tests.Page;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Chronik.Clients;
 using Chronik.Model;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Says why a group is behind, and what helps. The most important finding comes first.</summary>
 internal static class GroupFindings

@@ -2,9 +2,8 @@ using Chronik.Clients;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Server.Page;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>Lists, describes and resets groups.</summary>
 internal static class GroupsApi

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using Chronik.Clients;
+using Chronik.Http;
 using Chronik.Model;
 using Chronik.Security;
-using Chronik.Server.Hosting;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>The recent past of a group.</summary>
 /// <param name="Samples">The oldest comes first.</param>

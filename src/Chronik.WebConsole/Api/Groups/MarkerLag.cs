@@ -1,10 +1,10 @@
 using Chronik.Clients;
+using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
-using Chronik.Server.Hosting;
 
-namespace Chronik.Server.Api;
+namespace Chronik.WebConsole;
 
 /// <summary>
 /// Finds the partitions whose lag is only markers and aborted records. A lag counts offsets, and many consumers commit the offset after

@@ -1,4 +1,4 @@
-namespace Chronik.Server.Bearer;
+namespace Chronik.Gateway.Access;
 
 /// <summary>What a listener demands of a JSON Web Token, besides a signature.</summary>
 /// <param name="Issuer">The only issuer that is accepted.</param>

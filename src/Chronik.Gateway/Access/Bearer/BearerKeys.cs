@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Chronik.Server.Logging;
+using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Chronik.Server.Bearer;
+namespace Chronik.Gateway.Access;
 
 /// <summary>
 /// The public keys of an issuer of tokens, from a file or a web server. They are loaded at the start, on a timer, and when a token names a
@@ -43,7 +43,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Loads the keys now and then again, until the node stops. Logs when failures begin and end.</summary>
-    public async Task RefreshAsync(ILogger log, CancellationToken stopping)
+    public async Task RefreshAsync(Action<LogLevel, string> log, CancellationToken stopping)
     {
         TimeSpan? backoff = null;
         while (!stopping.IsCancellationRequested)
@@ -51,11 +51,11 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
             await Load().ConfigureAwait(false);
             if (stopping.IsCancellationRequested) return;
             Loaded loaded = _loaded;
-            if (loaded.Problem is null && backoff is not null) log.Say(LogLevel.Information, $"the keys of {location} are loaded");
+            if (loaded.Problem is null && backoff is not null) log(LogLevel.Information, $"the keys of {location} are loaded");
             if (loaded.Problem is not null && backoff is null)
             {
                 string meanwhile = loaded.Keys.Count > 0 ? "the former keys stay" : "no client can log in with a token";
-                log.Say(LogLevel.Warning, $"{loaded.Problem}; this node tries again, and {meanwhile} until then");
+                log(LogLevel.Warning, $"{loaded.Problem}; this node tries again, and {meanwhile} until then");
             }
 
             backoff = loaded.Problem is null ? null : Shorter(2 * backoff ?? FirstBackoff, MaxBackoff);

@@ -3,7 +3,7 @@ using Chronik.Security;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
-namespace Chronik.Server.Bearer;
+namespace Chronik.Gateway.Access;
 
 /// <summary>
 /// OAUTHBEARER (RFC 7628): the client sends a JSON Web Token, signed by an issuer that this node trusts. One of its claims names the user.

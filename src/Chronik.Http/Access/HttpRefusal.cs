@@ -1,0 +1,9 @@
+namespace Chronik.Http;
+
+/// <summary>Why a request is not served, and the HTTP status for that.</summary>
+internal sealed record HttpRefusal(int Status, string Reason)
+{
+    public static HttpRefusal Starting { get; } = new(StatusCodes.Status503ServiceUnavailable, "the node is starting");
+
+    public static HttpRefusal Forbidden(string reason) => new(StatusCodes.Status403Forbidden, reason);
+}

@@ -1,0 +1,13 @@
+namespace Chronik.Http;
+
+/// <summary>A row of the <see cref="RouteTable"/>.</summary>
+/// <param name="Method">In capitals, or <see cref="AnyMethod"/>.</param>
+/// <param name="Pattern">A route template of ASP.NET, such as /cluster/nodes/{node}/drain.</param>
+/// <param name="ServeAsync">Runs after the checks. The values of the placeholders are in the request's RouteValues.</param>
+internal sealed record HttpRoute(string Method, string Pattern, RouteAccess Access, RequestDelegate ServeAsync)
+{
+    public const string AnyMethod = "*";
+
+    /// <summary>What a path must satisfy besides the pattern; null for nothing.</summary>
+    public Func<PathString, bool>? Condition { get; init; }
+}

@@ -1,0 +1,78 @@
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Chronik.Http;
+
+/// <summary>Answers all requests of an HTTP port: finds the route, has the guard check the route's access, and serves it.</summary>
+/// <remarks>
+/// Each family gets its matcher at its first request. So a start builds none, and a health check does not wait for the routes of the API.
+/// </remarks>
+internal sealed class RouteTable
+{
+    private readonly HttpGuard _guard;
+    private readonly Branch[] _branches;
+
+    /// <param name="families">The first one that owns a path answers it.</param>
+    /// <param name="notFound">The answer for a path that no family owns.</param>
+    /// <param name="services">They include those of AddRoutingCore.</param>
+    public RouteTable(HttpGuard guard, IEnumerable<RouteFamily> families, string notFound, IServiceProvider services)
+    {
+        _guard = guard;
+        _branches = [.. families.Append(new OtherPaths(notFound)).Select(family => new Branch(family, services))];
+    }
+
+    /// <summary>The table that serves a request.</summary>
+    public static RouteTable Of(HttpContext context) => context.Features.GetRequiredFeature<RouteTable>();
+
+    public Task RespondAsync(HttpContext context)
+    {
+        context.Features.Set(this);
+        Branch branch = _branches.First(one => one.Family.Owns(context.Request.Path));
+        return branch.Family.AroundChecksAsync(context, _ => RouteAsync(branch, context));
+    }
+
+    private static Task AnswerWithoutRouteAsync(RouteFamily family, HttpRoute[] ofOtherMethods, HttpContext context)
+    {
+        if (ofOtherMethods.Length == 0) return family.NotFoundAsync(context);
+        string allowed = string.Join(", ", ofOtherMethods.Select(route => route.Method));
+        context.Response.Headers.Allow = allowed;
+        return family.MethodNotAllowedAsync(context, allowed);
+    }
+
+    private async Task RouteAsync(Branch branch, HttpContext context)
+    {
+        RouteFamily family = branch.Family;
+        HttpRequest request = context.Request;
+        RouteMatch match = await branch.Matcher.MatchAsync(family.Normalize(request.Path.Value ?? "")).ConfigureAwait(false);
+        HttpRoute[] ofPath = [.. match.Routes.Where(one => one.Condition is null || one.Condition(request.Path))];
+        HttpRoute? route = Array.Find(ofPath, one => one.Method == request.Method || one.Method == HttpRoute.AnyMethod);
+        if (await _guard.RefusalAsync(context, route?.Access ?? family.AccessWithoutRoute).ConfigureAwait(false) is { } refusal)
+        {
+            await family.RefuseAsync(context, refusal).ConfigureAwait(false);
+            return;
+        }
+
+        request.RouteValues = match.Values;
+        RequestDelegate answer = route?.ServeAsync ?? (_ => AnswerWithoutRouteAsync(family, ofPath, context));
+        await family.AfterChecksAsync(context, answer).ConfigureAwait(false);
+    }
+
+    private sealed class Branch(RouteFamily family, IServiceProvider services)
+    {
+        private readonly Lazy<RouteMatcher> _matcher = new(() => new RouteMatcher(family.Routes, services));
+
+        public RouteFamily Family => family;
+
+        public RouteMatcher Matcher => _matcher.Value;
+    }
+
+    private sealed class OtherPaths(string notFound) : RouteFamily
+    {
+        public override IEnumerable<HttpRoute> Routes => [];
+
+        public override RouteAccess AccessWithoutRoute => new(HttpAudience.Operators, CrossSiteCheck.None);
+
+        public override bool Owns(PathString path) => true;
+
+        public override Task NotFoundAsync(HttpContext context) => PlainText.WriteAsync(context, StatusCodes.Status404NotFound, notFound);
+    }
+}

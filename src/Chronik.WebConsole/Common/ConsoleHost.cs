@@ -1,0 +1,43 @@
+using Chronik.Broker;
+using Chronik.Broker.Tls;
+using Chronik.Gateway;
+using Chronik.Gateway.Access;
+using Chronik.Security;
+using Chronik.Storage;
+
+namespace Chronik.WebConsole;
+
+/// <summary>All that the console knows of the broker in which it runs.</summary>
+internal sealed record ConsoleHost
+{
+    public required ChronikNode Node { get; init; }
+
+    public required NodeStorage Storage { get; init; }
+
+    public required GatewayMetrics GatewayMetrics { get; init; }
+
+    public required AccessSettings Access { get; init; }
+
+    public required SearchLimits SearchLimits { get; init; }
+
+    /// <summary>True if the console's port has TLS.</summary>
+    public required bool HasTls { get; init; }
+
+    public required IReadOnlyList<EntranceRow> Listeners { get; init; }
+
+    /// <summary>The certificates of the listeners; none without TLS.</summary>
+    public required IReadOnlyCollection<CertificateStore> Certificates { get; init; }
+
+    /// <summary>Why the node does not serve clients, or another problem of it; null if there is none.</summary>
+    public required Func<string?> Problem { get; init; }
+
+    /// <summary>Opens a Kafka connection to this node without a socket, with the permissions of a user.</summary>
+    public required Func<Client, (Stream Requests, Stream Answers)> Connect { get; init; }
+
+    /// <summary>Completes when the node has stopped.</summary>
+    public required Task Ended { get; init; }
+}
+
+/// <summary>A listener of the node that answers, and whom it admits. The type's name is part of the OpenAPI document.</summary>
+/// <param name="Warning">Why it is weaker than the Kafka listeners, and which key to set; null if it is not.</param>
+internal sealed record EntranceRow(string Name, string Address, bool HasTls, string Admits, string? Warning);

@@ -1,0 +1,46 @@
+using Chronik.Gateway.Access;
+using Chronik.Http;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The console of one node. It takes samples and answers the consoles of other nodes from now on.</summary>
+internal sealed class NodeConsole : IDisposable
+{
+    private readonly ConsoleHost _host;
+    private readonly Samples _samples;
+    private ConsoleApi? _api;
+
+    public NodeConsole(ConsoleHost host)
+    {
+        _host = host;
+        _samples = new Samples(() => Reading.Of(host.Node, host.GatewayMetrics, host.Storage), TimeProvider.System);
+        ClusterSamples heard = new(TimeProvider.System);
+        Page = new ClusterPage(host.Node, heard);
+        host.Node.Answers = new NodeReporter(host, this, _samples, heard).AnswerAsync;
+    }
+
+    public ClusterPage Page { get; }
+
+    /// <summary>Created on first use.</summary>
+    public ConsoleApi Api => LazyInitializer.EnsureInitialized(ref _api, () => new ConsoleApi(_host, Page));
+
+    /// <summary>The routes of the console. The port serves them before the node has started.</summary>
+    /// <param name="console">Returns null while the node is starting.</param>
+    /// <param name="audit">Gets a line for each command about the cluster.</param>
+    public static IEnumerable<RouteFamily> Routes(Func<NodeConsole?> console, AuditLog audit)
+    {
+        HttpCommandLog commands = new(audit);
+        return
+        [
+            new PageRoutes(() => console()?.Page),
+            new ApiRoutes(() => console()?.Api, commands),
+            new ClusterRoutes(() => console()?._host.Node, commands),
+        ];
+    }
+
+    public void Dispose()
+    {
+        Page.Dispose();
+        _samples.Dispose();
+    }
+}
