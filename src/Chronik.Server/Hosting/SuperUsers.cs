@@ -13,7 +13,7 @@ internal static class SuperUsers
     private const string Key = $"{ConfigurationLayers.BrokerSection}.super.users";
 
     /// <summary>The first user is in the metadata moments after a cluster was founded.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstUserTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="ChronikStartException">No super user can log in.</exception>
     public static async Task RequireAsync(ChronikOptions options, IBrokerNode node)
@@ -21,7 +21,7 @@ internal static class SuperUsers
         long since = Environment.TickCount64;
         while (WhyNone(options, node.Metadata.Security) is { } reason)
         {
-            if (Environment.TickCount64 - since > Patience.TotalMilliseconds || options.Gateway.Access.SuperUsers.Count == 0)
+            if (Environment.TickCount64 - since > FirstUserTimeout.TotalMilliseconds || options.Gateway.Access.SuperUsers.Count == 0)
                 throw new ChronikStartException(reason);
             await Task.Delay(50).ConfigureAwait(false);
         }

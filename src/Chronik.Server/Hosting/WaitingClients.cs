@@ -7,12 +7,12 @@ using Microsoft.AspNetCore.Connections;
 namespace Chronik.Server.Hosting;
 
 /// <summary>
-/// Lets Kafka clients wait that connect while the node is starting. Most starts are faster than the patience of clients. A node that needs
+/// Lets Kafka clients wait that connect while the node is starting. Most starts are shorter than the timeouts of clients. A node that needs
 /// other nodes may take for ever, so waiting connections are closed after a while, and the client asks another node.
 /// </summary>
 internal sealed class WaitingClients(ChronikOptions options, OpenFiles files, ILogger log)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<KafkaConnectionHandler> _handler = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _waiting;
@@ -39,7 +39,7 @@ internal sealed class WaitingClients(ChronikOptions options, OpenFiles files, IL
         {
             int most = Math.Min(files.ForClients, options.Gateway.Limits.MaxConnections);
             if (Interlocked.Increment(ref _waiting) <= most)
-                return await _handler.Task.WaitAsync(Patience, connection.ConnectionClosed).ConfigureAwait(false);
+                return await _handler.Task.WaitAsync(MaxWait, connection.ConnectionClosed).ConfigureAwait(false);
             if (!Interlocked.Exchange(ref _isFull, true))
             {
                 log.Say(

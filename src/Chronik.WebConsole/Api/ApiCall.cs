@@ -15,9 +15,9 @@ namespace Chronik.WebConsole;
 internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 {
     /// <summary>How long a read waits for a broker. An election ends well within this time.</summary>
-    public static readonly TimeSpan ReadPatience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
-    public static readonly TimeSpan ChangePatience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
 
     private const int PackedFromBytes = 1024;
 
@@ -35,9 +35,9 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     public bool IsDry => Flag("dry-run");
 
     /// <summary>Connects on first use. Its work ends when the caller goes away.</summary>
-    public KafkaCluster Cluster => _cluster ??= api.Connect(Caller.Client, Patience, context.RequestAborted);
+    public KafkaCluster Cluster => _cluster ??= api.Connect(Caller.Client, Timeout, context.RequestAborted);
 
-    public required TimeSpan Patience { get; init; }
+    public required TimeSpan Timeout { get; init; }
 
     public ListQuery List => new(Text("filter") ?? "", Text("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
 

@@ -33,6 +33,6 @@ internal sealed class ConsoleApi
     public Recent<Dictionary<string, LogFigures?[]>> AllLogs { get; }
 
     /// <summary>A Kafka client with the rights of a user.</summary>
-    public KafkaCluster Connect(Client caller, TimeSpan patience, CancellationToken stop) =>
-        new(new NodeDialer(Host, caller), patience, stop);
+    public KafkaCluster Connect(Client caller, TimeSpan timeout, CancellationToken stop) =>
+        new(new NodeDialer(Host, caller), timeout, stop);
 }

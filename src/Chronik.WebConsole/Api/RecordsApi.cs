@@ -34,7 +34,7 @@ internal static class RecordsApi
         using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
 
         // A caller that reads slowly must not keep the slot.
-        using CancellationTokenSource overdue = new(limits.Time + (4 * call.Patience));
+        using CancellationTokenSource overdue = new(limits.Time + (4 * call.Timeout));
         using CancellationTokenRegistration abort = overdue.Token.Register(call.Context.Abort);
         RecordSearch search = new(call.Cluster, order, limits);
         await search.PrepareAsync();

@@ -16,13 +16,13 @@ internal sealed record SearchLimits(int AtOnce, long Bytes, TimeSpan Time)
 /// <summary>Lets a limited number of requests read records. Thread-safe.</summary>
 internal sealed class SearchSlots(SearchLimits limits)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2); // Most searches end much sooner.
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2); // Most searches end much sooner.
 
     private readonly SemaphoreSlim _free = new(limits.AtOnce);
 
     /// <summary>Waits for a free slot. Dispose of the result to give the slot back.</summary>
     /// <exception cref="ApiException">No slot has become free.</exception>
-    public async Task<IDisposable> TakeAsync(CancellationToken stop) => await _free.WaitAsync(Patience, stop)
+    public async Task<IDisposable> TakeAsync(CancellationToken stop) => await _free.WaitAsync(MaxWait, stop)
         ? new Slot(_free)
         : throw new ApiException(
             StatusCodes.Status429TooManyRequests,

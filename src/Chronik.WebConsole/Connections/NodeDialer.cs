@@ -23,16 +23,16 @@ internal sealed class NodeDialer(ConsoleHost host, Client caller) : IDialer
 
     public string AddressOf(int id, string name, int port) => $"{Prefix}{id}";
 
-    public Task<ClientConnection> OpenAsync(string address, TimeSpan patience, CancellationToken stop)
+    public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop)
     {
         NodeId id = new(int.Parse(address.AsSpan(Prefix.Length), CultureInfo.InvariantCulture));
         if (id == host.Node.Id)
         {
             (Stream requests, Stream answers) = host.Connect(caller);
-            return Task.FromResult(new ClientConnection(address, ClientId, requests, answers, patience, stop));
+            return Task.FromResult(new ClientConnection(address, ClientId, requests, answers, timeout, stop));
         }
 
-        RelayStream relay = new(host.Node, id, caller, patience);
-        return Task.FromResult(new ClientConnection(address, ClientId, relay, relay, patience, stop));
+        RelayStream relay = new(host.Node, id, caller, timeout);
+        return Task.FromResult(new ClientConnection(address, ClientId, relay, relay, timeout, stop));
     }
 }

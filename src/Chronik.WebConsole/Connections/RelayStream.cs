@@ -8,7 +8,7 @@ namespace Chronik.WebConsole;
 /// A Kafka connection to another node, which serves it in the caller's name (<see cref="Relays"/>). The bytes travel in questions between
 /// nodes, so the console needs no Kafka port and no login there.
 /// </summary>
-internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller, TimeSpan patience) : Stream
+internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller, TimeSpan timeout) : Stream
 {
     private readonly Guid _id = Guid.NewGuid();
     private readonly MemoryStream _unsent = new();
@@ -81,5 +81,5 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
     }
 
     private Task<NodeReply> AskAsync(RelayPiece piece) =>
-        node.QuestionAsync(other, new NodeQuestion { About = NodeQuestion.Relay, Piece = piece }, patience);
+        node.QuestionAsync(other, new NodeQuestion { About = NodeQuestion.Relay, Piece = piece }, timeout);
 }

@@ -27,7 +27,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LeaderPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private readonly Dictionary<int, PartitionScan> _scans = [];
@@ -189,7 +189,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
     private void Fail(int partition)
     {
         _failingSince.TryAdd(partition, Stopwatch.GetTimestamp());
-        if (Stopwatch.GetElapsedTime(_failingSince[partition]) > LeaderPatience) _unavailable.Add(partition);
+        if (Stopwatch.GetElapsedTime(_failingSince[partition]) > LeaderTimeout) _unavailable.Add(partition);
     }
 
     private async Task<MetadataResponse.MetadataResponseTopic> LeadersAsync()

@@ -70,7 +70,7 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
     {
         RequireKnownParameters(route, context.Request);
         ConsoleApi started = api() ?? throw new ApiException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason);
-        using ApiCall call = new(started, context) { Patience = route.IsChange ? ApiCall.ChangePatience : ApiCall.ReadPatience };
+        using ApiCall call = new(started, context) { Timeout = route.IsChange ? ApiCall.ChangeTimeout : ApiCall.ReadTimeout };
         await route.ServeAsync(call);
     }
 }

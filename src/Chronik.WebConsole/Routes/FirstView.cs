@@ -14,7 +14,7 @@ namespace Chronik.WebConsole;
 internal static class FirstView
 {
     // The browser needs about so long for the files that the page's head names. The console itself asks for an answer that comes later.
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(80);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(80);
 
     public static async Task SendAsync(HttpContext context)
     {
@@ -35,7 +35,7 @@ internal static class FirstView
         int place = page.Span.IndexOf("{}</script>"u8);
         await body.WriteAsync(page[..place], context.RequestAborted);
         await body.FlushAsync(context.RequestAborted);
-        await Task.WhenAny(Task.WhenAll(answers), Task.Delay(Patience, context.RequestAborted));
+        await Task.WhenAny(Task.WhenAll(answers), Task.Delay(MaxWait, context.RequestAborted));
         await body.WriteAsync(Together(addresses, answers), context.RequestAborted);
         await body.WriteAsync(page[(place + "{}".Length)..], context.RequestAborted);
     }

@@ -7,7 +7,7 @@ namespace Chronik.WebConsole;
 /// <summary>The groups of all nodes. Filters, sorts and pages them here, so that thousands of groups cost the browser nothing.</summary>
 internal sealed class ClusterGroups
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5); // A node describes all its groups first.
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5); // A node describes all its groups first.
 
     private readonly ChronikNode _node;
     private readonly NodeGroups _own;
@@ -68,7 +68,7 @@ internal sealed class ClusterGroups
         for (string after = ""; ;)
         {
             NodeQuestion question = new() { About = NodeQuestion.Groups, Most = NodeAnswer.RowsMax, After = after };
-            if ((await _node.QuestionAsync(id, question, Patience).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
+            if ((await _node.QuestionAsync(id, question, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
             groups.AddRange(list.Groups);
 
             // Groups come and go between two answers. Only a node of an older version leaves groups out.

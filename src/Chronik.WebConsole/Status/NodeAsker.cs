@@ -10,7 +10,7 @@ internal readonly record struct NodeReply(NodeId Node, NodeAnswer? Answer, strin
 /// <summary>Sends questions to the <see cref="NodeReporter"/> of any node, also of this one.</summary>
 internal static class NodeAsker
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);
 
     public static bool IsThere(this ChronikNode node, NodeId id) => id == node.Id || node.IsReachable(id);
 
@@ -18,10 +18,10 @@ internal static class NodeAsker
         this ChronikNode node, IEnumerable<NodeId> nodes, Func<NodeId, NodeQuestion> question) =>
         Task.WhenAll(nodes.Select(id => node.QuestionAsync(id, question(id))));
 
-    public static async Task<NodeReply> QuestionAsync(this ChronikNode node, NodeId id, NodeQuestion question, TimeSpan? patience = null)
+    public static async Task<NodeReply> QuestionAsync(this ChronikNode node, NodeId id, NodeQuestion question, TimeSpan? timeout = null)
     {
         (JsonElement? answer, string? why) = await node.AskAsync(
-            id, JsonSerializer.SerializeToElement(question, PageJson.Default.NodeQuestion), patience ?? Patience).ConfigureAwait(false);
+            id, JsonSerializer.SerializeToElement(question, PageJson.Default.NodeQuestion), timeout ?? RequestTimeout).ConfigureAwait(false);
         try
         {
             return new NodeReply(id, answer?.Deserialize(PageJson.Default.NodeAnswer), why);

@@ -20,7 +20,7 @@ internal sealed class NodeGroups
     private const int EscapeBytes = 6; // JSON may write a letter of an id as \uXXXX.
     private const int AtOnce = 32; // Heartbeats wait behind these requests.
 
-    private static readonly TimeSpan SharePatience = TimeSpan.FromSeconds(1); // The coordinator asks the leaders of partitions.
+    private static readonly TimeSpan ShareTimeout = TimeSpan.FromSeconds(1); // The coordinator asks the leaders of partitions.
     private static readonly RequestOrigin Origin = new("page", "/localhost");
 
     private readonly ChronikNode _node;
@@ -113,7 +113,7 @@ internal sealed class NodeGroups
         try
         {
             DescribeShareGroupOffsetsRequest describe = new() { Groups = [new() { GroupId = id, Topics = null }] };
-            return await _node.AskGroupCoordinatorAsync(id, describe, ShareVersion, Origin).WaitAsync(SharePatience).ConfigureAwait(false)
+            return await _node.AskGroupCoordinatorAsync(id, describe, ShareVersion, Origin).WaitAsync(ShareTimeout).ConfigureAwait(false)
                 is DescribeShareGroupOffsetsResponse { Groups: [{ ErrorCode: 0 }] } shares ? GroupProgress.Of(shares) : null;
         }
         catch (TimeoutException)

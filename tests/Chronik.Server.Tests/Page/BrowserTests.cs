@@ -206,10 +206,10 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await broker.Api.UntilAsync("groups?order=lag&limit=5", page => page.Items("rows").Any(row => row.Text("id") == Group));
         await using Tab tab = await OpenAsync("");
         await tab.Page.RouteAsync("**/api/**", _ => { }); // Requests get no answer.
-        using CancellationTokenSource patience = new(Eventually.Timeout);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
         do
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             await tab.Page.ReloadAsync();
         }
         while (await tab.Page.EvaluateAsync<bool>("Object.keys(JSON.parse(document.getElementById('answers').textContent)).length < 4"));

@@ -68,7 +68,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             IReadOnlySet<TopicPartition> onlyMarkers = new HashSet<TopicPartition>();
             try
             {
-                using KafkaCluster cluster = api.Connect(caller, ApiCall.ReadPatience, CancellationToken.None);
+                using KafkaCluster cluster = api.Connect(caller, ApiCall.ReadTimeout, CancellationToken.None);
                 group = await GroupDescription.OfAsync(cluster, id);
                 onlyMarkers = await MarkerLag.FindAsync(cluster, user, group);
                 rest = TimeSpan.FromTicks(Math.Max(Step.Ticks, RestFactor * Stopwatch.GetElapsedTime(began).Ticks));
