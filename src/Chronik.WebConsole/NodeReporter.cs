@@ -7,7 +7,7 @@ using Chronik.Model;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Answers questions of the cluster's page about this node. The page may be open on any node.</summary>
+/// <summary>Answers requests of the cluster's page about this node. The page may be open on any node.</summary>
 internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples heard)
 {
     private const int TransfersMax = 100;
@@ -16,22 +16,22 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
 
     private readonly ChronikNode _node = host.Node;
 
-    /// <summary>Answers a question. Ignores parts of it that only newer versions know.</summary>
-    public async Task<JsonElement> AnswerAsync(JsonElement question)
+    /// <summary>Answers a request. Ignores parts of it that only newer versions know.</summary>
+    public async Task<JsonElement> AnswerAsync(JsonElement json)
     {
-        NodeQuestion asked = question.Deserialize(PageJson.Default.NodeQuestion) ?? throw new JsonException("there is no question");
-        int most = Math.Clamp(asked.Most, 0, NodeAnswer.RowsMax);
-        NodeAnswer answer = asked.About switch
+        NodeRequest request = json.Deserialize(PageJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
+        int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
+        NodeAnswer answer = request.About switch
         {
-            NodeQuestion.Self => new NodeAnswer { Self = Self(asked.Newest ?? Samples.Count) },
-            NodeQuestion.Heard => new NodeAnswer { Heard = heard.Tell() },
-            NodeQuestion.Partitions => new NodeAnswer { Partitions = Partitions(asked, most) },
-            NodeQuestion.Groups => new NodeAnswer { Groups = await console.Page.OwnGroups.AnswerAsync(asked).ConfigureAwait(false) },
-            NodeQuestion.Logs => new NodeAnswer
+            NodeRequest.Self => new NodeAnswer { Self = Self(request.Newest ?? Samples.Count) },
+            NodeRequest.Heard => new NodeAnswer { Heard = heard.Tell() },
+            NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
+            NodeRequest.Groups => new NodeAnswer { Groups = await console.Page.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
+            NodeRequest.Logs => new NodeAnswer
             {
-                Logs = await Task.Run(() => ClusterLogs.OfNode(_node, asked.Topics, asked.After ?? "")).ConfigureAwait(false),
+                Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),
             },
-            NodeQuestion.Relay when asked.Piece is { } piece =>
+            NodeRequest.Relay when request.Piece is { } piece =>
                 new NodeAnswer { Relayed = await console.Api.Relays.ServeAsync(piece).ConfigureAwait(false) },
             _ => new NodeAnswer(),
         };
@@ -69,11 +69,11 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
         };
     }
 
-    private IReadOnlyList<LedReport> Partitions(NodeQuestion asked, int most)
+    private IReadOnlyList<LedReport> Partitions(NodeRequest request, int most)
     {
-        IEnumerable<LedPartition> found = asked.Keys is { } keys
+        IEnumerable<LedPartition> found = request.Keys is { } keys
             ? keys.Take(most).Select(key => _node.DescribeLed(new PartitionId(new TopicId(key.Topic), key.Partition))).OfType<LedPartition>()
-            : _node.FindLed(most, asked.Order == "size" ? PartitionOrder.Size : PartitionOrder.Lag, asked.Filter);
+            : _node.FindLed(most, request.Order == "size" ? PartitionOrder.Size : PartitionOrder.Lag, request.Filter);
         return
         [
             .. found.Select(led => new LedReport(

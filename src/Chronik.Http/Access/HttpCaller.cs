@@ -14,7 +14,7 @@ internal sealed record HttpCaller(Client Client, AccessControl? Access, string? 
 
     public static HttpCaller Of(HttpContext context) => context.Features.Get<HttpCaller>() ?? Unasked;
 
-    /// <summary>Whether the caller has a right. The audit log does not get the question.</summary>
+    /// <summary>Whether the caller has a right. The audit log gets no line for this.</summary>
     public bool May(AclOperation operation, AclResourceType type, string name) =>
         Access?.Allows(Client, operation, type, name, isAudited: false) ?? true;
 

@@ -34,7 +34,7 @@ internal sealed class NodeDiscovery(
         }
     }
 
-    /// <summary>Handles an answer. Returns the time to wait before the next question.</summary>
+    /// <summary>Handles an answer. Returns the time to wait before the next query.</summary>
     internal TimeSpan Take(SrvAnswer answer)
     {
         if (answer.Problem is { } problem)

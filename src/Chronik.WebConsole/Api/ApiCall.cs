@@ -61,7 +61,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     public string Choice(string name, string? otherwise, params string[] values) => (Text(name) ?? otherwise) is { } text
         && (text == otherwise || values.Contains(text))
             ? text
-            : throw ApiException.Misuse($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
+            : throw ApiException.BadRequest($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
 
     /// <summary>The topic that the path names, if the caller has a right on it.</summary>
     /// <exception cref="ApiException">The right is missing.</exception>
@@ -97,7 +97,7 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
         }
         catch (JsonException e)
         {
-            throw ApiException.Misuse($"the body is not understood: {e.Message}");
+            throw ApiException.BadRequest($"the body is not understood: {e.Message}");
         }
     }
 
@@ -123,5 +123,5 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
         where T : struct, System.Numerics.IBinaryInteger<T> =>
         T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out T number)
             ? number
-            : throw ApiException.Misuse($"{name}={text}: must be a whole number from 0");
+            : throw ApiException.BadRequest($"{name}={text}: must be a whole number from 0");
 }

@@ -23,12 +23,7 @@ internal static class RecordsApi
     /// <param name="range">The range from the request's body; null if it has none.</param>
     public static async Task SearchAsync(ApiCall call, SearchRange? range)
     {
-        SearchOrder order = new(
-            call.Topic(AclOperation.Read).Name, range?.From ?? call.Text("from") ?? "start", range?.To ?? call.Text("to") ?? "end",
-            call.Number("partition"), call.Choice("order", "oldest", "oldest", "newest") == "newest",
-            Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax),
-            new RecordFilter(FilterParser.Parse(call.Text("filter") ?? ""), FormatOf(call, "key"), FormatOf(call, "value")),
-            ViewerOf(call, isOpened: false));
+        SearchRequest request = RequestOf(call, range);
         SearchLimits limits = call.Api.Host.SearchLimits;
         HttpResponse response = call.Context.Response;
         using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
@@ -36,7 +31,7 @@ internal static class RecordsApi
         // A caller that reads slowly must not keep the slot.
         using CancellationTokenSource overdue = new(limits.Time + (4 * call.Timeout));
         using CancellationTokenRegistration abort = overdue.Token.Register(call.Context.Abort);
-        RecordSearch search = new(call.Cluster, order, limits);
+        RecordSearch search = new(call.Cluster, request, limits);
         await search.PrepareAsync();
         response.ContentType = "application/x-ndjson";
         response.Headers["X-Accel-Buffering"] = "no"; // Tells nginx to pass each line on at once.
@@ -54,7 +49,7 @@ internal static class RecordsApi
     public static async Task DownloadAsync(ApiCall call)
     {
         string part = call["part"];
-        if (part is not ("key" or "value" or "record")) throw ApiException.Misuse($"{part}: must be one of key, value, record");
+        if (part is not ("key" or "value" or "record")) throw ApiException.BadRequest($"{part}: must be one of key, value, record");
         ArrayBufferWriter<byte> bytes = await FindAsync(call, (int partition, in RecordBatchView _, in RecordView record, bool _, long _) =>
         {
             ArrayBufferWriter<byte> copy = new();
@@ -76,7 +71,7 @@ internal static class RecordsApi
     {
         TopicImage image = call.Topic(AclOperation.Write);
         if (TopicNames.IsInternal(image.Name))
-            throw ApiException.Misuse($"{image.Name} belongs to the brokers: clients cannot write to it");
+            throw ApiException.BadRequest($"{image.Name} belongs to the brokers: clients cannot write to it");
         NewRecord record = Read(body);
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
         int? named = call.Number("partition");
@@ -103,6 +98,18 @@ internal static class RecordsApi
         return change with { Record = producer.Last is (int written, >= 0 and long offset) ? new RecordPlace(written, offset) : null };
     }
 
+    private static SearchRequest RequestOf(ApiCall call, SearchRange? range)
+    {
+        string topic = call.Topic(AclOperation.Read).Name;
+        string from = range?.From ?? call.Text("from") ?? "start";
+        string to = range?.To ?? call.Text("to") ?? "end";
+        int? partition = call.Number("partition");
+        bool isNewestFirst = call.Choice("order", "oldest", "oldest", "newest") == "newest";
+        int records = Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax);
+        RecordFilter filter = new(FilterParser.Parse(call.Text("filter") ?? ""), FormatOf(call, "key"), FormatOf(call, "value"));
+        return new SearchRequest(topic, from, to, partition, isNewestFirst, records, filter, ViewerOf(call, isOpened: false));
+    }
+
     private static NewRecord Read(JsonElement body)
     {
         try
@@ -111,7 +118,7 @@ internal static class RecordsApi
         }
         catch (JsonException e)
         {
-            throw ApiException.Misuse($"the body is not a record: {e.Message}");
+            throw ApiException.BadRequest($"the body is not a record: {e.Message}");
         }
     }
 

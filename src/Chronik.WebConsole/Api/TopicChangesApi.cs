@@ -51,7 +51,7 @@ internal static class TopicChangesApi
     public static async Task<Change> AlterAsync(ApiCall call, Dictionary<string, string?> changes)
     {
         string topic = call.Topic(AclOperation.AlterConfigs).Name;
-        if (changes.Count == 0) throw ApiException.Misuse("name a setting, such as {\"retention.ms\": \"3600000\"}");
+        if (changes.Count == 0) throw ApiException.BadRequest("name a setting, such as {\"retention.ms\": \"3600000\"}");
         Dictionary<string, string?> before =
             (await TopicSettings.ReadAsync(call.Cluster, topic)).ToDictionary(one => one.Name, one => one.Value);
         await TopicSettings.AlterAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)), call.IsDry);
@@ -105,7 +105,7 @@ internal static class TopicChangesApi
     }
 
     private static TopicImage OwnTopic(ApiCall call, TopicImage topic) => TopicNames.IsInternal(topic.Name)
-        ? throw ApiException.Misuse($"{call["topic"]} belongs to the brokers: its records cannot be deleted here")
+        ? throw ApiException.BadRequest($"{call["topic"]} belongs to the brokers: its records cannot be deleted here")
         : topic;
 
     private static async Task<string> ContentsAsync(ApiCall call, TopicImage topic) =>

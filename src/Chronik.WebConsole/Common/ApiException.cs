@@ -13,7 +13,7 @@ internal sealed class ApiException(int status, string message, KafkaError error 
 
     public OperationAnswer Answer => new(false, error == KafkaError.None ? null : $"{error}", Message);
 
-    public static ApiException Misuse(string message) => new(StatusCodes.Status400BadRequest, message);
+    public static ApiException BadRequest(string message) => new(StatusCodes.Status400BadRequest, message);
 
     /// <summary>The refusal for a failure; null if the failure is a mistake in this program.</summary>
     public static ApiException? Of(Exception failure) => failure switch

@@ -5,7 +5,7 @@ using Chronik.Security;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// A Kafka connection to another node, which serves it in the caller's name (<see cref="Relays"/>). The bytes travel in questions between
+/// A Kafka connection to another node, which serves it in the caller's name (<see cref="Relays"/>). The bytes travel in requests between
 /// nodes, so the console needs no Kafka port and no login there.
 /// </summary>
 internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller, TimeSpan timeout) : Stream
@@ -29,7 +29,7 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Keeps the last piece of a request back. It leaves with the question for the answer.</summary>
+    /// <summary>Keeps the last piece of a request back. It leaves with the request for the answer.</summary>
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         while (!buffer.IsEmpty)
@@ -64,7 +64,7 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
 
     protected override void Dispose(bool disposing)
     {
-        // If this question is lost, the other node closes the connection when it has been idle.
+        // If this request is lost, the other node closes the connection when it has been idle.
         if (_isOpen) _ = AskAsync(new RelayPiece(_id, RelayAction.Close, []));
         _isOpen = false;
         base.Dispose(disposing);
@@ -81,5 +81,5 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
     }
 
     private Task<NodeReply> AskAsync(RelayPiece piece) =>
-        node.QuestionAsync(other, new NodeQuestion { About = NodeQuestion.Relay, Piece = piece }, timeout);
+        node.RequestAsync(other, new NodeRequest { About = NodeRequest.Relay, Piece = piece }, timeout);
 }

@@ -20,7 +20,7 @@ internal static class Bookmark
             if (one.Split('@') is not [string partition, string offset]
                 || !int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
                 || !long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out long at))
-                throw ApiException.Misuse($"{one} is not part of a bookmark, such as 0@15,2@7");
+                throw ApiException.BadRequest($"{one} is not part of a bookmark, such as 0@15,2@7");
             offsets[number] = at;
         }
 

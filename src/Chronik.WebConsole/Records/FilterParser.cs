@@ -38,7 +38,7 @@ internal sealed partial class FilterParser
     /// <exception cref="ApiException">The text is not a filter. The message names the place and the cause.</exception>
     public static FilterCondition Parse(string filter)
     {
-        if (filter.Length > LengthMax) throw ApiException.Misuse($"a filter has at most {LengthMax} letters");
+        if (filter.Length > LengthMax) throw ApiException.BadRequest($"a filter has at most {LengthMax} letters");
         MatchCollection words = Word.Matches(filter);
         if (!words.Any(word => IsSyntax(filter, word.Index)))
             return new FilterAnd([.. words.Where(word => word.Value is not ("and" or "AND")).Select(word => Search(word.Value))]);
@@ -222,6 +222,6 @@ internal sealed partial class FilterParser
     private ApiException Refuse(int at, string cause)
     {
         string place = at == _filter.Length ? "its end" : $"letter {at + 1} ({_filter[at..Math.Min(_filter.Length, at + ExcerptMax)]})";
-        return ApiException.Misuse($"the filter is not understood at {place}: {cause}");
+        return ApiException.BadRequest($"the filter is not understood at {place}: {cause}");
     }
 }

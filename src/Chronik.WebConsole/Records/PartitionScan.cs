@@ -3,9 +3,9 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;
 
-/// <summary>The terms that all partitions of a search share.</summary>
+/// <summary>The options that all partitions of a search share.</summary>
 /// <param name="Ahead">How many found records a partition keeps before the search takes them.</param>
-internal sealed record ScanTerms(RecordFilter Filter, RecordViewer Viewer, bool IsNewestFirst, int Ahead);
+internal sealed record ScanOptions(RecordFilter Filter, RecordViewer Viewer, bool IsNewestFirst, int Ahead);
 
 /// <summary>
 /// One partition of a search: the range that is left, and the records that were found but not yet taken. It decides where to fetch, and
@@ -18,7 +18,7 @@ internal sealed record ScanTerms(RecordFilter Filter, RecordViewer Viewer, bool 
 /// <param name="low">The first offset of the range.</param>
 /// <param name="high">The offset after the range.</param>
 /// <param name="stable">The last stable offset.</param>
-internal sealed class PartitionScan(ScanTerms terms, int partition, long low, long high, long stable)
+internal sealed class PartitionScan(ScanOptions options, int partition, long low, long high, long stable)
 {
     private const int WindowGrowth = 8;
     private const int WindowFetchesMax = 4;
@@ -27,9 +27,9 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
     private readonly long _length = high - low;
     private long _low = low;
     private long _high = high;
-    private long _width = terms.Ahead;
-    private long _from = terms.IsNewestFirst ? Math.Max(low, high - terms.Ahead) : low; // The start of the current window.
-    private long _at = terms.IsNewestFirst ? Math.Max(low, high - terms.Ahead) : low;
+    private long _width = options.Ahead;
+    private long _from = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low; // The start of the current window.
+    private long _at = options.IsNewestFirst ? Math.Max(low, high - options.Ahead) : low;
     private long _windowBytes;
     private long _windowOffsets;
     private long? _windowTime;
@@ -44,7 +44,7 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
     public long? Time { get; private set; }
 
     /// <summary>True while the scan has nothing to give, but could find more.</summary>
-    public bool IsHungry => Found.Count == 0 && _low < _high;
+    public bool NeedsFetch => Found.Count == 0 && _low < _high;
 
     /// <summary>True once a part of the range is done.</summary>
     public bool HasAdvanced => _high - _low < _length;
@@ -56,10 +56,10 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
 
     /// <summary>Where another search continues, so that no record is missed or repeated.</summary>
     public long Mark =>
-        Found.TryPeek(out ShownRecord? next) ? next.Offset + (terms.IsNewestFirst ? 1 : 0) : terms.IsNewestFirst ? _high : _low;
+        Found.TryPeek(out ShownRecord? next) ? next.Offset + (options.IsNewestFirst ? 1 : 0) : options.IsNewestFirst ? _high : _low;
 
     /// <summary>How many offsets are left after <see cref="Mark"/>.</summary>
-    public long Left => Math.Max(0, terms.IsNewestFirst ? Mark - _low : _high - Mark);
+    public long Left => Math.Max(0, options.IsNewestFirst ? Mark - _low : _high - Mark);
 
     /// <summary>The records before an offset were deleted while the search ran.</summary>
     public void SkipTo(long start)
@@ -79,14 +79,14 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
             RecordBatchView batch = batches.Batch;
 
             // The batch is here anyway. Reading all of it saves fetching it again for the next window.
-            if (terms.IsNewestFirst && _at == _from && !terms.Filter.IsEmpty) _from = _at = Math.Clamp(batch.BaseOffset.Value, _low, _at);
+            if (options.IsNewestFirst && _at == _from && !options.Filter.IsEmpty) _from = _at = Math.Clamp(batch.BaseOffset.Value, _low, _at);
             _windowBytes += batch.Size;
             _windowOffsets += batch.LastOffsetDelta + 1L;
             if (!Read(batch, batches.IsHidden)) break;
             _at = Math.Clamp(batch.NextOffset.Value, _at, _high);
         }
 
-        if (!terms.IsNewestFirst) _low = _at;
+        if (!options.IsNewestFirst) _low = _at;
         else if (_at == _high) EndWindow(fetchBytes);
         else if (hasBatch && _high - _from > WindowFetchesMax * (_at - _from)) Narrow();
         return hasBatch;
@@ -95,19 +95,19 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
     // Returns false if enough records were found.
     private bool Read(in RecordBatchView batch, bool isHidden)
     {
-        if (batch.IsControl && !terms.Filter.IsEmpty) return true;
+        if (batch.IsControl && !options.Filter.IsEmpty) return true;
         foreach (RecordView record in batch.Records())
         {
             long offset = record.Offset.Value;
             if (offset < _at) continue;
             if (offset >= _high) break;
-            if (Found.Count == terms.Ahead) return false;
+            if (Found.Count == options.Ahead) return false;
             _at = offset + 1;
-            if (terms.IsNewestFirst) _windowTime ??= record.Timestamp;
+            if (options.IsNewestFirst) _windowTime ??= record.Timestamp;
             else Time = record.Timestamp;
-            if (!terms.Filter.Matches(record)) continue;
-            (terms.IsNewestFirst ? _window : Found).Enqueue(terms.Viewer.Show(partition, batch, record, isHidden, stable));
-            if (_window.Count > terms.Ahead) _hasDropped = _window.TryDequeue(out _);
+            if (!options.Filter.Matches(record)) continue;
+            (options.IsNewestFirst ? _window : Found).Enqueue(options.Viewer.Show(partition, batch, record, isHidden, stable));
+            if (_window.Count > options.Ahead) _hasDropped = _window.TryDequeue(out _);
         }
 
         return true;
@@ -120,7 +120,7 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
 
         // The next window should fit into one fetch.
         long fitting = (long)(0.8 * fetchBytes * Math.Max(1, _windowOffsets) / Math.Max(1, _windowBytes));
-        _width = Math.Max(1, Math.Min(fitting, _window.Count < terms.Ahead ? _width * WindowGrowth : _width));
+        _width = Math.Max(1, Math.Min(fitting, _window.Count < options.Ahead ? _width * WindowGrowth : _width));
         if (_windowTime is null) _width = Math.Max(_width, Math.Min(2 * (_at - _from), long.MaxValue / WindowGrowth)); // Compacted.
         BeginWindow();
     }
@@ -134,7 +134,7 @@ internal sealed class PartitionScan(ScanTerms terms, int partition, long low, lo
 
     private void BeginWindow()
     {
-        _from = _at = terms.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
+        _from = _at = options.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
         _window.Clear();
         (_windowBytes, _windowOffsets, _windowTime, _hasDropped) = (0, 0, null, false);
     }

@@ -11,14 +11,14 @@ namespace Chronik.WebConsole;
 /// <param name="To">A position or a bookmark.</param>
 /// <param name="Partition">Null for all partitions.</param>
 /// <param name="Records">The most records to return.</param>
-internal sealed record SearchOrder(
+internal sealed record SearchRequest(
     string Topic, string From, string To, int? Partition, bool IsNewestFirst, int Records, RecordFilter Filter, RecordViewer Viewer);
 
 /// <summary>
 /// Searches the partitions of a topic, and merges their records by time. It fetches only from the partitions that could have the next
 /// record, one fetch at a time. When a limit ends the search, the records found so far are returned, and a bookmark says where to continue.
 /// </summary>
-internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, SearchLimits limits)
+internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, SearchLimits limits)
 {
     private const int AheadOfAll = 4000; // Limits the memory for found records, however many partitions there are.
     private const int FirstFetchBytes = 16 << 10;
@@ -45,19 +45,19 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
     public async Task PrepareAsync()
     {
         MetadataResponse.MetadataResponseTopic topic = await LeadersAsync();
-        int[] wanted = topic.Choose(order.Partition is { } one ? [one] : null);
+        int[] wanted = topic.Choose(request.Partition is { } one ? [one] : null);
         int[] led = [.. wanted.Intersect(topic.Led())];
         _unavailable.UnionWith(wanted.Except(led));
-        Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, order.Topic, led, PartitionOffsets.Start);
-        Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, order.Topic, led, PartitionOffsets.End);
-        _lows = await ResolveAsync(order.From);
-        _highs = await ResolveAsync(order.To);
+        Dictionary<int, long> starts = await PartitionOffsets.ListAsync(cluster, request.Topic, led, PartitionOffsets.Start);
+        Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, request.Topic, led, PartitionOffsets.End);
+        _lows = await ResolveAsync(request.From);
+        _highs = await ResolveAsync(request.To);
         int[] open = [.. led.Where(partition => _lows[partition] < _highs[partition])];
         Dictionary<int, long> stable =
-            await PartitionOffsets.ListAsync(cluster, order.Topic, open, PartitionOffsets.End, isCommitted: true);
-        ScanTerms terms = new(
-            order.Filter, order.Viewer, order.IsNewestFirst, Math.Clamp(AheadOfAll / (open.Length + 1), 1, order.Records));
-        foreach (int i in open) _scans[i] = new PartitionScan(terms, i, _lows[i], _highs[i], stable[i]);
+            await PartitionOffsets.ListAsync(cluster, request.Topic, open, PartitionOffsets.End, isCommitted: true);
+        ScanOptions options = new(
+            request.Filter, request.Viewer, request.IsNewestFirst, Math.Clamp(AheadOfAll / (open.Length + 1), 1, request.Records));
+        foreach (int i in open) _scans[i] = new PartitionScan(options, i, _lows[i], _highs[i], stable[i]);
         _offsets = _scans.Values.Sum(scan => scan.Left);
 
         // A partition without a leader keeps its place in the bookmarks.
@@ -74,8 +74,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
 
             Position position = Position.Parse(text, DateTimeOffset.Now);
             if (position == Position.Start || position == Position.End) return new(position == Position.Start ? starts : ends);
-            await position.RequireReachedAsync(cluster, order.Topic, led);
-            return await position.ResolveAsync(cluster, order.Topic, led);
+            await position.RequireReachedAsync(cluster, request.Topic, led);
+            return await position.ResolveAsync(cluster, request.Topic, led);
         }
     }
 
@@ -84,11 +84,11 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
     {
         (string Ended, string? Why)? end = null;
         long told = 0;
-        for (int count = 0; count < order.Records;)
+        for (int count = 0; count < request.Records;)
         {
             PartitionScan? best = _scans.Values.Where(scan => scan.Found.Count > 0).MinBy(scan => Rank(scan.Found.Peek().Timestamp));
-            PartitionScan[] hungry = end is null ? Hungry(best) : [];
-            if (hungry.Length > 0)
+            PartitionScan[] toFetch = end is null ? ScansToFetch(best) : [];
+            if (toFetch.Length > 0)
             {
                 if (Stopwatch.GetElapsedTime(told) > ProgressInterval)
                 {
@@ -96,7 +96,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
                     yield return new SearchLine(Progress: Progress());
                 }
 
-                end = await TryFetchAsync(hungry);
+                end = await TryFetchAsync(toFetch);
                 continue;
             }
 
@@ -106,20 +106,20 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
         }
 
         bool isDone = _scans.Values.All(scan => scan.Left == 0 || _unavailable.Contains(scan.Partition));
-        (string ended, string? why) = isDone ? ("done", null) : end ?? ("records", $"limit = {order.Records}");
+        (string ended, string? why) = isDone ? ("done", null) : end ?? ("records", $"limit = {request.Records}");
         yield return new SearchLine(Progress: Progress() with { Ended = ended, Why = why });
     }
 
     // Smaller ranks come first.
-    private long Rank(long timestamp) => order.IsNewestFirst ? ~timestamp : timestamp;
+    private long Rank(long timestamp) => request.IsNewestFirst ? ~timestamp : timestamp;
 
     /// <summary>The partitions that may still find a record that comes before the best one so far.</summary>
-    private PartitionScan[] Hungry(PartitionScan? best)
+    private PartitionScan[] ScansToFetch(PartitionScan? best)
     {
         long rank = best is null ? long.MaxValue : Rank(best.Found.Peek().Timestamp);
         return
         [
-            .. _scans.Values.Where(scan => scan.IsHungry && !_unavailable.Contains(scan.Partition) && (best is null || RankOf(scan) < rank))
+            .. _scans.Values.Where(scan => scan.NeedsFetch && !_unavailable.Contains(scan.Partition) && (best is null || RankOf(scan) < rank))
                 .OrderBy(RankOf).Take(PartitionsAtOnce),
         ];
 
@@ -127,17 +127,17 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
     }
 
     /// <summary>Fetches once for some partitions. Returns why the search must end; null if it may go on.</summary>
-    private async Task<(string Ended, string? Why)?> TryFetchAsync(PartitionScan[] hungry)
+    private async Task<(string Ended, string? Why)?> TryFetchAsync(PartitionScan[] toFetch)
     {
         try
         {
             bool hasMoved = false;
             foreach (IGrouping<(int Leader, bool IsStable), PartitionScan> led in
-                hungry.GroupBy(scan => (_leaders.GetValueOrDefault(scan.Partition, -1), scan.IsStable)))
+                toFetch.GroupBy(scan => (_leaders.GetValueOrDefault(scan.Partition, -1), scan.IsStable)))
                 hasMoved |= await FetchAsync(led.Key.Leader, led.Key.IsStable, [.. led]);
             _fetchBytes = Math.Min(FetchBytesMax, 2 * _fetchBytes);
             if (!hasMoved) await Task.Delay(Pause, cluster.Stop);
-            if (hungry.Any(scan => _failingSince.ContainsKey(scan.Partition))) await LeadersAsync();
+            if (toFetch.Any(scan => _failingSince.ContainsKey(scan.Partition))) await LeadersAsync();
         }
         catch (Exception e) when (e is ClientException or ConnectionLostException or Protocol.ProtocolException)
         {
@@ -160,13 +160,13 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
         try
         {
             foreach (FetchResponse.PartitionData answer in await FetchedBatches.FetchAsync(
-                cluster, leader, order.Topic, scans.Select(scan => KeyValuePair.Create(scan.Partition, scan.At)), isStable, _fetchBytes))
+                cluster, leader, request.Topic, scans.Select(scan => KeyValuePair.Create(scan.Partition, scan.At)), isStable, _fetchBytes))
             {
                 KafkaError error = Refusal.OfLeader(answer.ErrorCode);
                 _bytes += FetchedBatches.BytesOf(answer).Length;
                 if (error == KafkaError.OffsetOutOfRange) deleted.Add(answer.PartitionIndex);
                 else if (error.IsRetriable()) Fail(answer.PartitionIndex);
-                else if (error != KafkaError.None) throw Refusal.Of($"{order.Topic}-{answer.PartitionIndex}", error);
+                else if (error != KafkaError.None) throw Refusal.Of($"{request.Topic}-{answer.PartitionIndex}", error);
                 else if (_scans[answer.PartitionIndex].Take(answer, _fetchBytes))
                 {
                     hasMoved = true;
@@ -180,7 +180,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
             foreach (PartitionScan scan in scans) Fail(scan.Partition);
         }
 
-        foreach ((int partition, long start) in await PartitionOffsets.ListAsync(cluster, order.Topic, deleted, PartitionOffsets.Start))
+        foreach ((int partition, long start) in await PartitionOffsets.ListAsync(cluster, request.Topic, deleted, PartitionOffsets.Start))
             _scans[partition].SkipTo(start);
         return hasMoved;
     }
@@ -194,14 +194,14 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchOrder order, Sear
 
     private async Task<MetadataResponse.MetadataResponseTopic> LeadersAsync()
     {
-        MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(order.Topic);
+        MetadataResponse.MetadataResponseTopic topic = await cluster.TopicAsync(request.Topic);
         _leaders = topic.Partitions.ToDictionary(one => one.PartitionIndex, one => one.LeaderId);
         return topic;
     }
 
     private SearchProgress Progress()
     {
-        Dictionary<int, long> next = new(order.IsNewestFirst ? _highs : _lows);
+        Dictionary<int, long> next = new(request.IsNewestFirst ? _highs : _lows);
         foreach (PartitionScan scan in _scans.Values) next[scan.Partition] = scan.Mark;
         long left = _scans.Values.Sum(scan => scan.Left);
         return new SearchProgress(_offsets - left, left, _bytes, Bookmark.Write(next), Bookmark.Write(_highs), [.. _unavailable]);

@@ -63,7 +63,7 @@ internal sealed class ApiRoutes(Func<ConsoleApi?> api, HttpCommandLog commands) 
         string? unknown = request.Query.Keys.FirstOrDefault(key => !route.Parameters.Any(known => known.Name == key));
         if (unknown is null) return;
         string all = string.Join(", ", route.Parameters.Select(one => one.Name).DefaultIfEmpty("none"));
-        throw ApiException.Misuse($"{unknown} is not a parameter here; there are: {all}");
+        throw ApiException.BadRequest($"{unknown} is not a parameter here; there are: {all}");
     }
 
     private async Task ServeAsync(ApiRoute route, HttpContext context)

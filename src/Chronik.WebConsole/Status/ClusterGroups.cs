@@ -67,8 +67,8 @@ internal sealed class ClusterGroups
         List<GroupReport> groups = [];
         for (string after = ""; ;)
         {
-            NodeQuestion question = new() { About = NodeQuestion.Groups, Most = NodeAnswer.RowsMax, After = after };
-            if ((await _node.QuestionAsync(id, question, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
+            NodeRequest request = new() { About = NodeRequest.Groups, Most = NodeAnswer.RowsMax, After = after };
+            if ((await _node.RequestAsync(id, request, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
             groups.AddRange(list.Groups);
 
             // Groups come and go between two answers. Only a node of an older version leaves groups out.

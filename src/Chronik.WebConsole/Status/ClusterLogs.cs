@@ -7,13 +7,13 @@ namespace Chronik.WebConsole;
 /// <summary>The first offset, the end and the bytes of a partition, as its leader has them.</summary>
 internal readonly record struct LogFigures(long Start, long End, long Size);
 
-/// <summary>Collects the figures of many partitions with one question to each node.</summary>
+/// <summary>Collects the figures of many partitions with one request to each node.</summary>
 internal static class ClusterLogs
 {
     private const int Figures = 4; // The partition, its start, its end and its size.
     private const int FigureBytes = 12;
     private const int TopicBytes = 30;
-    private const int NamesMax = 200; // For more topics, the question is about all.
+    private const int NamesMax = 200; // For more topics, the request is about all.
 
     /// <summary>The figures of each partition, by topic. A partition is null if no leader has answered.</summary>
     /// <param name="topics">Null for all topics.</param>
@@ -23,14 +23,14 @@ internal static class ClusterLogs
         Dictionary<string, LogFigures?[]> logs = (topics ?? image.Topics.Keys).Where(image.Topics.ContainsKey)
             .ToDictionary(name => name, name => new LogFigures?[image.Topics[name].Partitions.Length]);
         if (logs.Count == 0) return logs;
-        NodeQuestion first = new() { About = NodeQuestion.Logs, Topics = topics is { Count: <= NamesMax } ? topics : null };
+        NodeRequest first = new() { About = NodeRequest.Logs, Topics = topics is { Count: <= NamesMax } ? topics : null };
         await Task.WhenAll(image.Brokers.Keys.Select(async id =>
         {
             for (string? after = ""; after is not null;)
             {
                 LogList? list = id == node.Id
                     ? OfNode(node, first.Topics, after)
-                    : (await node.QuestionAsync(id, first with { After = after }).ConfigureAwait(false)).Answer?.Logs;
+                    : (await node.RequestAsync(id, first with { After = after }).ConfigureAwait(false)).Answer?.Logs;
                 lock (logs)
                 {
                     foreach (TopicLogs topic in list?.Topics ?? []) Fill(logs.GetValueOrDefault(topic.Name) ?? [], topic.Figures);

@@ -93,15 +93,15 @@ internal sealed class ClusterPage : IDisposable
     /// </summary>
     private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
     {
-        NodeReply[] answers = await _node.QuestionAllAsync(
-            nodes, id => new NodeQuestion { About = NodeQuestion.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
+        NodeReply[] answers = await _node.RequestAllAsync(
+            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
             if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
         if (!_isTold && answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null) is { Answer: not null } other)
         {
             _isTold = true;
-            NodeQuestion question = new() { About = NodeQuestion.Heard };
-            (_, NodeAnswer? answer, _) = await _node.QuestionAsync(other.Node, question).ConfigureAwait(false);
+            NodeRequest request = new() { About = NodeRequest.Heard };
+            (_, NodeAnswer? answer, _) = await _node.RequestAsync(other.Node, request).ConfigureAwait(false);
             if (answer?.Heard is { } told) _heard.Take(other.Node.Value, told);
         }
 
@@ -170,8 +170,8 @@ internal sealed class ClusterPage : IDisposable
             .GroupBy(row => row.Leader, row => new PartitionKey(image.Topics[row.Topic].Id.Value, row.Partition));
         NodeReply[] answers = await Task.WhenAll(keys.Select(ofLeader =>
         {
-            NodeQuestion question = new() { About = NodeQuestion.Partitions, Keys = [.. ofLeader], Most = ListQuery.RowsMax };
-            return _node.QuestionAsync(new NodeId(ofLeader.Key), question);
+            NodeRequest request = new() { About = NodeRequest.Partitions, Keys = [.. ofLeader], Most = ListQuery.RowsMax };
+            return _node.RequestAsync(new NodeId(ofLeader.Key), request);
         })).ConfigureAwait(false);
         ILookup<(string Name, int Partition), LedReport> led =
             answers.SelectMany(one => one.Answer?.Partitions ?? []).ToLookup(one => (one.Name, one.Partition));
@@ -184,14 +184,14 @@ internal sealed class ClusterPage : IDisposable
     {
         int all = All(image, query.Filter, null).Count();
         HashSet<string> names = shown.Select(one => one.Topic.Name).ToHashSet();
-        NodeQuestion question = new()
+        NodeRequest request = new()
         {
-            About = NodeQuestion.Partitions,
+            About = NodeRequest.Partitions,
             Order = query.Order,
             Filter = query.Filter,
             Most = (int)Math.Min((long)query.Offset + query.Limit + all - shown.Count, NodeAnswer.RowsMax),
         };
-        NodeReply[] answers = await _node.QuestionAllAsync(_node.Metadata.Brokers.Keys, _ => question).ConfigureAwait(false);
+        NodeReply[] answers = await _node.RequestAllAsync(_node.Metadata.Brokers.Keys, _ => request).ConfigureAwait(false);
         List<LedReport> ranked = answers.SelectMany(one => one.Answer?.Partitions ?? []).Where(led => names.Contains(led.Name))
             .OrderByDescending(led => query.Order == "lag" ? led.Lag : led.Size)
             .ThenBy(led => led.Name, StringComparer.Ordinal).ThenBy(led => led.Partition).ToList();

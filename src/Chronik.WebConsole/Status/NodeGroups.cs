@@ -34,15 +34,15 @@ internal sealed class NodeGroups
     public void Forget() => _all.Forget();
 
     /// <summary>As many groups as fit into one answer. Nodes of older versions ask with a filter, and only for the first groups.</summary>
-    public async Task<GroupList> AnswerAsync(NodeQuestion asked)
+    public async Task<GroupList> AnswerAsync(NodeRequest request)
     {
         GroupList all = await AllAsync().ConfigureAwait(false);
-        List<GroupReport> matching = [.. all.Groups.Where(group => group.Id.Contains(asked.Filter, StringComparison.OrdinalIgnoreCase))];
+        List<GroupReport> matching = [.. all.Groups.Where(group => group.Id.Contains(request.Filter, StringComparison.OrdinalIgnoreCase))];
         List<GroupReport> some = [];
         long bytes = 0;
-        foreach (GroupReport group in asked.After is { } after
+        foreach (GroupReport group in request.After is { } after
             ? matching.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0)
-            : matching.Take(Math.Min(asked.Most, NodeAnswer.RowsMax)))
+            : matching.Take(Math.Min(request.Most, NodeAnswer.RowsMax)))
         {
             bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(topic => TopicBytes + (2 * topic.Topic.Length));
             if (bytes > NodeAnswer.BytesMax && some.Count > 0)
@@ -148,7 +148,7 @@ internal sealed class NodeGroups
         return new TopicLag(topic, sum, worst, worstLag, committed);
     }
 
-    /// <summary>A leader of an older version does not answer the question. A replica that follows it is recent enough.</summary>
+    /// <summary>A leader of an older version does not answer the request. A replica that follows it is recent enough.</summary>
     private LogFigures? OfOwnReplica(TopicPartition name) =>
         _node.Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic)
         && _node.Locate(topic.Id, name.Partition) is { Leader.IsSome: true } location && location.Isr.Contains(_node.Id)

@@ -3,8 +3,8 @@ using Chronik.Broker.Partitions;
 
 namespace Chronik.WebConsole;
 
-/// <summary>A question to a node. The page of any node may ask it.</summary>
-internal sealed record NodeQuestion
+/// <summary>A request to a node. The page of any node may ask it.</summary>
+internal sealed record NodeRequest
 {
     public const string Self = "self";
     public const string Partitions = "partitions";
@@ -266,7 +266,7 @@ internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupRepor
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     UseStringEnumConverter = true)]
-[JsonSerializable(typeof(NodeQuestion))]
+[JsonSerializable(typeof(NodeRequest))]
 [JsonSerializable(typeof(NodeAnswer))]
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSerializable(typeof(PartitionPage))]

@@ -7,21 +7,21 @@ namespace Chronik.WebConsole;
 /// <summary>A node's answer, or the reason why there is none.</summary>
 internal readonly record struct NodeReply(NodeId Node, NodeAnswer? Answer, string? Why);
 
-/// <summary>Sends questions to the <see cref="NodeReporter"/> of any node, also of this one.</summary>
-internal static class NodeAsker
+/// <summary>Sends requests to the <see cref="NodeReporter"/> of any node, also of this one.</summary>
+internal static class NodeRpc
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1.5);
 
     public static bool IsThere(this ChronikNode node, NodeId id) => id == node.Id || node.IsReachable(id);
 
-    public static Task<NodeReply[]> QuestionAllAsync(
-        this ChronikNode node, IEnumerable<NodeId> nodes, Func<NodeId, NodeQuestion> question) =>
-        Task.WhenAll(nodes.Select(id => node.QuestionAsync(id, question(id))));
+    public static Task<NodeReply[]> RequestAllAsync(
+        this ChronikNode node, IEnumerable<NodeId> nodes, Func<NodeId, NodeRequest> request) =>
+        Task.WhenAll(nodes.Select(id => node.RequestAsync(id, request(id))));
 
-    public static async Task<NodeReply> QuestionAsync(this ChronikNode node, NodeId id, NodeQuestion question, TimeSpan? timeout = null)
+    public static async Task<NodeReply> RequestAsync(this ChronikNode node, NodeId id, NodeRequest request, TimeSpan? timeout = null)
     {
         (JsonElement? answer, string? why) = await node.AskAsync(
-            id, JsonSerializer.SerializeToElement(question, PageJson.Default.NodeQuestion), timeout ?? RequestTimeout).ConfigureAwait(false);
+            id, JsonSerializer.SerializeToElement(request, PageJson.Default.NodeRequest), timeout ?? RequestTimeout).ConfigureAwait(false);
         try
         {
             return new NodeReply(id, answer?.Deserialize(PageJson.Default.NodeAnswer), why);
