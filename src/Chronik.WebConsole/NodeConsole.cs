@@ -13,16 +13,16 @@ internal sealed class NodeConsole : IDisposable
     public NodeConsole(ConsoleHost host)
     {
         _host = host;
-        _samples = new Samples(() => Reading.Of(host.Node, host.GatewayMetrics, host.Storage), TimeProvider.System);
+        _samples = new Samples(() => NodeCounters.Of(host.Node, host.GatewayMetrics, host.Storage), TimeProvider.System);
         ClusterSamples heard = new(TimeProvider.System);
-        Page = new ClusterPage(host.Node, heard);
+        View = new ClusterView(host.Node, heard);
         host.Node.Answers = new NodeReporter(host, this, _samples, heard).AnswerAsync;
     }
 
-    public ClusterPage Page { get; }
+    public ClusterView View { get; }
 
     /// <summary>Created on first use.</summary>
-    public ConsoleApi Api => LazyInitializer.EnsureInitialized(ref _api, () => new ConsoleApi(_host, Page));
+    public ConsoleApi Api => LazyInitializer.EnsureInitialized(ref _api, () => new ConsoleApi(_host, View));
 
     /// <summary>The routes of the console. The port serves them before the node has started.</summary>
     /// <param name="console">Returns null while the node is starting.</param>
@@ -32,7 +32,7 @@ internal sealed class NodeConsole : IDisposable
         HttpCommandLog commands = new(audit);
         return
         [
-            new PageRoutes(() => console()?.Page),
+            new PageRoutes(() => console()?.View),
             new ApiRoutes(() => console()?.Api, commands),
             new ClusterRoutes(() => console()?._host.Node, commands),
         ];
@@ -40,7 +40,7 @@ internal sealed class NodeConsole : IDisposable
 
     public void Dispose()
     {
-        Page.Dispose();
+        View.Dispose();
         _samples.Dispose();
     }
 }

@@ -7,7 +7,7 @@ using Chronik.Model;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Answers requests of the cluster's page about this node. The page may be open on any node.</summary>
+/// <summary>Answers requests of the console about this node. The console may be open on any node.</summary>
 internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples heard)
 {
     private const int TransfersMax = 100;
@@ -19,23 +19,23 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     /// <summary>Answers a request. Ignores parts of it that only newer versions know.</summary>
     public async Task<JsonElement> AnswerAsync(JsonElement json)
     {
-        NodeRequest request = json.Deserialize(PageJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
+        NodeRequest request = json.Deserialize(StatusJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
         int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
         NodeAnswer answer = request.About switch
         {
             NodeRequest.Self => new NodeAnswer { Self = Self(request.Newest ?? Samples.Count) },
             NodeRequest.Heard => new NodeAnswer { Heard = heard.Tell() },
             NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
-            NodeRequest.Groups => new NodeAnswer { Groups = await console.Page.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
+            NodeRequest.Groups => new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
             NodeRequest.Logs => new NodeAnswer
             {
                 Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),
             },
-            NodeRequest.Relay when request.Piece is { } piece =>
-                new NodeAnswer { Relayed = await console.Api.Relays.ServeAsync(piece).ConfigureAwait(false) },
+            NodeRequest.Tunnel when request.Piece is { } piece =>
+                new NodeAnswer { Relayed = await console.Api.Tunnels.ServeAsync(piece).ConfigureAwait(false) },
             _ => new NodeAnswer(),
         };
-        return JsonSerializer.SerializeToElement(answer, PageJson.Default.NodeAnswer);
+        return JsonSerializer.SerializeToElement(answer, StatusJson.Default.NodeAnswer);
     }
 
     private NodeReport Self(int newest)

@@ -32,7 +32,7 @@ internal static class ClusterApi
         if (call.IsDry) return change;
         ItemResult result = await call.Api.Node.Operator.DrainAsync(id, drains);
         Refusal.Require($"node {id}", (short)result.Error, result.Message);
-        call.Api.Page.NoteChange();
+        call.Api.View.NoteChange();
         return change;
     }
 

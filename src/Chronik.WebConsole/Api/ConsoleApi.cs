@@ -7,12 +7,12 @@ namespace Chronik.WebConsole;
 /// <summary>The parts that all requests of the API share. A node creates them for its first request.</summary>
 internal sealed class ConsoleApi
 {
-    public ConsoleApi(ConsoleHost host, ClusterPage page)
+    public ConsoleApi(ConsoleHost host, ClusterView view)
     {
         Host = host;
-        Page = page;
+        View = view;
         Searches = new SearchSlots(host.SearchLimits);
-        Relays = new Relays(host);
+        Tunnels = new Tunnels(host);
         Lags = new LagWatches(this, host.Ended);
         AllLogs = new(() => ClusterLogs.CollectAsync(host.Node, topics: null), TimeSpan.FromSeconds(1));
     }
@@ -21,18 +21,18 @@ internal sealed class ConsoleApi
 
     public ChronikNode Node => Host.Node;
 
-    public ClusterPage Page { get; }
+    public ClusterView View { get; }
 
     public SearchSlots Searches { get; }
 
-    public Relays Relays { get; }
+    public Tunnels Tunnels { get; }
 
     public LagWatches Lags { get; }
 
     /// <summary>The figures of all partitions, for lists that are sorted by them.</summary>
-    public Recent<Dictionary<string, LogFigures?[]>> AllLogs { get; }
+    public CachedValue<Dictionary<string, LogFigures?[]>> AllLogs { get; }
 
     /// <summary>A Kafka client with the rights of a user.</summary>
     public KafkaCluster Connect(Client caller, TimeSpan timeout, CancellationToken stop) =>
-        new(new NodeDialer(Host, caller), timeout, stop);
+        new(new ConsoleConnector(Host, caller), timeout, stop);
 }

@@ -80,7 +80,7 @@ internal static class TopicChangesApi
         };
         if (call.IsDry) return change;
         await TopicChanges.EmptyAsync(call.Cluster, topic.Name);
-        call.Api.Page.Groups.Forget();
+        call.Api.View.Groups.Forget();
         return change;
     }
 
@@ -100,7 +100,7 @@ internal static class TopicChangesApi
         if (call.IsDry) return change;
         DeleteTopicsResponse.DeletableTopicResult result = (await TopicChanges.DeleteAsync(call.Cluster, [topic.Name]))[0];
         Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
-        call.Api.Page.Groups.Forget();
+        call.Api.View.Groups.Forget();
         return change;
     }
 
@@ -115,7 +115,7 @@ internal static class TopicChangesApi
 
     private static async Task<IReadOnlyList<string>> LossesAsync(ApiCall call, TopicImage topic)
     {
-        GroupPage readers = await call.Api.Page.Groups.PageAsync(new ListQuery("", "lag", 0, 3), topic.Name, call.Caller.Sees);
+        GroupPage readers = await call.Api.View.Groups.PageAsync(new ListQuery("", "lag", 0, 3), topic.Name, call.Caller.Sees);
         List<string> warnings = ["You cannot undo this."];
         IEnumerable<string> names =
             readers.Rows.Select(group => group.Lag is > 0 and { } lag ? $"{group.Id} ({Words.Count(lag, "unread record")})" : group.Id);

@@ -13,10 +13,10 @@ internal static class TopicsApi
         ListQuery query = call.List;
         string order = call.Choice("order", "name", "name", "partitions", "records", "size");
         if (order == "size") call.Require(AclOperation.Describe, AclResource.Cluster);
-        bool isWhole = call.Flag("internal");
+        bool withInternal = call.Flag("internal");
         TopicImage[] seen =
             [.. call.Metadata.Topics.Values.Where(topic => query.Matches(topic.Name) && call.Caller.SeesTopic(topic.Name))];
-        TopicImage[] shown = [.. seen.Where(topic => isWhole || !TopicNames.IsInternal(topic.Name))];
+        TopicImage[] shown = [.. seen.Where(topic => withInternal || !TopicNames.IsInternal(topic.Name))];
         Dictionary<string, LogFigures?[]>? logs = order is "records" or "size" ? await call.Api.AllLogs.GetAsync() : null;
         IReadOnlyList<TopicImage> page = query.PageOf(shown.OrderByDescending(topic => order switch
         {
@@ -41,7 +41,7 @@ internal static class TopicsApi
     public static Task<IReadOnlyList<SettingRow>> SettingsAsync(ApiCall call) =>
         TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
 
-    public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.Page.PartitionsAsync(
+    public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.View.PartitionsAsync(
         call.List with { Order = call.Choice("order", "name", "name", "lag", "size") }, call.Flag("problems"), call.Flag("internal"),
         call.Caller.SeesTopic);
 
@@ -49,7 +49,7 @@ internal static class TopicsApi
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
     {
         string topic = call.Topic(AclOperation.Describe).Name;
-        PartitionPage page = await call.Api.Page.PartitionsAsync(call.List, call.Flag("problems"), isWhole: true, name => name == topic);
+        PartitionPage page = await call.Api.View.PartitionsAsync(call.List, call.Flag("problems"), withInternal: true, name => name == topic);
         return SeesSizes(call) ? page : page with
         {
             Rows = [.. page.Rows.Select(row => row with { Led = row.Led is { } led ? led with { Size = -1, Followers = [] } : null })],
@@ -59,7 +59,7 @@ internal static class TopicsApi
     private static TopicSummary Summarize(ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs)
     {
         LogFigures?[]? own = logs.GetValueOrDefault(topic.Name);
-        (PartitionProblem trouble, int troubled) = call.Api.Page.TroubleOf(call.Metadata, topic);
+        (PartitionProblem trouble, int troubled) = call.Api.View.TroubleOf(call.Metadata, topic);
         return new TopicSummary(
             topic.Name, topic.Partitions.Length, topic.Partitions[0].Target.Length, RecordsOf(own),
             SeesSizes(call) ? own.Sum(log => log.Size) : null, trouble, trouble == PartitionProblem.None ? 0 : troubled,

@@ -31,7 +31,7 @@ internal static class FirstView
             Gzip.IsAccepted(context.Request) ? new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true) : null;
         if (packed is not null) response.Headers.ContentEncoding = "gzip";
         Stream body = packed ?? response.Body;
-        ReadOnlyMemory<byte> page = PageFiles.Page;
+        ReadOnlyMemory<byte> page = WebFiles.Page;
         int place = page.Span.IndexOf("{}</script>"u8);
         await body.WriteAsync(page[..place], context.RequestAborted);
         await body.FlushAsync(context.RequestAborted);

@@ -9,7 +9,7 @@ namespace Chronik.WebConsole;
 /// that are older than the API.
 /// </summary>
 /// <param name="cluster">Returns null while the node is starting. Requests for data then get 503.</param>
-internal sealed class PageRoutes(Func<ClusterPage?> cluster) : RouteFamily
+internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
 {
     private const string Prefix = "/page/";
     private const int ParameterLengthMax = 300;
@@ -52,22 +52,22 @@ internal sealed class PageRoutes(Func<ClusterPage?> cluster) : RouteFamily
     private static async Task SendFileAsync(HttpContext context)
     {
         string name = (string)context.Request.RouteValues["file"]!;
-        if (!await PageFiles.TrySendAsync(name, context).ConfigureAwait(false)) context.Response.StatusCode = StatusCodes.Status404NotFound;
+        if (!await WebFiles.TrySendAsync(name, context).ConfigureAwait(false)) context.Response.StatusCode = StatusCodes.Status404NotFound;
     }
 
-    private static Task SendClusterAsync(ClusterPage view, HttpContext context) =>
-        WriteAsync(view.ClusterAsync(), PageJson.Default.ClusterReport, context);
+    private static Task SendClusterAsync(ClusterView view, HttpContext context) =>
+        WriteAsync(view.ClusterAsync(), StatusJson.Default.ClusterReport, context);
 
-    private static Task SendPartitionsAsync(ClusterPage view, HttpContext context)
+    private static Task SendPartitionsAsync(ClusterView view, HttpContext context)
     {
         bool onlyProblems = Text(context, "only") == "problems";
         bool withInternal = Text(context, "internal") != "";
         Task<PartitionPage> page = view.PartitionsAsync(QueryOf(context), onlyProblems, withInternal, HttpCaller.Of(context).SeesTopic);
-        return WriteAsync(page, PageJson.Default.PartitionPage, context);
+        return WriteAsync(page, StatusJson.Default.PartitionPage, context);
     }
 
-    private static Task SendGroupsAsync(ClusterPage view, HttpContext context) =>
-        WriteAsync(view.Groups.PageAsync(QueryOf(context), topic: null, HttpCaller.Of(context).Sees), PageJson.Default.GroupPage, context);
+    private static Task SendGroupsAsync(ClusterView view, HttpContext context) =>
+        WriteAsync(view.Groups.PageAsync(QueryOf(context), topic: null, HttpCaller.Of(context).Sees), StatusJson.Default.GroupPage, context);
 
     private static ListQuery QueryOf(HttpContext context)
     {
@@ -92,6 +92,6 @@ internal sealed class PageRoutes(Func<ClusterPage?> cluster) : RouteFamily
         await JsonSerializer.SerializeAsync(context.Response.Body, found, type, context.RequestAborted).ConfigureAwait(false);
     }
 
-    private Task WhenStartedAsync(HttpContext context, Func<ClusterPage, HttpContext, Task> send) =>
+    private Task WhenStartedAsync(HttpContext context, Func<ClusterView, HttpContext, Task> send) =>
         cluster() is { } view ? send(view, context) : SendStatusAsync(context, StatusCodes.Status503ServiceUnavailable);
 }

@@ -11,17 +11,17 @@ internal sealed class ClusterGroups
 
     private readonly ChronikNode _node;
     private readonly NodeGroups _own;
-    private readonly Recent<Census> _census;
+    private readonly CachedValue<GroupSnapshot> _snapshot;
 
     /// <param name="own">The groups of this node.</param>
     public ClusterGroups(ChronikNode node, NodeGroups own) =>
-        (_node, _own, _census) = (node, own, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
+        (_node, _own, _snapshot) = (node, own, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
 
     /// <summary>A change has outdated the lags. The groups of other nodes follow within a moment.</summary>
     public void Forget()
     {
         _own.Forget();
-        _census.Forget();
+        _snapshot.Forget();
     }
 
     /// <summary>Returns one page of the groups.</summary>
@@ -30,35 +30,35 @@ internal sealed class ClusterGroups
     /// <param name="sees">Whether the caller may see a group or a topic.</param>
     public async Task<GroupPage> PageAsync(ListQuery query, string? topic, Func<AclResourceType, string, bool> sees)
     {
-        Census census = await _census.GetAsync().ConfigureAwait(false);
+        GroupSnapshot snapshot = await _snapshot.GetAsync().ConfigureAwait(false);
         List<GroupReport> groups =
         [
-            .. census.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
+            .. snapshot.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
                 .Select(group => group.Topics?.All(IsShown) == false ? group.With([.. group.Topics.Where(IsShown)]) : group)
                 .Where(group => topic is null || group.Topics is { Count: > 0 }),
         ];
 
-        // The census is sorted by id, and this sort keeps that order.
+        // The snapshot is sorted by id, and this sort keeps that order.
         IEnumerable<GroupReport> sorted = query.Order == "lag" ? groups.OrderByDescending(group => group.Lag ?? -1) : groups;
-        return new GroupPage(groups.Count, query.Offset, query.PageOf(sorted), census.Silent) { IsIncomplete = census.IsIncomplete };
+        return new GroupPage(groups.Count, query.Offset, query.PageOf(sorted), snapshot.Silent) { IsIncomplete = snapshot.IsIncomplete };
 
         bool IsShown(TopicLag read) => (topic is null || read.Topic == topic) && sees(AclResourceType.Topic, read.Topic);
     }
 
-    private async Task<Census> CollectAsync()
+    private async Task<GroupSnapshot> CollectAsync()
     {
         MetadataImage image = _node.Metadata;
-        if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets)) return new Census([], [], false);
+        if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets)) return new GroupSnapshot([], [], false);
         NodeId[] nodes = [.. image.Brokers.Keys];
         GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
             id == _node.Id ? await _own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
-        bool isWhole = lists.All(list => list is null || list.Groups.Count >= list.Total)
+        bool isComplete = lists.All(list => list is null || list.Groups.Count >= list.Total)
             && lists.Sum(list => list is null ? 0 : list.Coordinators ?? offsets.Partitions.Length) >= offsets.Partitions.Length;
 
         // While a coordinator moves, two nodes may report its groups.
-        return new Census(
+        return new GroupSnapshot(
             [.. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)],
-            [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isWhole);
+            [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isComplete);
     }
 
     /// <summary>All groups of another node; null if it does not answer.</summary>
@@ -77,5 +77,5 @@ internal sealed class ClusterGroups
         }
     }
 
-    private sealed record Census(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete);
+    private sealed record GroupSnapshot(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete);
 }

@@ -9,7 +9,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     private const int IdleAtOnce = 2;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<int, NodePast> _nodes = [];
+    private readonly Dictionary<int, NodeHistory> _nodes = [];
     private readonly Dictionary<int, long> _clocks = []; // How many steps each node's clock is behind.
     private int _turn;
 
@@ -25,7 +25,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         List<int> idle = [];
         lock (_lock)
         {
-            foreach (int node in others) (_nodes.TryGetValue(node, out NodePast? past) && past.IsIdle ? idle : due).Add(node);
+            foreach (int node in others) (_nodes.TryGetValue(node, out NodeHistory? past) && past.IsIdle ? idle : due).Add(node);
             idle.Sort();
             for (int i = 0; i < Math.Min(IdleAtOnce, idle.Count); i++) due.Add(idle[_turn = (_turn + 1) % idle.Count]);
         }
@@ -38,7 +38,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     {
         lock (_lock)
         {
-            return _nodes.TryGetValue(node, out NodePast? past)
+            return _nodes.TryGetValue(node, out NodeHistory? past)
                 ? (int)Math.Min(Samples.Count, Now - past.Heard + FreshSteps)
                 : Samples.Count;
         }
@@ -47,7 +47,7 @@ internal sealed class ClusterSamples(TimeProvider time)
     /// <summary>When a node last answered, in seconds since 1970; null if it never did.</summary>
     public long? HeardAt(int node)
     {
-        lock (_lock) return _nodes.TryGetValue(node, out NodePast? past) ? past.Heard * Step : null;
+        lock (_lock) return _nodes.TryGetValue(node, out NodeHistory? past) ? past.Heard * Step : null;
     }
 
     /// <summary>Adds a node's samples of itself.</summary>
@@ -57,7 +57,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         lock (_lock)
         {
             long behind = Behind(node, clock);
-            NodePast past = PastOf(node);
+            NodeHistory past = PastOf(node);
             past.Heard = Now;
             Take(past, samples, behind);
         }
@@ -71,7 +71,7 @@ internal sealed class ClusterSamples(TimeProvider time)
             foreach (HeardNode one in told)
             {
                 long behind = Behind(teller, one.Samples.End);
-                NodePast past = PastOf(one.Node);
+                NodeHistory past = PastOf(one.Node);
                 past.Heard = Math.Max(past.Heard, Math.Min(Now, (one.HeardAt / Step) + behind));
                 Take(past, one.Samples, behind);
             }
@@ -99,7 +99,7 @@ internal sealed class ClusterSamples(TimeProvider time)
             return Lay(newest, slot =>
             {
                 double?[]? sum = null;
-                foreach (NodePast past in _nodes.Values)
+                foreach (NodeHistory past in _nodes.Values)
                 {
                     if (past.At(slot) is not { } values) continue;
                     sum ??= new double?[SampleSeries.Rings];
@@ -126,7 +126,7 @@ internal sealed class ClusterSamples(TimeProvider time)
         return SampleSeries.Of(newest * Step, Step, rings);
     }
 
-    private static void Take(NodePast past, SampleSeries samples, long behind)
+    private static void Take(NodeHistory past, SampleSeries samples, long behind)
     {
         if (samples.End == 0 || samples.Step != Step) return;
         double?[][] rings = samples.All;
@@ -145,9 +145,9 @@ internal sealed class ClusterSamples(TimeProvider time)
         return _clocks[node] = behind;
     }
 
-    private NodePast PastOf(int node) => _nodes.TryGetValue(node, out NodePast? past) ? past : _nodes[node] = new NodePast();
+    private NodeHistory PastOf(int node) => _nodes.TryGetValue(node, out NodeHistory? past) ? past : _nodes[node] = new NodeHistory();
 
-    private sealed class NodePast
+    private sealed class NodeHistory
     {
         private readonly (long Slot, double?[] Values)[] _ring = new (long, double?[])[Samples.Count];
 

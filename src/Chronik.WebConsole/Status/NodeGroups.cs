@@ -24,7 +24,7 @@ internal sealed class NodeGroups
     private static readonly RequestOrigin Origin = new("page", "/localhost");
 
     private readonly ChronikNode _node;
-    private readonly Recent<GroupList> _all;
+    private readonly CachedValue<GroupList> _all;
 
     public NodeGroups(ChronikNode node) => (_node, _all) = (node, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
 

@@ -21,10 +21,10 @@ internal static class NodeRpc
     public static async Task<NodeReply> RequestAsync(this ChronikNode node, NodeId id, NodeRequest request, TimeSpan? timeout = null)
     {
         (JsonElement? answer, string? why) = await node.AskAsync(
-            id, JsonSerializer.SerializeToElement(request, PageJson.Default.NodeRequest), timeout ?? RequestTimeout).ConfigureAwait(false);
+            id, JsonSerializer.SerializeToElement(request, StatusJson.Default.NodeRequest), timeout ?? RequestTimeout).ConfigureAwait(false);
         try
         {
-            return new NodeReply(id, answer?.Deserialize(PageJson.Default.NodeAnswer), why);
+            return new NodeReply(id, answer?.Deserialize(StatusJson.Default.NodeAnswer), why);
         }
         catch (JsonException)
         {

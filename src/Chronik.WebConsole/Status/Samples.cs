@@ -15,15 +15,15 @@ internal sealed class Samples : IDisposable
     public const int StepSeconds = 5;
 
     private readonly Lock _lock = new();
-    private readonly Func<Reading> _read;
+    private readonly Func<NodeCounters> _read;
     private readonly TimeProvider _time;
     private readonly Queue<double?>[] _rings = [.. Enumerable.Range(0, SampleSeries.Rings).Select(_ => new Queue<double?>(Count))];
     private readonly ITimer _timer;
-    private Reading _last;
+    private NodeCounters _last;
     private long _lastAt;
     private long _end;
 
-    public Samples(Func<Reading> read, TimeProvider time)
+    public Samples(Func<NodeCounters> read, TimeProvider time)
     {
         _read = read;
         _time = time;
@@ -53,18 +53,18 @@ internal sealed class Samples : IDisposable
             long now = _time.GetTimestamp();
             double seconds = _time.GetElapsedTime(_lastAt, now).TotalSeconds;
             if (seconds <= 0) return;
-            Reading reading = _read();
-            Put(0, (reading.BytesIn - _last.BytesIn) / seconds);
-            Put(1, (reading.BytesOut - _last.BytesOut) / seconds);
-            Put(2, (reading.Records - _last.Records) / seconds);
-            Put(3, (reading.Requests - _last.Requests) / seconds);
-            Put(4, (reading.Errors - _last.Errors) / seconds);
-            Put(5, reading.Elections - _last.Elections);
-            Put(6, Milliseconds(_last.Commits, reading.Commits, 0.5));
-            Put(7, Milliseconds(_last.Commits, reading.Commits, 0.99));
-            Put(8, Milliseconds(_last.Produces, reading.Produces, 0.99));
-            Put(9, Milliseconds(_last.Syncs, reading.Syncs, 0.99));
-            _last = reading;
+            NodeCounters counters = _read();
+            Put(0, (counters.BytesIn - _last.BytesIn) / seconds);
+            Put(1, (counters.BytesOut - _last.BytesOut) / seconds);
+            Put(2, (counters.Records - _last.Records) / seconds);
+            Put(3, (counters.Requests - _last.Requests) / seconds);
+            Put(4, (counters.Errors - _last.Errors) / seconds);
+            Put(5, counters.Elections - _last.Elections);
+            Put(6, Milliseconds(_last.Commits, counters.Commits, 0.5));
+            Put(7, Milliseconds(_last.Commits, counters.Commits, 0.99));
+            Put(8, Milliseconds(_last.Produces, counters.Produces, 0.99));
+            Put(9, Milliseconds(_last.Syncs, counters.Syncs, 0.99));
+            _last = counters;
             _lastAt = now;
             _end = _time.GetUtcNow().ToUnixTimeSeconds();
         }
@@ -81,10 +81,10 @@ internal sealed class Samples : IDisposable
 }
 
 /// <summary>The node's counters since its start.</summary>
-internal readonly record struct Reading(
+internal readonly record struct NodeCounters(
     long BytesIn, long BytesOut, long Records, long Requests, long Errors, long Elections, long[] Commits, long[] Produces, long[] Syncs)
 {
-    public static Reading Of(ChronikNode node, GatewayMetrics gateway, NodeStorage storage) => new(
+    public static NodeCounters Of(ChronikNode node, GatewayMetrics gateway, NodeStorage storage) => new(
         gateway.BytesReceived, gateway.BytesSent, node.Committed.Records, gateway.Requests, gateway.PartitionErrors, node.Elections,
         node.CommitTimes.Picture(), gateway.ProduceTimes.Picture(), storage.SyncTimes.Picture());
 }

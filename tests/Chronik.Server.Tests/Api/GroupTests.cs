@@ -167,7 +167,7 @@ public sealed class GroupTests(ConsoleBroker broker)
         GroupDetails group = new(
             "g", "classic", "Stable", [new LagRow("t", 0, 9000 - lag, 9000, lag, "app/host")],
             [new MemberRow("m", "app", "/host", [partition])]);
-        LagPast past = new(
+        LagHistory past = new(
             [new LagSample(0, before, 9000 - written), new LagSample(30_000, lag, 9000)],
             new Dictionary<TopicPartition, TimeSpan> { [partition] = TimeSpan.FromSeconds(standing) });
         Assert.Contains(finding, GroupFindings.Of(group, past, new HashSet<TopicPartition>()).Select(one => $"{one.Level} {one.Text}"));

@@ -17,7 +17,7 @@ internal static class GroupFindings
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
 
     /// <param name="onlyMarkers">The partitions in which no record waits, although they have lag.</param>
-    public static IReadOnlyList<Finding> Of(GroupDetails described, LagPast past, IReadOnlySet<TopicPartition> onlyMarkers)
+    public static IReadOnlyList<Finding> Of(GroupDetails described, LagHistory past, IReadOnlySet<TopicPartition> onlyMarkers)
     {
         LagRow[] waiting = [.. described.Partitions.Select(row => IsRead(row) ? row with { Lag = 0 } : row)];
         GroupDetails group = described with { Partitions = waiting };
@@ -80,7 +80,7 @@ internal static class GroupFindings
             ? new Finding(Warn, $"No member reads {names}.", "Check the topics that the members subscribe to.")
             : null;
 
-    private static Finding? Stuck(GroupDetails group, LagPast past)
+    private static Finding? Stuck(GroupDetails group, LagHistory past)
     {
         LagRow[] stuck = [.. group.Partitions.Where(row => StandingOf(row) > StuckAfter)];
         return stuck.Length == 0 ? null : new Finding(

@@ -10,7 +10,7 @@ internal static class GroupsApi
 {
     private const int RangesMax = 20;
 
-    public static Task<GroupPage> ListAsync(ApiCall call) => call.Api.Page.Groups.PageAsync(
+    public static Task<GroupPage> ListAsync(ApiCall call) => call.Api.View.Groups.PageAsync(
         call.List with { Order = call.Choice("order", "name", "name", "lag") }, call.Text("topic"), call.Caller.Sees);
 
     public static async Task<GroupAnswer> DescribeAsync(ApiCall call)
@@ -19,7 +19,7 @@ internal static class GroupsApi
         bool isRanked = call.Choice("order", "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
         IReadOnlySet<TopicPartition> onlyMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
-        LagPast past = call.Api.Lags.Watch(call.Caller, group, onlyMarkers);
+        LagHistory past = call.Api.Lags.Watch(call.Caller, group, onlyMarkers);
         Dictionary<TopicPartition, long?> lags =
             group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
         LagRow[] rows = [.. group.Partitions.Where(row => query.Matches($"{row.Topic}-{row.Partition}"))];
@@ -48,7 +48,7 @@ internal static class GroupsApi
         if (!call.IsDry)
         {
             await reset.ApplyAsync(call.Cluster);
-            call.Api.Page.Groups.Forget();
+            call.Api.View.Groups.Forget();
         }
 
         List<string> command = ["group", "reset", id, "--to", asked.To];

@@ -9,7 +9,7 @@ namespace Chronik.WebConsole;
 /// <summary>The recent past of a group.</summary>
 /// <param name="Samples">The oldest comes first.</param>
 /// <param name="Standing">For each partition in which records wait: how long its committed offset has stood still meanwhile.</param>
-internal sealed record LagPast(IReadOnlyList<LagSample> Samples, IReadOnlyDictionary<TopicPartition, TimeSpan> Standing);
+internal sealed record LagHistory(IReadOnlyList<LagSample> Samples, IReadOnlyDictionary<TopicPartition, TimeSpan> Standing);
 
 /// <summary>
 /// Follows the lag of the groups that users have looked at in the last 15 minutes. Other groups cost nothing. Each user has a
@@ -32,7 +32,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
 
     /// <summary>Notes a description that a user has asked for, and keeps asking for it. Returns the group's past.</summary>
     /// <param name="onlyMarkers">See <see cref="MarkerLag"/>.</param>
-    public LagPast Watch(HttpCaller user, GroupDetails group, IReadOnlySet<TopicPartition> onlyMarkers)
+    public LagHistory Watch(HttpCaller user, GroupDetails group, IReadOnlySet<TopicPartition> onlyMarkers)
     {
         Client caller = user.Client;
         lock (_lock)
@@ -46,7 +46,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
 
             watch.SeenMs = NowMs;
             watch.Note(group, onlyMarkers);
-            return new LagPast(
+            return new LagHistory(
                 [.. watch.Samples],
                 watch.Standing.ToDictionary(one => one.Key, one => TimeSpan.FromMilliseconds(NowMs - one.Value.SinceMs)));
         }

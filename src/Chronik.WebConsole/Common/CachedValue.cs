@@ -2,7 +2,7 @@ namespace Chronik.WebConsole;
 
 /// <summary>A value that takes work to collect. All callers share it for a short time. Thread-safe.</summary>
 /// <param name="age">How long the value is used. A value that took long lives up to 5 s, so that collecting leaves time for work.</param>
-internal sealed class Recent<T>(Func<Task<T>> collect, TimeSpan age)
+internal sealed class CachedValue<T>(Func<Task<T>> collect, TimeSpan age)
 {
     private const int RestFactor = 4;
     private const int RestMaxMs = 5000;

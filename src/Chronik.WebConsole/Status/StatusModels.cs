@@ -3,7 +3,7 @@ using Chronik.Broker.Partitions;
 
 namespace Chronik.WebConsole;
 
-/// <summary>A request to a node. The page of any node may ask it.</summary>
+/// <summary>A request to a node. The console of any node may ask it.</summary>
 internal sealed record NodeRequest
 {
     public const string Self = "self";
@@ -11,7 +11,7 @@ internal sealed record NodeRequest
     public const string Groups = "groups";
     public const string Heard = "heard";
     public const string Logs = "logs";
-    public const string Relay = "relay";
+    public const string Tunnel = "relay";
 
     /// <summary>The subject: one of the constants.</summary>
     public required string About { get; init; }
@@ -37,10 +37,10 @@ internal sealed record NodeRequest
     /// <summary>For lists of logs and groups that need several answers: the last name of the previous answer; empty at first.</summary>
     public string? After { get; init; }
 
-    public RelayPiece? Piece { get; init; }
+    public TunnelPiece? Piece { get; init; }
 }
 
-internal enum RelayAction
+internal enum TunnelAction
 {
     Write,
 
@@ -54,7 +54,7 @@ internal enum RelayAction
 /// <param name="Bytes">The next bytes of a request.</param>
 /// <param name="User">The user of the console. Only the first piece has it, and opens the connection.</param>
 /// <param name="Host">That user's address.</param>
-internal sealed record RelayPiece(Guid Id, RelayAction Action, byte[] Bytes, string? User = null, string? Host = null);
+internal sealed record TunnelPiece(Guid Id, TunnelAction Action, byte[] Bytes, string? User = null, string? Host = null);
 
 internal readonly record struct PartitionKey(Guid Topic, int Partition);
 
@@ -78,7 +78,7 @@ internal sealed record NodeAnswer
 
     public LogList? Logs { get; init; }
 
-    /// <summary>The next bytes of a relayed connection.</summary>
+    /// <summary>The next bytes of a tunnelled connection.</summary>
     public byte[]? Relayed { get; init; }
 }
 
@@ -262,7 +262,7 @@ internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupRepor
     public bool IsIncomplete { get; init; }
 }
 
-/// <summary>The JSON between the page and nodes, and between nodes.</summary>
+/// <summary>The JSON between the console and nodes, and between nodes.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     UseStringEnumConverter = true)]
@@ -271,4 +271,4 @@ internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupRepor
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSerializable(typeof(PartitionPage))]
 [JsonSerializable(typeof(GroupPage))]
-internal sealed partial class PageJson : JsonSerializerContext;
+internal sealed partial class StatusJson : JsonSerializerContext;

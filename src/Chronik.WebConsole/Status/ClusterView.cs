@@ -6,10 +6,10 @@ using Chronik.Model;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// The data of the cluster's page, as this node knows it: the metadata, the announcements of leaders, and the answers of other nodes about
-/// themselves. Also asks the nodes while the page is not open, so that it can show the past of a lost node.
+/// The data of the console, as this node knows it: the metadata, the announcements of leaders, and the answers of other nodes about
+/// themselves. Also asks the nodes while the console is not open, so that it can show the past of a lost node.
 /// </summary>
-internal sealed class ClusterPage : IDisposable
+internal sealed class ClusterView : IDisposable
 {
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Watch = TimeSpan.FromSeconds(Samples.StepSeconds);
@@ -17,13 +17,13 @@ internal sealed class ClusterPage : IDisposable
     private readonly ChronikNode _node;
     private readonly ClusterSamples _heard;
     private readonly PeriodicTimer _watch = new(Watch);
-    private Recent<ClusterReport>? _report;
+    private CachedValue<ClusterReport>? _report;
     private NodeGroups? _ownGroups;
     private ClusterGroups? _groups;
     private volatile bool _isTold;
 
     /// <param name="heard">Keeps the samples of all nodes.</param>
-    public ClusterPage(ChronikNode node, ClusterSamples heard)
+    public ClusterView(ChronikNode node, ClusterSamples heard)
     {
         (_node, _heard) = (node, heard);
         _ = WatchAsync();
@@ -46,16 +46,16 @@ internal sealed class ClusterPage : IDisposable
     /// <summary>Returns one page of the partitions, filtered and sorted.</summary>
     /// <param name="query">The filter is a part of the name, topic-number. The order is lag or size; anything else sorts by name.</param>
     /// <param name="onlyProblems">True for only the partitions with problems, if they are sorted by name.</param>
-    /// <param name="isWhole">Whether to include internal topics. Their partitions with problems are always included.</param>
+    /// <param name="withInternal">Whether to include internal topics. Their partitions with problems are always included.</param>
     /// <param name="ofTopic">Chooses topics by their names.</param>
-    public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool isWhole, Func<string, bool> ofTopic)
+    public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool withInternal, Func<string, bool> ofTopic)
     {
         MetadataImage image = _node.Metadata;
         bool isRanked = query.Order is "lag" or "size";
         bool isTroubled = !isRanked && onlyProblems;
         List<(TopicImage Topic, int Partition)> all = [.. All(image, query.Filter, ofTopic)];
         List<(TopicImage Topic, int Partition)> shown =
-            isWhole || isTroubled ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
+            withInternal || isTroubled ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
         PartitionPage page = isRanked
             ? await RankedAsync(image, shown, query).ConfigureAwait(false)
             : await NamedAsync(image, shown, isTroubled, query.Offset, query.Limit).ConfigureAwait(false);

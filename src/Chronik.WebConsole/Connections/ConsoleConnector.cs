@@ -9,7 +9,7 @@ namespace Chronik.WebConsole;
 /// Connects the API to the brokers as its caller. So each broker checks rights, counts quotas and writes its audit log as it does on a
 /// Kafka port. This node is reached without a socket, other nodes through the connections between nodes.
 /// </summary>
-internal sealed class NodeDialer(ConsoleHost host, Client caller) : IDialer
+internal sealed class ConsoleConnector(ConsoleHost host, Client caller) : IDialer
 {
     public const string ClientId = "chronik-console";
 
@@ -32,7 +32,7 @@ internal sealed class NodeDialer(ConsoleHost host, Client caller) : IDialer
             return Task.FromResult(new ClientConnection(address, ClientId, requests, answers, timeout, stop));
         }
 
-        RelayStream relay = new(host.Node, id, caller, timeout);
-        return Task.FromResult(new ClientConnection(address, ClientId, relay, relay, timeout, stop));
+        TunnelStream tunnel = new(host.Node, id, caller, timeout);
+        return Task.FromResult(new ClientConnection(address, ClientId, tunnel, tunnel, timeout, stop));
     }
 }

@@ -11,7 +11,7 @@ namespace Chronik.WebConsole;
 /// A module imports with one line for each other module, and exports with <c>export const</c> or <c>export function</c>. Imports must not
 /// form a circle.
 /// </remarks>
-internal static partial class PageModules
+internal static partial class ModuleBundler
 {
     /// <param name="first">The name of the module that starts the console, without .js.</param>
     /// <param name="read">Returns the text of a file.</param>

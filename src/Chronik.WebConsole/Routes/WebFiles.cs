@@ -7,12 +7,12 @@ using Microsoft.Net.Http.Headers;
 namespace Chronik.WebConsole;
 
 /// <summary>The files of the folder Web, from the executable. Each is read and compressed when a browser first asks for it.</summary>
-internal static class PageFiles
+internal static class WebFiles
 {
     private const string Folder = "page/";
     private const string AllModules = "console.js";
 
-    private static readonly ConcurrentDictionary<string, PageFile> Loaded = new();
+    private static readonly ConcurrentDictionary<string, WebFile> Loaded = new();
 
     /// <summary>The HTML of the console, with an empty place for the first answers.</summary>
     public static byte[] Page { get; } = Read("page.html")!;
@@ -42,17 +42,17 @@ internal static class PageFiles
     private static byte[]? Read(string name)
     {
         if (name.Length > 100 || name.Contains('\0', StringComparison.Ordinal)) return null;
-        using Stream? stream = typeof(PageFiles).Assembly.GetManifestResourceStream(Folder + name);
+        using Stream? stream = typeof(WebFiles).Assembly.GetManifestResourceStream(Folder + name);
         if (stream is null) return null;
         byte[] bytes = new byte[stream.Length];
         stream.ReadExactly(bytes);
         return bytes;
     }
 
-    private static PageFile? Load(string name)
+    private static WebFile? Load(string name)
     {
         byte[]? plain = name == AllModules
-            ? Encoding.UTF8.GetBytes(PageModules.Join("page", module => Encoding.UTF8.GetString(Read(module)!)))
+            ? Encoding.UTF8.GetBytes(ModuleBundler.Join("page", module => Encoding.UTF8.GetString(Read(module)!)))
             : Read(name);
         if (plain is null) return null;
         string type = Path.GetExtension(name) switch
@@ -65,8 +65,8 @@ internal static class PageFiles
 
         // The tag is weak, because the plain and the compressed bytes share it.
         string tag = $"W/\"{Convert.ToHexStringLower(SHA256.HashData(plain), 0, 8)}\"";
-        return Loaded[name] = new PageFile(type, tag, plain, Gzip.Compress(plain, CompressionLevel.Optimal));
+        return Loaded[name] = new WebFile(type, tag, plain, Gzip.Compress(plain, CompressionLevel.Optimal));
     }
 
-    private sealed record PageFile(string Type, string Tag, byte[] Plain, byte[] Packed);
+    private sealed record WebFile(string Type, string Tag, byte[] Plain, byte[] Packed);
 }

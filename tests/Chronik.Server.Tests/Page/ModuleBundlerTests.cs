@@ -3,7 +3,7 @@ using Chronik.WebConsole;
 namespace Chronik.Server.Tests.Page;
 
 /// <summary>How the console's modules become one script.</summary>
-public sealed class PageModulesTests
+public sealed class ModuleBundlerTests
 {
     [Fact]
     public void Files_with_CRLF_give_the_same_script_without_imports_and_exports()
@@ -13,9 +13,9 @@ public sealed class PageModulesTests
         Assert.Equal(Join("\n"), script.Replace("\r\n", "\n", StringComparison.Ordinal));
     }
 
-    private static string Join(string lineEnd) => PageModules.Join("page", name =>
+    private static string Join(string lineEnd) => ModuleBundler.Join("page", name =>
     {
-        using StreamReader file = new(typeof(PageModules).Assembly.GetManifestResourceStream($"page/{name}")!);
+        using StreamReader file = new(typeof(ModuleBundler).Assembly.GetManifestResourceStream($"page/{name}")!);
         return file.ReadToEnd().ReplaceLineEndings(lineEnd);
     });
 }

@@ -5,10 +5,10 @@ using Chronik.Security;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// A Kafka connection to another node, which serves it in the caller's name (<see cref="Relays"/>). The bytes travel in requests between
+/// A Kafka connection to another node, which serves it in the caller's name (<see cref="Tunnels"/>). The bytes travel in requests between
 /// nodes, so the console needs no Kafka port and no login there.
 /// </summary>
-internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller, TimeSpan timeout) : Stream
+internal sealed class TunnelStream(ChronikNode node, NodeId other, Client caller, TimeSpan timeout) : Stream
 {
     private readonly Guid _id = Guid.NewGuid();
     private readonly MemoryStream _unsent = new();
@@ -34,8 +34,8 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
     {
         while (!buffer.IsEmpty)
         {
-            if (_unsent.Length == Relays.PieceBytes) await SendAsync(RelayAction.Write, cancellationToken);
-            int count = Math.Min(buffer.Length, Relays.PieceBytes - (int)_unsent.Length);
+            if (_unsent.Length == Tunnels.PieceBytes) await SendAsync(TunnelAction.Write, cancellationToken);
+            int count = Math.Min(buffer.Length, Tunnels.PieceBytes - (int)_unsent.Length);
             _unsent.Write(buffer.Span[..count]);
             buffer = buffer[count..];
         }
@@ -43,7 +43,7 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        if (_unread.IsEmpty) _unread = await SendAsync(RelayAction.Read, cancellationToken);
+        if (_unread.IsEmpty) _unread = await SendAsync(TunnelAction.Read, cancellationToken);
         int count = Math.Min(buffer.Length, _unread.Length);
         _unread[..count].CopyTo(buffer);
         _unread = _unread[count..];
@@ -65,14 +65,14 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
     protected override void Dispose(bool disposing)
     {
         // If this request is lost, the other node closes the connection when it has been idle.
-        if (_isOpen) _ = AskAsync(new RelayPiece(_id, RelayAction.Close, []));
+        if (_isOpen) _ = AskAsync(new TunnelPiece(_id, TunnelAction.Close, []));
         _isOpen = false;
         base.Dispose(disposing);
     }
 
-    private async Task<byte[]> SendAsync(RelayAction action, CancellationToken stop)
+    private async Task<byte[]> SendAsync(TunnelAction action, CancellationToken stop)
     {
-        RelayPiece piece = new(_id, action, _unsent.ToArray());
+        TunnelPiece piece = new(_id, action, _unsent.ToArray());
         if (!_isOpen) piece = piece with { User = caller.Principal.Name, Host = caller.Host };
         _isOpen = true;
         _unsent.SetLength(0);
@@ -80,6 +80,6 @@ internal sealed class RelayStream(ChronikNode node, NodeId other, Client caller,
         return reply.Answer?.Relayed ?? throw new IOException(reply.Why ?? "its version is too old for the console");
     }
 
-    private Task<NodeReply> AskAsync(RelayPiece piece) =>
-        node.RequestAsync(other, new NodeRequest { About = NodeRequest.Relay, Piece = piece }, timeout);
+    private Task<NodeReply> AskAsync(TunnelPiece piece) =>
+        node.RequestAsync(other, new NodeRequest { About = NodeRequest.Tunnel, Piece = piece }, timeout);
 }

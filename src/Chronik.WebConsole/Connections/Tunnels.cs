@@ -4,51 +4,51 @@ using Chronik.Security;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Serves the Kafka connections of consoles on other nodes (<see cref="RelayStream"/>). Thread-safe.</summary>
+/// <summary>Serves the Kafka connections of consoles on other nodes (<see cref="TunnelStream"/>). Thread-safe.</summary>
 /// <remarks>
 /// Nodes trust each other, so this node believes the name of the user. The connections count for chronik.gateway.max-connections.
 /// </remarks>
-internal sealed class Relays(ConsoleHost host)
+internal sealed class Tunnels(ConsoleHost host)
 {
     /// <summary>Small pieces do not hold up the messages of Raft groups, which share the connection between two nodes.</summary>
     public const int PieceBytes = 128 << 10;
 
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<Guid, Relay> _open = new();
+    private readonly ConcurrentDictionary<Guid, Tunnel> _open = new();
 
     /// <summary>Passes a piece of a request on. Returns the next piece of the answer, if the other node reads.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
-    public async Task<byte[]> ServeAsync(RelayPiece piece)
+    public async Task<byte[]> ServeAsync(TunnelPiece piece)
     {
-        Relay? relay = piece is { User: { } user, Host: { } from }
+        Tunnel? tunnel = piece is { User: { } user, Host: { } from }
             ? Open(piece.Id, new Client(Principal.OfUser(user), from))
             : _open.GetValueOrDefault(piece.Id);
-        if (piece.Action == RelayAction.Close)
+        if (piece.Action == TunnelAction.Close)
         {
-            relay?.Ended.Cancel();
+            tunnel?.Ended.Cancel();
             return [];
         }
 
-        if (relay is null) throw new IOException("the connection has ended");
-        relay.Ended.CancelAfter(IdleMax);
-        if (piece.Bytes.Length > 0) await relay.Connection.Requests.WriteAsync(piece.Bytes, relay.Ended.Token);
-        return piece.Action == RelayAction.Read ? await relay.ReadAsync() : [];
+        if (tunnel is null) throw new IOException("the connection has ended");
+        tunnel.Ended.CancelAfter(IdleMax);
+        if (piece.Bytes.Length > 0) await tunnel.Connection.Requests.WriteAsync(piece.Bytes, tunnel.Ended.Token);
+        return piece.Action == TunnelAction.Read ? await tunnel.ReadAsync() : [];
     }
 
-    private Relay Open(Guid id, Client caller)
+    private Tunnel Open(Guid id, Client caller)
     {
-        Relay relay = _open[id] = new Relay(host.Connect(caller));
-        relay.Ended.Token.Register(() =>
+        Tunnel tunnel = _open[id] = new Tunnel(host.Connect(caller));
+        tunnel.Ended.Token.Register(() =>
         {
             _open.TryRemove(id, out _);
-            relay.Connection.Requests.Dispose();
-            relay.Connection.Answers.Dispose();
+            tunnel.Connection.Requests.Dispose();
+            tunnel.Connection.Answers.Dispose();
         });
-        return relay;
+        return tunnel;
     }
 
-    private sealed record Relay((Stream Requests, Stream Answers) Connection)
+    private sealed record Tunnel((Stream Requests, Stream Answers) Connection)
     {
         private int _left; // Of the answer that is being read.
 
