@@ -53,7 +53,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly WaitingClients _clients;
     private readonly HostPorts _ports;
     private readonly HostStop _stop;
-    private readonly NodeEntrances _entrances;
+    private readonly NodeEntrances _endpoints;
     private readonly HttpLogins _httpLogins;
     private readonly BufferPool _buffers = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,8 +80,8 @@ public sealed class ChronikHost : IAsyncDisposable
         _log = logs.CreateLogger("chronik");
         _clients = new WaitingClients(options, files, _log);
         _stop = new HostStop(_log);
-        _entrances = new NodeEntrances(options);
-        _httpLogins = new HttpLogins(options.Gateway.Access, _entrances.HttpPolicy);
+        _endpoints = new NodeEntrances(options);
+        _httpLogins = new HttpLogins(options.Gateway.Access, _endpoints.HttpPolicy);
         _ports = new HostPorts(_options, maxFrameBytes, logs, files, _clients);
         HttpGuard guard = new(HostHttp.NamesOf(options, _log), _httpLogins);
         AuditLog audit = new(logs.CreateLogger(AuditLog.Category), parts.Time);
@@ -148,8 +148,8 @@ public sealed class ChronikHost : IAsyncDisposable
         {
             await host._ports.BindAsync().ConfigureAwait(false);
             host.Open();
-            foreach (string row in host._entrances.Table) host._log.Say(LogLevel.Information, row);
-            foreach (string warning in host._entrances.Warnings) host._log.Say(LogLevel.Warning, warning);
+            foreach (string row in host._endpoints.Table) host._log.Say(LogLevel.Information, row);
+            foreach (string warning in host._endpoints.Warnings) host._log.Say(LogLevel.Warning, warning);
             host.Serve();
             return host;
         }
@@ -190,7 +190,7 @@ public sealed class ChronikHost : IAsyncDisposable
         return _clients.ServeAsync(connection);
     }
 
-    /// <summary>Serves such a connection with the rights of a user of the console. Its metadata names all brokers.</summary>
+    /// <summary>Serves such a connection with the permissions of a user of the console. Its metadata names all brokers.</summary>
     internal Task ServeAsync(ConnectionContext connection, Client caller)
     {
         string[] names = [.. _options.Kafka.Select(listener => listener.Info.Name)];
@@ -244,8 +244,8 @@ public sealed class ChronikHost : IAsyncDisposable
                     + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}";
             if (_node?.Progress is var (led, all) && led < all) return $"{all - led} of {all} partitions have no leader";
             return Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null)
-                ?? (_entrances.Nodes is { NeedsProof: false, Warning: not null }
-                    ? $"anybody can join as a node: {NodeEntrances.NodesCure}"
+                ?? (_endpoints.Nodes is { NeedsProof: false, Warning: not null }
+                    ? $"anybody can join as a node: {NodeEntrances.NodesAdvice}"
                     : null);
         }
     }
@@ -366,7 +366,7 @@ public sealed class ChronikHost : IAsyncDisposable
         Access = _options.Gateway.Access,
         SearchLimits = _options.Searches,
         HasTls = _options.Http.Tls is not null,
-        Listeners = [.. _entrances.All.Select(one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning))],
+        Endpoints = [.. _endpoints.All.Select(one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning))],
         Certificates = Certificates,
         Problem = () => WhyNotReady ?? Remark,
         Connect = ConnectConsole,

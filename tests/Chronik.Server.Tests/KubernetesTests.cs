@@ -63,7 +63,7 @@ public sealed class KubernetesTests
 
     [HelmFact]
     [Trait("Tier", "2")]
-    public void The_secure_example_of_the_README_leaves_no_entrance_open()
+    public void The_secure_example_of_the_README_leaves_no_endpoint_open()
     {
         string folder = Directory.CreateTempSubdirectory("chronik-chart-").FullName.Replace('\\', '/');
         try

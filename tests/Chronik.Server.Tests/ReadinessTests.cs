@@ -42,7 +42,7 @@ public sealed class ReadinessTests : IDisposable
             () => http.GetStringAsync("/health/ready"),
             answer => answer == "ready, but anybody can join as a node: set chronik.cluster.tls = require\n");
         await host.StopAsync();
-        Assert.Matches("Warning chronik: the entrance nodes .* set chronik.cluster.tls = require", log.ToString());
+        Assert.Matches("Warning chronik: the endpoint nodes .* set chronik.cluster.tls = require", log.ToString());
     }
 
     private ChronikOptions Options(params (string, string)[] more) => ChronikOptions.Load(

@@ -6,11 +6,11 @@ using Chronik.Gateway.Access;
 namespace Chronik.Http;
 
 /// <summary>How an HTTP caller has connected, and how it has proved its identity.</summary>
-/// <param name="IsNear">True if the caller is on this machine.</param>
+/// <param name="IsLoopback">True if the caller is on this machine.</param>
 /// <param name="Reached">The address of this node that the caller has reached.</param>
 /// <param name="HasPassword">True after a login with a correct password.</param>
 /// <param name="Certificate">The name in the caller's certificate, which the HTTP port has accepted; null if it has none.</param>
-internal readonly record struct HttpArrival(bool IsNear, IPAddress? Reached, bool HasPassword, string? Certificate);
+internal readonly record struct CallerOrigin(bool IsLoopback, IPAddress? Reached, bool HasPassword, string? Certificate);
 
 /// <summary>Where a listener is, and what it asks of its callers.</summary>
 /// <param name="Tls">Null for a listener without TLS.</param>
@@ -27,11 +27,11 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     public bool TakesPasswords { get; } = kafkaListeners.Any(HasPasswords);
 
     /// <summary>True if nothing on the way can read what the caller sends and gets.</summary>
-    public bool IsPrivate(HttpArrival caller) => caller.IsNear || http.IsEncrypted;
+    public bool IsPrivate(CallerOrigin caller) => caller.IsLoopback || http.IsEncrypted;
 
     /// <summary>The user that the caller's certificate stands for; null if it has none, or if the HTTP port's rules refuse it.</summary>
-    /// <remarks>A listener that takes the certificate names the user, so that the same rights apply on both ports.</remarks>
-    public string? CertifiedUser(HttpArrival caller)
+    /// <remarks>A listener that takes the certificate names the user, so that the same permissions apply on both ports.</remarks>
+    public string? CertifiedUser(CallerOrigin caller)
     {
         if (NameAt(http, caller) is not { } own) return null;
         IEnumerable<ListenerSecurity> ports = Reachable(caller).Where(port => !port.Info.HasLogin && SharesAuthority(port));
@@ -39,10 +39,10 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     }
 
     /// <summary>True if a Kafka listener accepts the caller's proof, at whichever address. Rules for everybody mean only these.</summary>
-    public bool HasKafkaIdentity(HttpArrival caller) => DenialReason(caller with { IsNear = true }) is null;
+    public bool HasKafkaIdentity(CallerOrigin caller) => DenialReason(caller with { IsLoopback = true }) is null;
 
     /// <summary>Why no Kafka listener would serve a caller; null if one would.</summary>
-    public string? DenialReason(HttpArrival caller)
+    public string? DenialReason(CallerOrigin caller)
     {
         ListenerSecurity[] reachable = [.. Reachable(caller)];
         if (reachable.Length == 0)
@@ -61,7 +61,7 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
             : "Kafka clients log in here in a way that the HTTP port does not know: it takes passwords and certificates";
     }
 
-    private static string? NameAt(ListenerSecurity port, HttpArrival caller) =>
+    private static string? NameAt(ListenerSecurity port, CallerOrigin caller) =>
         caller.Certificate is { } name && port.Info.Names is { } rules ? rules.Map(name) : caller.Certificate;
 
     private static bool HasPasswords(ListenerSecurity port) =>
@@ -74,13 +74,13 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
             || address.Equals(reached is { IsIPv4MappedToIPv6: true } ? reached.MapToIPv4() : reached);
     }
 
-    private IEnumerable<ListenerSecurity> Reachable(HttpArrival caller) =>
-        kafkaListeners.Where(kafka => caller.IsNear || ListensAt(kafka, caller.Reached));
+    private IEnumerable<ListenerSecurity> Reachable(CallerOrigin caller) =>
+        kafkaListeners.Where(kafka => caller.IsLoopback || ListensAt(kafka, caller.Reached));
 
     private bool SharesAuthority(ListenerSecurity port) =>
         port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
 
-    private bool Admits(ListenerSecurity port, HttpArrival caller)
+    private bool Admits(ListenerSecurity port, CallerOrigin caller)
     {
         bool isCertified = SharesAuthority(port) && NameAt(http, caller) is not null && NameAt(port, caller) is not null;
         if (port.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;

@@ -6,7 +6,7 @@ namespace Chronik.Http;
 
 /// <summary>The user behind an HTTP request. It is a feature of the request.</summary>
 /// <param name="Client">The user and the address.</param>
-/// <param name="Access">Knows the rights; null where they are not asked.</param>
+/// <param name="Access">Knows the permissions; null where they are not asked.</param>
 /// <param name="ClientDenialReason">Why no Kafka port would serve this caller; null if one would.</param>
 internal sealed record HttpCaller(Client Client, AccessControl? Access, string? ClientDenialReason)
 {
@@ -14,7 +14,7 @@ internal sealed record HttpCaller(Client Client, AccessControl? Access, string? 
 
     public static HttpCaller Of(HttpContext context) => context.Features.Get<HttpCaller>() ?? Unasked;
 
-    /// <summary>Whether the caller has a right. The audit log gets no line for this.</summary>
+    /// <summary>Whether the caller has a permission. The audit log gets no line for this.</summary>
     public bool May(AclOperation operation, AclResourceType type, string name) =>
         Access?.Allows(Client, operation, type, name, isAudited: false) ?? true;
 

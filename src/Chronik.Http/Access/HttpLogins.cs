@@ -13,29 +13,29 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Chronik.Http;
 
 /// <summary>
-/// Finds out who sends an HTTP request, and asks for a login where one is needed. Where rights are checked, an operator needs Describe on
+/// Finds out who sends an HTTP request, and asks for a login where one is needed. Where ACLs are checked, an operator needs Describe on
 /// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAccessPolicy"/>).
 /// </summary>
 internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 {
     private const string LogIn = "log in with a user and a password";
-    private const string Overheard = "a password could be read on its way: set chronik.http = https://HOST:PORT";
+    private const string NeedsTls = "a password could be read on its way: set chronik.http = https://HOST:PORT";
     private const string Unnamed = "no Kafka port admits this user, so it needs a rule on the cluster that has its name";
 
-    private const int KnownMax = 1000;
+    private const int CacheMax = 1000;
 
     private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Checking a password takes 2 ms, and the console asks every second.</summary>
-    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CacheTime = TimeSpan.FromMinutes(1);
 
     private readonly AccessMode _mode = access.Mode;
     private readonly Authorizer _rules = new(access.SuperUsers);
-    private readonly ConcurrentDictionary<string, Known> _known = new();
+    private readonly ConcurrentDictionary<string, CachedLogin> _cache = new();
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
     private volatile GatewayServices? _services;
 
-    /// <summary>The node is ready: it knows users and rights.</summary>
+    /// <summary>The node is ready: it knows users and ACLs.</summary>
     public void Begin(GatewayServices services) => _services = services;
 
     /// <summary>True if a request changes nothing.</summary>
@@ -48,38 +48,38 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     /// <summary>Why a request is not served; null if it is. Sets the request's <see cref="HttpCaller"/>.</summary>
     public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, HttpAudience audience)
     {
-        bool hasRights = _mode == AccessMode.On;
+        bool checksAcls = _mode == AccessMode.On;
 
         // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
-        bool isForAnybody = !hasRights && audience == HttpAudience.Operators;
+        bool isForAnybody = !checksAcls && audience == HttpAudience.Operators;
         if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
-        if (_services is not { } services) return hasRights || audience == HttpAudience.KafkaClients ? HttpRefusal.Starting : null;
-        HttpArrival arrival = ArrivalOf(context);
-        Client client = new(policy.CertifiedUser(arrival) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
-        bool isPrivate = policy.IsPrivate(arrival);
-        if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, Overheard);
-        if (!isPrivate && hasRights) return HttpRefusal.Forbidden(Overheard);
+        if (_services is not { } services) return checksAcls || audience == HttpAudience.KafkaClients ? HttpRefusal.Starting : null;
+        CallerOrigin origin = OriginOf(context);
+        Client client = new(policy.CertifiedUser(origin) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
+        bool isPrivate = policy.IsPrivate(origin);
+        if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, NeedsTls);
+        if (!isPrivate && checksAcls) return HttpRefusal.Forbidden(NeedsTls);
 
         // Without users, a password in the request is that of a proxy.
-        bool hasUsers = policy.TakesPasswords || hasRights || (isForAnybody && _mode == AccessMode.Log);
+        bool hasUsers = policy.TakesPasswords || checksAcls || (isForAnybody && _mode == AccessMode.Log);
         if (isPrivate && hasUsers && BasicToken(context.Request) is { } token)
         {
             Principal? user = await LogInAsync(services, client, token).ConfigureAwait(false);
             if (user is null && !isForAnybody) return AskForLogin(context);
             client = client with { Principal = user ?? Principal.Anonymous };
-            arrival = arrival with { HasPassword = user is not null };
+            origin = origin with { HasPassword = user is not null };
         }
 
-        HttpCaller caller = new(client, services.Access, policy.DenialReason(arrival));
+        HttpCaller caller = new(client, services.Access, policy.DenialReason(origin));
         context.Features.Set(caller);
         if (audience != HttpAudience.Operators && caller.ClientDenialReason is null) return null;
-        if (audience != HttpAudience.KafkaClients) return RefuseOperator(context, services, caller, arrival);
-        bool mayLogIn = isPrivate && policy.TakesPasswords && !arrival.HasPassword;
+        if (audience != HttpAudience.KafkaClients) return RefuseOperator(context, services, caller, origin);
+        bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
         return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
     }
 
-    private static HttpArrival ArrivalOf(HttpContext context) => new(
-        IsNear: context.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address),
+    private static CallerOrigin OriginOf(HttpContext context) => new(
+        IsLoopback: context.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address),
         context.Connection.LocalIpAddress,
         HasPassword: false,
         (context.Features.Get<ITlsConnectionFeature>() as TlsSession)?.ClientName);
@@ -98,7 +98,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     }
 
     private HttpRefusal? RefuseOperator(
-        HttpContext context, GatewayServices services, HttpCaller caller, HttpArrival arrival)
+        HttpContext context, GatewayServices services, HttpCaller caller, CallerOrigin origin)
     {
         if (_mode == AccessMode.Off) return null;
         (Client client, AclOperation operation) = (caller.Client, OperationOf(context.Request));
@@ -108,17 +108,17 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         bool isAudited = !(isAnonymous && _mode == AccessMode.On && Reads(context.Request));
 
         // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
-        bool isStranger = isAnonymous
+        bool isUnknownUser = isAnonymous
             ? caller.ClientDenialReason is not null
-            : !policy.HasKafkaIdentity(arrival) && !IsNamed(services, client, operation);
-        if (isStranger && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
-        bool isAllowed = isStranger
+            : !policy.HasKafkaIdentity(origin) && !IsNamed(services, client, operation);
+        if (isUnknownUser && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
+        bool isAllowed = isUnknownUser
             ? _mode == AccessMode.Log
             : services.Access.Allows(client, operation, AclResourceType.Cluster, AclRule.ClusterName, isAudited);
         if (isAllowed) return null;
         if (isAnonymous) return AskForLogin(context);
-        string refusal = $"{client.Principal} needs the right {operation} on the cluster";
-        return HttpRefusal.Forbidden(isStranger ? $"{refusal}: {Unnamed}" : refusal);
+        string refusal = $"{client.Principal} needs the permission {operation} on the cluster";
+        return HttpRefusal.Forbidden(isUnknownUser ? $"{refusal}: {Unnamed}" : refusal);
     }
 
     /// <summary>True for a super user, and for a user about whose operation a rule with its name decides.</summary>
@@ -139,7 +139,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         object users = services.Node.Metadata.Security.Credentials;
         string key = Convert.ToHexString(HMACSHA256.HashData(_secret, Encoding.UTF8.GetBytes(token)));
         long now = Environment.TickCount64;
-        if (_known.TryGetValue(key, out Known? known) && known.UntilMs > now && ReferenceEquals(known.Users, users)) return known.Principal;
+        if (_cache.TryGetValue(key, out CachedLogin? cached) && cached.UntilMs > now && ReferenceEquals(cached.Users, users)) return cached.Principal;
         SaslStep step = await Task.Run(() => Check(services, token)).ConfigureAwait(false);
         if (step.Identity is not { } identity)
         {
@@ -148,8 +148,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
             return null;
         }
 
-        if (_known.Count >= KnownMax) _known.Clear();
-        _known[key] = new Known(identity.Principal, users, now + (long)Memory.TotalMilliseconds);
+        if (_cache.Count >= CacheMax) _cache.Clear();
+        _cache[key] = new CachedLogin(identity.Principal, users, now + (long)CacheTime.TotalMilliseconds);
         services.Logins.Succeeded(client with { Principal = identity.Principal }, "HTTP");
         return identity.Principal;
     }
@@ -169,5 +169,5 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     /// <param name="Principal">The user.</param>
     /// <param name="Users">The credentials that the login was checked against. Any change makes it count no longer.</param>
     /// <param name="UntilMs">When the login is checked again.</param>
-    private sealed record Known(Principal Principal, object Users, long UntilMs);
+    private sealed record CachedLogin(Principal Principal, object Users, long UntilMs);
 }

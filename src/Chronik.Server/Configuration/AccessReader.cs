@@ -3,7 +3,7 @@ using Chronik.Security;
 
 namespace Chronik.Server.Configuration;
 
-/// <summary>Reads how the rights of clients are checked: a key of the broker, and those of Kafka.</summary>
+/// <summary>Reads how the permissions of clients are checked: a key of the broker, and those of Kafka.</summary>
 internal sealed class AccessReader(ConfigurationLayers layers)
 {
     private const string Key = "chronik.kafka.acls";

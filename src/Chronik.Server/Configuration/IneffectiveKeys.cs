@@ -102,11 +102,11 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
 
         // The port for nodes takes its TLS settings from this listener, and does demand certificates.
         if (name == options.Gateway.InterBrokerListener && options.Cluster?.Listener.Tls is not null && PortsOf(key)[0].Tls is null) return;
-        string cure = name == TlsReader.HttpName ? "write chronik.http with https://" : "give it the protocol SSL or SASL_SSL";
+        string advice = name == TlsReader.HttpName ? "write chronik.http with https://" : "give it the protocol SSL or SASL_SSL";
         throw layers.Wrong(
             key.Full,
             PortsOf(key)[0].Tls is null
-                ? $"{name} does not use TLS, so it cannot demand certificates: {cure}"
+                ? $"{name} does not use TLS, so it cannot demand certificates: {advice}"
                 : $"{name} would serve clients without a certificate, because {Reason(key)}");
     }
 

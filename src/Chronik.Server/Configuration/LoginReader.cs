@@ -34,9 +34,9 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
     public SaslCredentials? ReadForNodes(Listener listener, bool forwards, AccessSettings access)
     {
         string name = listener.Info.Name;
-        bool needsRights = forwards && access.Mode == AccessMode.On;
+        bool needsPermissions = forwards && access.Mode == AccessMode.On;
         if (listener.Info.Login is not { } logins)
-            return !needsRights || listener.Tls is { Clients: not ClientCertificates.None }
+            return !needsPermissions || listener.Tls is { Clients: not ClientCertificates.None }
                 ? null
                 : throw new ChronikStartException(
                     $"chronik.gateway.forward: with chronik.kafka.acls = on, brokers must prove who they are: the listener {name} needs "
@@ -56,7 +56,7 @@ internal sealed class LoginReader(ListenerKeys keys, BearerReader bearer, Config
         {
             SaslCredentials login = ClientProperties.ReadLogin(mechanism, jaas.Text);
             _ = keys.Find(name, NodesMechanismName);
-            if (!needsRights || access.SuperUsers.Contains(Principal.OfUser(login.User))) return login;
+            if (!needsPermissions || access.SuperUsers.Contains(Principal.OfUser(login.User))) return login;
             throw new ChronikStartException(
                 $"chronik.gateway.forward: add the user in {jaas.Full}, User:{login.User}, to "
                 + $"{ConfigurationLayers.BrokerSection}.super.users");

@@ -7,7 +7,7 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Hosting;
 
-/// <summary>Refuses to start where rights are checked, but no client could ever give any.</summary>
+/// <summary>Refuses to start where ACLs are checked, but no client could ever give any.</summary>
 internal static class SuperUsers
 {
     private const string Key = $"{ConfigurationLayers.BrokerSection}.super.users";
@@ -27,7 +27,7 @@ internal static class SuperUsers
         }
     }
 
-    /// <summary>Why no super user can log in; null when one can, or when rights are not checked.</summary>
+    /// <summary>Why no super user can log in; null when one can, or when ACLs are not checked.</summary>
     public static string? WhyNone(ChronikOptions options, SecurityImage users)
     {
         const string Why = "chronik.kafka.acls = on, but no super user can log in";

@@ -11,7 +11,7 @@ using Chronik.Security;
 
 namespace Chronik.WebConsole;
 
-/// <summary>One request to the API: its parameters, its caller, and a Kafka client with that caller's rights.</summary>
+/// <summary>One request to the API: its parameters, its caller, and a Kafka client with that caller's permissions.</summary>
 internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 {
     /// <summary>How long a read waits for a broker. An election ends well within this time.</summary>
@@ -63,9 +63,9 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
             ? text
             : throw ApiException.BadRequest($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
 
-    /// <summary>The topic that the path names, if the caller has a right on it.</summary>
-    /// <exception cref="ApiException">The right is missing.</exception>
-    /// <exception cref="ClientException">The topic does not exist. Only callers with the right learn that.</exception>
+    /// <summary>The topic that the path names, if the caller has a permission on it.</summary>
+    /// <exception cref="ApiException">The permission is missing.</exception>
+    /// <exception cref="ClientException">The topic does not exist. Only callers with the permission learn that.</exception>
     public TopicImage Topic(AclOperation needed)
     {
         string name = this["topic"];
@@ -73,13 +73,13 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
         return Metadata.Topics.GetValueOrDefault(name) ?? throw Refusal.Of(name, KafkaError.UnknownTopicOrPartition);
     }
 
-    /// <summary>Refuses the request, with a line in the audit log, unless the caller has a right.</summary>
+    /// <summary>Refuses the request, with a line in the audit log, unless the caller has a permission.</summary>
     public void Require(AclOperation operation, AclResource resource)
     {
         if (Caller.Access?.Allows(Caller.Client, operation, resource.Type, resource.Name) != false) return;
         string subject = resource == AclResource.Cluster ? "the cluster" : $"{resource.Type.Text().ToLowerInvariant()} {resource.Name}";
         throw new ApiException(
-            StatusCodes.Status403Forbidden, $"{Caller.Client.Principal} needs the right {operation} on {subject}", resource.Error);
+            StatusCodes.Status403Forbidden, $"{Caller.Client.Principal} needs the permission {operation} on {subject}", resource.Error);
     }
 
     public bool May(AclOperation operation, AclResource resource) => Caller.May(operation, resource.Type, resource.Name);

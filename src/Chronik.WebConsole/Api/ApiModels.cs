@@ -30,7 +30,7 @@ internal sealed record RecordPlace(int Partition, long Offset);
 /// <param name="User">The caller's name in rules, such as User:alice.</param>
 /// <param name="Node">The node that answers.</param>
 /// <param name="Kafka">Where Kafka clients reach that node.</param>
-/// <param name="May">The caller's rights on the cluster.</param>
+/// <param name="May">The caller's permissions on the cluster.</param>
 /// <param name="MayCreateTopics">Whether the caller may create at least some topics.</param>
 /// <param name="Refusal">Why the caller gets no topics, records and changes; null if it does.</param>
 internal sealed record SessionAnswer(
@@ -48,7 +48,7 @@ internal sealed record TopicSummary(
 /// <param name="Hidden">How many internal topics were left out.</param>
 internal sealed record TopicPage(int Total, int Offset, IReadOnlyList<TopicSummary> Rows, int Hidden);
 
-/// <param name="May">The caller's rights on the topic.</param>
+/// <param name="May">The caller's permissions on the topic.</param>
 internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May);
 
 /// <param name="Partitions">Null for the broker's default.</param>
@@ -71,7 +71,7 @@ internal sealed record OffsetReset(string To, string? Topic = null, int? Partiti
 /// <param name="Total">How many partitions there are on all pages.</param>
 /// <param name="Rows">The partitions of this page.</param>
 /// <param name="History">The lag since this user first asked this node about the group.</param>
-/// <param name="May">The caller's rights on the group.</param>
+/// <param name="May">The caller's permissions on the group.</param>
 internal sealed record GroupAnswer(
     string Id, string Kind, string State, long? Lag, IReadOnlyList<string> Topics, IReadOnlyList<Finding> Findings, int MemberCount,
     IReadOnlyList<MemberSummary> Members, int Total, int Offset, IReadOnlyList<LagRow> Rows, IReadOnlyList<LagSample> History,
@@ -92,6 +92,7 @@ internal sealed record Finding(string Level, string Text, string? Advice = null)
 /// <param name="End">The sum of the ends of the group's partitions; null if it was unknown.</param>
 internal sealed record LagSample(long Time, long? Lag, long? End);
 
+/// <summary>The ACLs and the users. The type's name is part of the OpenAPI document.</summary>
 /// <param name="Mode">The value of chronik.kafka.acls.</param>
 /// <param name="SuperUsers">Null without DescribeConfigs on the cluster.</param>
 /// <param name="UserCount">How many users with a password match the filter. The list may have fewer.</param>

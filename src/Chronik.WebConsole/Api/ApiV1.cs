@@ -46,7 +46,7 @@ internal static class ApiV1
     private static ApiRoute[] OfCluster() =>
     [
         new(OperatorsAndClients, "GET", "openapi.json", "This document", call => ApiCall.WriteAsync(call.Context, OpenApi.Document)),
-        Get(OperatorsAndClients, "session", "The caller, and its rights on the cluster",
+        Get(OperatorsAndClients, "session", "The caller, and its permissions on the cluster",
             ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync),
         Get(Operators, "cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",
             StatusJson.Default.ClusterReport, call => call.Api.View.ClusterAsync()),
@@ -57,10 +57,10 @@ internal static class ApiV1
         Change(KafkaClients, "DELETE", "nodes/{node}/drain", "Use a drained node again", call => ClusterApi.DrainAsync(call, drains: false)),
         Get(Operators, "partitions", "The partitions of all topics", StatusJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
             [.. Paging, Order("name (the default), lag or size"), Problems, Internal]),
-        Get(KafkaClients, "rights", "The access control list, and the users", ApiJson.Default.RightsPage, RightsApi.RightsAsync, Paging),
-        Get(KafkaClients, "quotas", "The quotas of users, clients and addresses", ApiJson.Default.QuotaPage, RightsApi.QuotasAsync, Paging),
+        Get(KafkaClients, "rights", "The access control list, and the users", ApiJson.Default.RightsPage, SecurityApi.AclsAsync, Paging),
+        Get(KafkaClients, "quotas", "The quotas of users, clients and addresses", ApiJson.Default.QuotaPage, SecurityApi.QuotasAsync, Paging),
         Get(KafkaClients, "entrances", "The ports of this node, and whom they admit",
-            ApiJson.Default.IReadOnlyListEntranceRow, RightsApi.EntrancesAsync),
+            ApiJson.Default.IReadOnlyListEntranceRow, SecurityApi.EndpointsAsync),
     ];
 
     private static ApiRoute[] OfTopics() =>
@@ -68,7 +68,7 @@ internal static class ApiV1
         Get(KafkaClients, "topics", "The topics", ApiJson.Default.TopicPage, TopicsApi.ListAsync,
             [.. Paging, Order("name (the default), partitions, records or size"), Internal]),
         Change(KafkaClients, "POST", "topics", "Create a topic", ApiJson.Default.TopicCreation, TopicChangesApi.CreateAsync),
-        Get(KafkaClients, "topics/{topic}", "A topic, and the caller's rights on it", ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),
+        Get(KafkaClients, "topics/{topic}", "A topic, and the caller's permissions on it", ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),
         Change(KafkaClients, "DELETE", "topics/{topic}", "Delete a topic with its records", TopicChangesApi.DeleteAsync),
         Get(KafkaClients, "topics/{topic}/partitions", "The partitions of a topic", StatusJson.Default.PartitionPage, TopicsApi.PartitionsAsync,
             [.. Paging, Problems]),

@@ -32,7 +32,7 @@ internal sealed class ConsoleApi
     /// <summary>The figures of all partitions, for lists that are sorted by them.</summary>
     public CachedValue<Dictionary<string, LogFigures?[]>> AllLogs { get; }
 
-    /// <summary>A Kafka client with the rights of a user.</summary>
+    /// <summary>A Kafka client with the permissions of a user.</summary>
     public KafkaCluster Connect(Client caller, TimeSpan timeout, CancellationToken stop) =>
         new(new ConsoleConnector(Host, caller), timeout, stop);
 }

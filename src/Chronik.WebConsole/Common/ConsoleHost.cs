@@ -23,7 +23,7 @@ internal sealed record ConsoleHost
     /// <summary>True if the console's port has TLS.</summary>
     public required bool HasTls { get; init; }
 
-    public required IReadOnlyList<EntranceRow> Listeners { get; init; }
+    public required IReadOnlyList<EntranceRow> Endpoints { get; init; }
 
     /// <summary>The certificates of the listeners; none without TLS.</summary>
     public required IReadOnlyCollection<CertificateStore> Certificates { get; init; }
@@ -38,6 +38,6 @@ internal sealed record ConsoleHost
     public required Task Ended { get; init; }
 }
 
-/// <summary>A listener of the node that answers, and whom it admits. The type's name is part of the OpenAPI document.</summary>
+/// <summary>An endpoint of the node that answers, and whom it admits. The type's name is part of the OpenAPI document.</summary>
 /// <param name="Warning">Why it is weaker than the Kafka listeners, and which key to set; null if it is not.</param>
 internal sealed record EntranceRow(string Name, string Address, bool HasTls, string Admits, string? Warning);

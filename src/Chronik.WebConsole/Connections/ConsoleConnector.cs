@@ -6,7 +6,7 @@ using Chronik.Security;
 namespace Chronik.WebConsole;
 
 /// <summary>
-/// Connects the API to the brokers as its caller. So each broker checks rights, counts quotas and writes its audit log as it does on a
+/// Connects the API to the brokers as its caller. So each broker checks permissions, counts quotas and writes its audit log as it does on a
 /// Kafka port. This node is reached without a socket, other nodes through the connections between nodes.
 /// </summary>
 internal sealed class ConsoleConnector(ConsoleHost host, Client caller) : IDialer

@@ -4,7 +4,7 @@ using Chronik.Security;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Tells the audit log who has sent a command about the cluster or its nodes, with and without rights.</summary>
+/// <summary>Tells the audit log who has sent a command about the cluster or its nodes, with and without ACLs.</summary>
 internal sealed class HttpCommandLog(AuditLog audit)
 {
     /// <summary>

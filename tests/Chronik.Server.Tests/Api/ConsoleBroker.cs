@@ -21,7 +21,7 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
 
     internal Browser Browser { get; } = new();
 
-    /// <summary>A Kafka client with the rights of a user.</summary>
+    /// <summary>A Kafka client with the permissions of a user.</summary>
     internal static KafkaCluster Connect(ChronikHost host, string user = Anonymous) =>
         host.Console!.Api.Connect(new Client(Principal.OfUser(user), "127.0.0.1"), Eventually.Timeout, CancellationToken.None);
 

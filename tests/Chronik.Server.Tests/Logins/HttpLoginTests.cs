@@ -5,7 +5,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Server.Tests.Logins;
 
-/// <summary>Logins on the HTTP port, where rights are checked.</summary>
+/// <summary>Logins on the HTTP port, where ACLs are checked.</summary>
 public sealed class HttpLoginTests
 {
     [Fact]

@@ -100,7 +100,7 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
         }
     }
 
-    /// <summary>Every node checks the rights of the console's user, not those of the node that asks.</summary>
+    /// <summary>Every node checks the permissions of the console's user, not those of the node that asks.</summary>
     private static async Task RelaysTheUserAsync(ChronikHost host)
     {
         foreach ((string user, KafkaError error) in ((string, KafkaError)[])

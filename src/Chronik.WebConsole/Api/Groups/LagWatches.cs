@@ -13,7 +13,7 @@ internal sealed record LagHistory(IReadOnlyList<LagSample> Samples, IReadOnlyDic
 
 /// <summary>
 /// Follows the lag of the groups that users have looked at in the last 15 minutes. Other groups cost nothing. Each user has a
-/// watch, because rights decide which topics count. Thread-safe.
+/// watch, because ACLs decide which topics count. Thread-safe.
 /// </summary>
 /// <param name="ended">Completes when the node has stopped.</param>
 internal sealed class LagWatches(ConsoleApi api, Task ended)
@@ -75,7 +75,7 @@ internal sealed class LagWatches(ConsoleApi api, Task ended)
             }
             catch (ClientException e) when (!e.IsTemporary)
             {
-                // The group is deleted, or the user has lost the right to see it.
+                // The group is deleted, or the user has lost the permission to see it.
                 lock (_lock) _watches.Remove((caller, id));
                 return;
             }

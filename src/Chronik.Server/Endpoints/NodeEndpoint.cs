@@ -6,9 +6,9 @@ namespace Chronik.Server.Entrances;
 /// <summary>A port of a node, and whom it admits.</summary>
 /// <param name="Name">The name of a Kafka listener, HTTP, or nodes.</param>
 /// <param name="Port">Its address and its settings.</param>
-/// <param name="Proof">The callers that the entrance admits, in words; null if it admits anonymous callers.</param>
+/// <param name="Proof">The callers that the endpoint admits, in words; null if it admits anonymous callers.</param>
 /// <param name="IsEncrypted">True if it takes no connection without TLS.</param>
-internal sealed record Entrance(string Name, Listener Port, string? Proof, bool IsEncrypted)
+internal sealed record NodeEndpoint(string Name, Listener Port, string? Proof, bool IsEncrypted)
 {
     /// <summary>True if only callers on this machine are served.</summary>
     public bool IsLocal { get; init; } = IPAddress.IsLoopback(Port.Endpoint.Address);
@@ -22,5 +22,5 @@ internal sealed record Entrance(string Name, Listener Port, string? Proof, bool 
     public string Admits => $"{Proof ?? "anybody"}{(IsLocal ? " on this machine" : "")}";
 
     /// <summary>Its row in the table that the log and --check show.</summary>
-    public override string ToString() => $"entrance {Name} at {Port.Text}, {(IsEncrypted ? "with" : "without")} TLS, admits {Admits}";
+    public override string ToString() => $"endpoint {Name} at {Port.Text}, {(IsEncrypted ? "with" : "without")} TLS, admits {Admits}";
 }

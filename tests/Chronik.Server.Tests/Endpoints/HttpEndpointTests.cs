@@ -10,7 +10,7 @@ using Chronik.Server.Tests.Tls;
 namespace Chronik.Server.Tests.Entrances;
 
 /// <summary>The HTTP port gives a caller no more than the Kafka listeners do, and the log says who used it.</summary>
-public sealed class HttpEntranceTests : IDisposable
+public sealed class HttpEndpointTests : IDisposable
 {
     private const string Listeners = "chronik.kafka.listeners";
     private const string Acls = "chronik.kafka.acls";
@@ -41,7 +41,7 @@ public sealed class HttpEntranceTests : IDisposable
 
         await LogsAsync(broker, "User:alice from 127.0.0.1 sent the command DELETE /cluster/moves: status 200");
         await LogsAsync(broker, "refused: User:ANONYMOUS from 127.0.0.1 may not ALTER CLUSTER:kafka-cluster: on the HTTP port, log in");
-        await LogsAsync(broker, "entrance HTTP at 127.0.0.1:0, without TLS, admits callers with a password on this machine");
+        await LogsAsync(broker, "endpoint HTTP at 127.0.0.1:0, without TLS, admits callers with a password on this machine");
 
         async Task IsAskedForLoginAsync()
         {
@@ -59,7 +59,7 @@ public sealed class HttpEntranceTests : IDisposable
         using ApiClient nobody = new(broker.Host);
         await nobody.CallAsync("DELETE", Moves);
         await LogsAsync(broker, "User:ANONYMOUS from 127.0.0.1 sent the command DELETE /cluster/moves");
-        Assert.DoesNotContain("entrance", broker.Log, StringComparison.Ordinal);
+        Assert.DoesNotContain("endpoint", broker.Log, StringComparison.Ordinal);
         JsonElement shown = await nobody.GetAsync("entrances");
         Assert.Equal("PLAINTEXT HTTP anybody on this machine -", shown.Texts("0.name", "1.name", "1.admits", "1.warning"));
     }

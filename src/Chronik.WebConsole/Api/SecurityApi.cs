@@ -3,10 +3,10 @@ using Chronik.Metadata;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Lists rules, users, quotas and entrances. The caller needs the rights that Kafka's requests for them need.</summary>
-internal static class RightsApi
+/// <summary>Lists rules, users, quotas and endpoints. The caller needs the permissions that Kafka's requests for them need.</summary>
+internal static class SecurityApi
 {
-    public static Task<RightsPage> RightsAsync(ApiCall call)
+    public static Task<RightsPage> AclsAsync(ApiCall call)
     {
         call.Require(AclOperation.Describe, AclResource.Cluster);
         ListQuery query = call.List;
@@ -43,9 +43,9 @@ internal static class RightsApi
         return Task.FromResult(new QuotaPage(quotas.Length, query.Offset, query.PageOf(quotas)));
     }
 
-    public static Task<IReadOnlyList<EntranceRow>> EntrancesAsync(ApiCall call)
+    public static Task<IReadOnlyList<EntranceRow>> EndpointsAsync(ApiCall call)
     {
         call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
-        return Task.FromResult(call.Api.Host.Listeners);
+        return Task.FromResult(call.Api.Host.Endpoints);
     }
 }

@@ -15,13 +15,13 @@ namespace Chronik.Server.Tests.Api;
 
 /// <summary>The API shows and changes no more than a Kafka port would for the same caller.</summary>
 [Collection(nameof(ConsoleBroker))]
-public sealed class RightsTests(ConsoleBroker shared)
+public sealed class PermissionTests(ConsoleBroker shared)
 {
     private const string LargestTopics = "topics?order=records&limit=5";
 
     [Fact]
     [Trait("Tier", "2")]
-    public async Task Each_route_needs_a_login_and_the_right_that_Kafka_demands()
+    public async Task Each_route_needs_a_login_and_the_permission_that_Kafka_demands()
     {
         using SecretFile password = new("first");
         await using LoginHost broker = await LoginHost.StartAsync(
@@ -121,7 +121,7 @@ public sealed class RightsTests(ConsoleBroker shared)
             Kafka = [.. listeners.Split(' ').Select(one => one.Split('@')).Select(one => ListenerOf(one[0], one[1]))],
             Http = options.Http with { Tls = Has("https") ? https : null },
         };
-        string? found = new NodeEntrances(options).HttpPolicy.DenialReason(new HttpArrival(
+        string? found = new NodeEntrances(options).HttpPolicy.DenialReason(new CallerOrigin(
             Has("near"), IPAddress.Parse(Has("near") ? "127.0.0.1" : "192.0.2.1"), Has("password"), Has("certificate") ? "CN=a" : null));
         if (refusal is null) Assert.Null(found);
         else Assert.Contains(refusal, found);

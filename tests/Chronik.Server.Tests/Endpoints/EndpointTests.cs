@@ -10,43 +10,43 @@ using Chronik.Server.Entrances;
 
 namespace Chronik.Server.Tests.Entrances;
 
-/// <summary>The table of entrances, for all combinations of security settings. No test here opens a port.</summary>
-public sealed class EntranceTests
+/// <summary>The table of endpoints, for all combinations of security settings. No test here opens a port.</summary>
+public sealed class EndpointTests
 {
     private static readonly ChronikOptions Defaults = ChronikOptions.Load();
     private static readonly IPAddress[] Addresses = [IPAddress.Loopback, IPAddress.Any];
     private static readonly ClientCertificates?[] TlsKinds = [null, .. Enum.GetValues<ClientCertificates>().Cast<ClientCertificates?>()];
 
     [Fact]
-    public void An_entrance_that_asks_for_less_than_a_Kafka_listener_gets_a_warning_with_the_key_to_set()
+    public void An_endpoint_that_asks_for_less_than_a_Kafka_listener_gets_a_warning_with_the_key_to_set()
     {
         foreach (ChronikOptions options in Combinations())
         {
-            NodeEntrances entrances = new(options);
+            NodeEntrances endpoints = new(options);
             bool asks = options.Kafka.Any(AsksWho);
             bool encrypts = options.Kafka.Any(port => port.Tls is not null);
             bool hides = options.Kafka.All(IsLocal);
-            bool hasRights = options.Gateway.Access.Mode == AccessMode.On;
-            foreach ((Listener port, Entrance kafka) in options.Kafka.Zip(entrances.Kafka))
+            bool checksAcls = options.Gateway.Access.Mode == AccessMode.On;
+            foreach ((Listener port, NodeEndpoint kafka) in options.Kafka.Zip(endpoints.Kafka))
             {
                 string key = port.Tls is null ? "chronik.kafka.listeners" : "ssl.client.auth = required";
                 Expect(kafka, (asks && !AsksWho(port)) || (encrypts && port.Tls is null), key);
             }
 
             bool takesCertificates = options.Kafka.Any(port => AsksWho(port) && !port.Info.HasLogin);
-            bool obeysStrangers = AsksWho(options.Http) ? asks && !takesCertificates : asks || hides;
-            Expect(entrances.Http, !hasRights && (obeysStrangers || (encrypts && options.Http.Tls is null)), "set chronik.");
+            bool obeysAnybody = AsksWho(options.Http) ? asks && !takesCertificates : asks || hides;
+            Expect(endpoints.Http, !checksAcls && (obeysAnybody || (encrypts && options.Http.Tls is null)), "set chronik.");
             bool isRequired = options.Cluster!.TlsMode == PeerTlsMode.Require;
             bool sharesTrust = options.Kafka.Any(port => port.Tls is { Clients: not ClientCertificates.None });
-            if (isRequired) Expect(entrances.Nodes!, sharesTrust, "its own ssl.truststore.location");
-            else Expect(entrances.Nodes!, asks || encrypts || hides || hasRights, "set chronik.cluster.tls = require");
+            if (isRequired) Expect(endpoints.Nodes!, sharesTrust, "its own ssl.truststore.location");
+            else Expect(endpoints.Nodes!, asks || encrypts || hides || checksAcls, "set chronik.cluster.tls = require");
 
-            void Expect(Entrance entrance, bool isWeaker, string key)
+            void Expect(NodeEndpoint endpoint, bool isWeaker, string key)
             {
-                bool isRight = isWeaker && !IsLocal(entrance.Port)
-                    ? entrance.Warning?.Contains(key, StringComparison.Ordinal) == true
-                    : entrance.Warning is null;
-                if (!isRight) Assert.Fail($"{entrance.Name}: {entrance.Warning}\n{hasRights}\n{string.Join('\n', entrances.All)}");
+                bool isRight = isWeaker && !IsLocal(endpoint.Port)
+                    ? endpoint.Warning?.Contains(key, StringComparison.Ordinal) == true
+                    : endpoint.Warning is null;
+                if (!isRight) Assert.Fail($"{endpoint.Name}: {endpoint.Warning}\n{checksAcls}\n{string.Join('\n', endpoints.All)}");
             }
         }
     }
@@ -82,8 +82,8 @@ public sealed class EntranceTests
             HttpAccessPolicy policy = new NodeEntrances(options).HttpPolicy;
             bool isOpen = !options.Kafka.Any(AsksWho);
             bool hasWay = options.Kafka.Any(port => !IsLocal(port) && (port.Tls is null || options.Http.Tls is not null));
-            Assert.Equal(isOpen, policy.DenialReason(new HttpArrival(true, IPAddress.Loopback, false, null)) is null);
-            Assert.Equal(isOpen && hasWay, policy.DenialReason(new HttpArrival(false, IPAddress.Parse("192.0.2.1"), false, null)) is null);
+            Assert.Equal(isOpen, policy.DenialReason(new CallerOrigin(true, IPAddress.Loopback, false, null)) is null);
+            Assert.Equal(isOpen && hasWay, policy.DenialReason(new CallerOrigin(false, IPAddress.Parse("192.0.2.1"), false, null)) is null);
         }
     }
 
@@ -93,14 +93,14 @@ public sealed class EntranceTests
         Assert.Empty(Check("--akka", "127.0.0.1:9192"));
         Assert.Equal(
             [
-                "entrance PLAINTEXT at 127.0.0.1:9092, without TLS, admits anybody on this machine",
-                "entrance SASL_PLAINTEXT at 0.0.0.0:9094, without TLS, admits clients with a login (SCRAM-SHA-512)",
-                "entrance HTTP at 0.0.0.0:9644, without TLS, admits anybody",
-                "entrance nodes at 192.0.2.1:9192, without TLS, admits anybody",
-                "warning: the entrance HTTP at 0.0.0.0:9644 lets anybody remove nodes, although SASL_PLAINTEXT asks who they are: "
+                "endpoint PLAINTEXT at 127.0.0.1:9092, without TLS, admits anybody on this machine",
+                "endpoint SASL_PLAINTEXT at 0.0.0.0:9094, without TLS, admits clients with a login (SCRAM-SHA-512)",
+                "endpoint HTTP at 0.0.0.0:9644, without TLS, admits anybody",
+                "endpoint nodes at 192.0.2.1:9192, without TLS, admits anybody",
+                "warning: the endpoint HTTP at 0.0.0.0:9644 lets anybody remove nodes, although SASL_PLAINTEXT asks who they are: "
                 + "set chronik.kafka.acls = on, or set chronik.http = 127.0.0.1:9644",
-                "warning: the entrance nodes at 192.0.2.1:9192 lets anybody join as a node, who can then read and change everything, "
-                + "passwords and rights included: set chronik.cluster.tls = require (in a running cluster first accept, then send)",
+                "warning: the endpoint nodes at 192.0.2.1:9192 lets anybody join as a node, who can then read and change everything, "
+                + "passwords and ACLs included: set chronik.cluster.tls = require (in a running cluster first accept, then send)",
             ],
             Check(
                 "--kafka", "127.0.0.1:9092", "--kafka", "SASL_PLAINTEXT://0.0.0.0:9094", "--http", "0.0.0.0:9644",
@@ -117,7 +117,7 @@ public sealed class EntranceTests
 
     private static bool IsLocal(Listener port) => port.Endpoint.Address.Equals(IPAddress.Loopback);
 
-    /// <summary>Each kind of Kafka listener alone and beside each other one, with each kind of the other two ports and of rights.</summary>
+    /// <summary>Each kind of Kafka listener alone and beside each other one, with each kind of the other two ports and of ACLs.</summary>
     private static IEnumerable<ChronikOptions> Combinations()
     {
         Listener[] ports = [.. from address in Addresses from tls in TlsKinds select PortOf(address, tls)];
@@ -127,7 +127,7 @@ public sealed class EntranceTests
         return
             from listeners in sets
             from http in ports
-            from rights in Enum.GetValues<AccessMode>()
+            from acls in Enum.GetValues<AccessMode>()
             from address in Addresses
             from mode in Enum.GetValues<PeerTlsMode>()
             let nodes = PortOf(address, mode == PeerTlsMode.Off ? null : ClientCertificates.Required)
@@ -135,7 +135,7 @@ public sealed class EntranceTests
             {
                 Kafka = listeners,
                 Http = http,
-                Gateway = Defaults.Gateway with { Access = new AccessSettings { Mode = rights } },
+                Gateway = Defaults.Gateway with { Access = new AccessSettings { Mode = acls } },
                 Cluster = new ClusterSettings { Listener = nodes, Seeds = [], BootstrapExpect = 1, TlsMode = mode },
             };
     }

@@ -6,30 +6,30 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Entrances;
 
-/// <summary>Every entrance of a node: each Kafka listener, the HTTP port, and the port for nodes.</summary>
+/// <summary>Every endpoint of a node: each Kafka listener, the HTTP port, and the port for nodes.</summary>
 /// <remarks>
-/// The Kafka listeners are the measure. An entrance that other machines reach gets a warning if it asks for less than one of them.
+/// The Kafka listeners are the measure. An endpoint that other machines reach gets a warning if it asks for less than one of them.
 /// </remarks>
 internal sealed class NodeEntrances
 {
-    /// <summary>The cure for an open port for nodes. Neither logins nor rights apply to a program that gets in there.</summary>
-    public const string NodesCure = $"set {ClusterSettings.TlsKey} = require";
+    /// <summary>The advice for an open port for nodes. Neither logins nor ACLs apply to a program that gets in there.</summary>
+    public const string NodesAdvice = $"set {ClusterSettings.TlsKey} = require";
 
     private const string ListenersKey = "chronik.kafka.listeners";
 
-    private readonly Entrance? _guarded;
-    private readonly Entrance? _encrypted;
+    private readonly NodeEndpoint? _guarded;
+    private readonly NodeEndpoint? _encrypted;
     private readonly bool _areLocal;
-    private readonly bool _checksRights;
+    private readonly bool _checksAcls;
     private readonly string _interBroker;
 
     public NodeEntrances(ChronikOptions options)
     {
-        Entrance[] kafka = [.. options.Kafka.Select(OfKafka)];
+        NodeEndpoint[] kafka = [.. options.Kafka.Select(OfKafka)];
         _guarded = Array.Find(kafka, one => one.NeedsProof);
         _encrypted = Array.Find(kafka, one => one.IsEncrypted);
         _areLocal = Array.TrueForAll(kafka, one => one.IsLocal);
-        _checksRights = options.Gateway.Access.Mode == AccessMode.On;
+        _checksAcls = options.Gateway.Access.Mode == AccessMode.On;
         _interBroker = options.Gateway.InterBrokerListener;
         Kafka = [.. kafka.Select(one => Judge(one, KafkaWeakness))];
         Http = Judge(OfHttp(options.Http), HttpWeakness);
@@ -37,16 +37,16 @@ internal sealed class NodeEntrances
         All = Nodes is null ? [.. Kafka, Http] : [.. Kafka, Http, Nodes];
     }
 
-    public IReadOnlyList<Entrance> Kafka { get; }
+    public IReadOnlyList<NodeEndpoint> Kafka { get; }
 
-    public Entrance Http { get; }
+    public NodeEndpoint Http { get; }
 
     /// <summary>Null for a node without a cluster.</summary>
-    public Entrance? Nodes { get; }
+    public NodeEndpoint? Nodes { get; }
 
-    public IReadOnlyList<Entrance> All { get; }
+    public IReadOnlyList<NodeEndpoint> All { get; }
 
-    /// <summary>The table, a line for each entrance. It is empty for a node that is all on loopback and has no security.</summary>
+    /// <summary>The table, a line for each endpoint. It is empty for a node that is all on loopback and has no security.</summary>
     public IEnumerable<string> Table =>
         All.All(one => one is { IsLocal: true, NeedsProof: false, IsEncrypted: false }) ? [] : All.Select(one => one.ToString());
 
@@ -55,52 +55,52 @@ internal sealed class NodeEntrances
     /// <summary>Decides from the same table whether a Kafka listener would serve a caller of the HTTP port.</summary>
     public HttpAccessPolicy HttpPolicy => new(SecurityOf(Http), [.. Kafka.Select(SecurityOf)]);
 
-    private static ListenerSecurity SecurityOf(Entrance entrance) =>
-        new(entrance.Port.Endpoint.Address, entrance.Port.Info, entrance.Port.Tls, entrance.NeedsProof);
+    private static ListenerSecurity SecurityOf(NodeEndpoint endpoint) =>
+        new(endpoint.Port.Endpoint.Address, endpoint.Port.Info, endpoint.Port.Tls, endpoint.NeedsProof);
 
-    private static Entrance Judge(Entrance entrance, Func<Entrance, string?> weaknessOf) =>
-        !entrance.IsLocal && weaknessOf(entrance) is { } weakness
-            ? entrance with { Warning = $"the entrance {entrance.Name} at {entrance.Port.Text} {weakness}" }
-            : entrance;
+    private static NodeEndpoint Judge(NodeEndpoint endpoint, Func<NodeEndpoint, string?> weaknessOf) =>
+        !endpoint.IsLocal && weaknessOf(endpoint) is { } weakness
+            ? endpoint with { Warning = $"the endpoint {endpoint.Name} at {endpoint.Port.Text} {weakness}" }
+            : endpoint;
 
-    private static Entrance OfKafka(Listener port)
+    private static NodeEndpoint OfKafka(Listener port)
     {
         string? login = port.Info.Login is { } sasl ? $"a login ({string.Join(", ", sasl.Mechanisms)})" : null;
         string proofs = string.Join(" and ", new[] { login, CertificateFor(port) }.OfType<string>());
-        return new Entrance(port.Info.Name, port, proofs.Length > 0 ? $"clients with {proofs}" : null, port.Tls is not null);
+        return new NodeEndpoint(port.Info.Name, port, proofs.Length > 0 ? $"clients with {proofs}" : null, port.Tls is not null);
     }
 
-    private static Entrance OfNodes(ClusterSettings cluster)
+    private static NodeEndpoint OfNodes(ClusterSettings cluster)
     {
         bool requires = cluster.TlsMode == PeerTlsMode.Require;
-        return new Entrance("nodes", cluster.Listener, requires ? $"nodes with {CertificateFor(cluster.Listener)}" : null, requires);
+        return new NodeEndpoint("nodes", cluster.Listener, requires ? $"nodes with {CertificateFor(cluster.Listener)}" : null, requires);
     }
 
     private static string? CertificateFor(Listener port) =>
         port.Tls is { Clients: ClientCertificates.Required } tls ? $"a certificate of {Path.GetFileName(tls.Files.TrustStore)}" : null;
 
-    private static bool SharesAuthority(Entrance kafka, Entrance other) =>
+    private static bool SharesAuthority(NodeEndpoint kafka, NodeEndpoint other) =>
         kafka.Port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == other.Port.Tls?.Files.TrustStore;
 
-    private static bool AdmitsAllCertificatesOf(Entrance kafka, Entrance http) =>
+    private static bool AdmitsAllCertificatesOf(NodeEndpoint kafka, NodeEndpoint http) =>
         SharesAuthority(kafka, http) && kafka.NeedsProof && kafka.Port.Info is { HasLogin: false, Names: null };
 
-    private Entrance OfHttp(Listener port)
+    private NodeEndpoint OfHttp(Listener port)
     {
         string login = port.Tls is { Clients: ClientCertificates.Requested } ? "a password or a certificate" : "a password";
-        string? proof = CertificateFor(port) ?? (_checksRights && _guarded is not null ? login : null);
-        Entrance http = new(TlsReader.HttpName, port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
-        return _checksRights && !http.IsEncrypted ? http with { IsLocal = true } : http;
+        string? proof = CertificateFor(port) ?? (_checksAcls && _guarded is not null ? login : null);
+        NodeEndpoint http = new(TlsReader.HttpName, port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
+        return _checksAcls && !http.IsEncrypted ? http with { IsLocal = true } : http;
     }
 
-    private string? KafkaWeakness(Entrance kafka)
+    private string? KafkaWeakness(NodeEndpoint kafka)
     {
         if (!kafka.NeedsProof && _guarded is { } guarded)
         {
-            string cure = kafka.IsEncrypted
+            string advice = kafka.IsEncrypted
                 ? $"set {ListenerKeys.OwnKey(kafka.Name, "ssl.client.auth")} = required"
                 : $"take it out of {ListenersKey}, or give it the address 127.0.0.1";
-            return $"admits anybody, unlike {guarded.Name}: {cure}";
+            return $"admits anybody, unlike {guarded.Name}: {advice}";
         }
 
         return !kafka.IsEncrypted && _encrypted is { } encrypted
@@ -108,40 +108,40 @@ internal sealed class NodeEntrances
             : null;
     }
 
-    private string? HttpWeakness(Entrance http)
+    private string? HttpWeakness(NodeEndpoint http)
     {
-        // With rights, the port serves a caller without an identity only where a Kafka listener would.
-        bool obeysAnybody = !_checksRights && !http.NeedsProof;
-        string cure = $"set {http.Port.Key} = 127.0.0.1:{http.Port.Endpoint.Port}";
+        // With ACLs, the port serves a caller without an identity only where a Kafka listener would.
+        bool obeysAnybody = !_checksAcls && !http.NeedsProof;
+        string advice = $"set {http.Port.Key} = 127.0.0.1:{http.Port.Endpoint.Port}";
         if (obeysAnybody && _guarded is { } guarded)
-            return $"lets anybody remove nodes, although {guarded.Name} asks who they are: set chronik.kafka.acls = on, or {cure}";
-        if (!_checksRights && _guarded is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
+            return $"lets anybody remove nodes, although {guarded.Name} asks who they are: set chronik.kafka.acls = on, or {advice}";
+        if (!_checksAcls && _guarded is not null && !Kafka.Any(kafka => AdmitsAllCertificatesOf(kafka, http)))
         {
             return $"lets anybody with {CertificateFor(http.Port)} remove nodes, although that is not enough for {_guarded.Name}: "
-                + $"set chronik.kafka.acls = on, or {cure}";
+                + $"set chronik.kafka.acls = on, or {advice}";
         }
 
-        if (obeysAnybody && _areLocal) return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {cure}";
+        if (obeysAnybody && _areLocal) return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {advice}";
         return !http.IsEncrypted && _encrypted is { } encrypted
             ? $"has no TLS, unlike {encrypted.Name}: set {http.Port.Key} = https://{http.Port.Text}"
             : null;
     }
 
-    private string? NodesWeakness(Entrance nodes)
+    private string? NodesWeakness(NodeEndpoint nodes)
     {
         if (nodes.NeedsProof) return SharedAuthority(nodes);
-        bool isKafkaProtected = _guarded is not null || _encrypted is not null || _areLocal || _checksRights;
+        bool isKafkaProtected = _guarded is not null || _encrypted is not null || _areLocal || _checksAcls;
         return isKafkaProtected
-            ? $"lets anybody join as a node, who can then read and change everything, passwords and rights included: {NodesCure} "
+            ? $"lets anybody join as a node, who can then read and change everything, passwords and ACLs included: {NodesAdvice} "
                 + "(in a running cluster first accept, then send)"
             : null;
     }
 
-    private string? SharedAuthority(Entrance nodes)
+    private string? SharedAuthority(NodeEndpoint nodes)
     {
         // The listener between brokers is that of clients, too, unless they can reach another one.
-        Entrance[] others = [.. Kafka.Where(kafka => kafka.Name != _interBroker)];
-        IEnumerable<Entrance> forClients = others.All(kafka => kafka.IsLocal) ? Kafka : others;
+        NodeEndpoint[] others = [.. Kafka.Where(kafka => kafka.Name != _interBroker)];
+        IEnumerable<NodeEndpoint> forClients = others.All(kafka => kafka.IsLocal) ? Kafka : others;
         return forClients.FirstOrDefault(kafka => SharesAuthority(kafka, nodes)) is { } shared
             ? $"trusts the same authorities as {shared.Name}, so a client whose certificate has a host name can join as a node: "
                 + "give inter.broker.listener.name a listener for nodes alone, with its own ssl.truststore.location"
