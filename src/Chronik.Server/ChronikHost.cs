@@ -243,10 +243,10 @@ public sealed class ChronikHost : IAsyncDisposable
                 return $"produce is refused: {storage.FreeBytes} bytes free, "
                     + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}";
             if (_node?.Progress is var (led, all) && led < all) return $"{all - led} of {all} partitions have no leader";
-            return Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null)
-                ?? (_endpoints.Nodes is { NeedsProof: false, Warning: not null }
-                    ? $"anybody can join as a node: {NodeEntrances.NodesAdvice}"
-                    : null);
+            string? expiry = Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null);
+            if (expiry is not null) return expiry;
+            bool admitsAnyNode = _endpoints.Nodes is { NeedsProof: false, Warning: not null };
+            return admitsAnyNode ? $"anybody can join as a node: {NodeEntrances.NodesAdvice}" : null;
         }
     }
 

@@ -101,7 +101,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         HttpContext context, GatewayServices services, HttpCaller caller, CallerOrigin origin)
     {
         if (_mode == AccessMode.Off) return null;
-        (Client client, AclOperation operation) = (caller.Client, OperationOf(context.Request));
+        Client client = caller.Client;
+        AclOperation operation = OperationOf(context.Request);
         bool isAnonymous = client.Principal == Principal.Anonymous;
 
         // A browser always tries without a login first. That is not worth a line.

@@ -58,10 +58,12 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     /// <summary>A parameter with one of a few values.</summary>
     /// <param name="otherwise">The value of a missing parameter.</param>
-    public string Choice(string name, string? otherwise, params string[] values) => (Text(name) ?? otherwise) is { } text
-        && (text == otherwise || values.Contains(text))
-            ? text
-            : throw ApiException.BadRequest($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
+    public string Choice(string name, string? otherwise, params string[] values)
+    {
+        string? text = Text(name) ?? otherwise;
+        if (text is not null && (text == otherwise || values.Contains(text))) return text;
+        throw ApiException.BadRequest($"{name}={Text(name)}: must be one of {string.Join(", ", values)}");
+    }
 
     /// <summary>The topic that the path names, if the caller has a permission on it.</summary>
     /// <exception cref="ApiException">The permission is missing.</exception>

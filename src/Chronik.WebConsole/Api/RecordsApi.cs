@@ -75,8 +75,9 @@ internal static class RecordsApi
         NewRecord record = Read(body);
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
         int? named = call.Number("partition");
-        int? partition = named is { } one ? topic.Choose([one])[0]
-            : record.Key is { } key ? Partitioner.PartitionOf(key.Span, topic.Partitions.Count) : null;
+        int? partition = null;
+        if (named is { } one) partition = topic.Choose([one])[0];
+        else if (record.Key is { } key) partition = Partitioner.PartitionOf(key.Span, topic.Partitions.Count);
         string size = record.Value is { } value ? $"a record of {Words.Size(value.Length + (record.Key?.Length ?? 0))}" : "a tombstone";
         string place = partition is null ? "any partition" : $"partition {partition}";
         Change change = new($"Write {size} to {place} of {image.Name}.", call.ProduceCommand(image.Name, named, record, body))

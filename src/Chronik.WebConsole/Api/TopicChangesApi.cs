@@ -108,10 +108,13 @@ internal static class TopicChangesApi
         ? throw ApiException.BadRequest($"{call["topic"]} belongs to the brokers: its records cannot be deleted here")
         : topic;
 
-    private static async Task<string> ContentsAsync(ApiCall call, TopicImage topic) =>
-        call.Caller.SeesTopic(topic.Name) && await TopicsApi.SummarizeAsync(call, topic) is { Records: { } records } summary
-            ? Words.Count(records, "record") + (summary.Bytes is > 0 and { } bytes && records > 0 ? $" ({Words.Size(bytes)})" : "")
-            : "all records";
+    private static async Task<string> ContentsAsync(ApiCall call, TopicImage topic)
+    {
+        TopicSummary? summary = call.Caller.SeesTopic(topic.Name) ? await TopicsApi.SummarizeAsync(call, topic) : null;
+        if (summary?.Records is not { } records) return "all records";
+        string count = Words.Count(records, "record");
+        return records > 0 && summary.Bytes > 0 ? $"{count} ({Words.Size(summary.Bytes.Value)})" : count;
+    }
 
     private static async Task<IReadOnlyList<string>> LossesAsync(ApiCall call, TopicImage topic)
     {

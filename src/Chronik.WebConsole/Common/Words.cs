@@ -18,8 +18,12 @@ internal static class Words
         return string.Create(CultureInfo.InvariantCulture, $"{bytes:0.#} {Units[unit]}");
     }
 
-    public static string Duration(TimeSpan time) => time.TotalSeconds < 120 ? $"{Math.Ceiling(time.TotalSeconds)} s"
-        : time.TotalMinutes < 120 ? $"{(int)time.TotalMinutes} min" : $"{(long)time.TotalHours} h";
+    public static string Duration(TimeSpan time) => time switch
+    {
+        { TotalSeconds: < 120 } => $"{Math.Ceiling(time.TotalSeconds)} s",
+        { TotalMinutes: < 120 } => $"{(int)time.TotalMinutes} min",
+        _ => $"{(long)time.TotalHours} h",
+    };
 
     /// <summary>The first few names, and how many more there are.</summary>
     public static string Some(IEnumerable<string> names, int most = 3)

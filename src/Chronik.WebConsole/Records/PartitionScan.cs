@@ -55,8 +55,14 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     public bool IsStable => _at < stable;
 
     /// <summary>Where another search continues, so that no record is missed or repeated.</summary>
-    public long Mark =>
-        Found.TryPeek(out ShownRecord? next) ? next.Offset + (options.IsNewestFirst ? 1 : 0) : options.IsNewestFirst ? _high : _low;
+    public long Mark
+    {
+        get
+        {
+            if (Found.TryPeek(out ShownRecord? next)) return options.IsNewestFirst ? next.Offset + 1 : next.Offset;
+            return options.IsNewestFirst ? _high : _low;
+        }
+    }
 
     /// <summary>How many offsets are left after <see cref="Mark"/>.</summary>
     public long Left => Math.Max(0, options.IsNewestFirst ? Mark - _low : _high - Mark);
@@ -136,6 +142,9 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     {
         _from = _at = options.IsNewestFirst ? Math.Max(_low, _high - _width) : _low;
         _window.Clear();
-        (_windowBytes, _windowOffsets, _windowTime, _hasDropped) = (0, 0, null, false);
+        _windowBytes = 0;
+        _windowOffsets = 0;
+        _windowTime = null;
+        _hasDropped = false;
     }
 }

@@ -14,8 +14,12 @@ internal sealed class ClusterGroups
     private readonly CachedValue<GroupSnapshot> _snapshot;
 
     /// <param name="own">The groups of this node.</param>
-    public ClusterGroups(ChronikNode node, NodeGroups own) =>
-        (_node, _own, _snapshot) = (node, own, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
+    public ClusterGroups(ChronikNode node, NodeGroups own)
+    {
+        _node = node;
+        _own = own;
+        _snapshot = new(CollectAsync, TimeSpan.FromSeconds(0.5));
+    }
 
     /// <summary>A change has outdated the lags. The groups of other nodes follow within a moment.</summary>
     public void Forget()

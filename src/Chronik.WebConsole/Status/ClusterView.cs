@@ -20,12 +20,13 @@ internal sealed class ClusterView : IDisposable
     private CachedValue<ClusterReport>? _report;
     private NodeGroups? _ownGroups;
     private ClusterGroups? _groups;
-    private volatile bool _isTold;
+    private volatile bool _hasAskedForHistory;
 
     /// <param name="heard">Keeps the samples of all nodes.</param>
     public ClusterView(ChronikNode node, ClusterSamples heard)
     {
-        (_node, _heard) = (node, heard);
+        _node = node;
+        _heard = heard;
         _ = WatchAsync();
     }
 
@@ -38,7 +39,7 @@ internal sealed class ClusterView : IDisposable
     public void Dispose() => _watch.Dispose();
 
     /// <summary>The cluster and its nodes. Collected at most every 2 s, however many browsers ask.</summary>
-    public Task<ClusterReport> ClusterAsync() => LazyInitializer.EnsureInitialized(ref _report, () => new(LookAsync, Age)).GetAsync();
+    public Task<ClusterReport> ClusterAsync() => LazyInitializer.EnsureInitialized(ref _report, () => new(CollectAsync, Age)).GetAsync();
 
     /// <summary>The console has changed the cluster: the next report shows that.</summary>
     public void NoteChange() => _report?.Forget();
@@ -97,9 +98,9 @@ internal sealed class ClusterView : IDisposable
             nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
             if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
-        if (!_isTold && answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null) is { Answer: not null } other)
+        if (!_hasAskedForHistory && answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null) is { Answer: not null } other)
         {
-            _isTold = true;
+            _hasAskedForHistory = true;
             NodeRequest request = new() { About = NodeRequest.Heard };
             (_, NodeAnswer? answer, _) = await _node.RequestAsync(other.Node, request).ConfigureAwait(false);
             if (answer?.Heard is { } told) _heard.Take(other.Node.Value, told);
@@ -108,11 +109,12 @@ internal sealed class ClusterView : IDisposable
         return answers;
     }
 
-    private async Task<ClusterReport> LookAsync()
+    private async Task<ClusterReport> CollectAsync()
     {
         MetadataImage image = _node.Metadata;
         NodeReply[] answers = await AskNodesAsync(image.Brokers.Keys).ConfigureAwait(false);
         Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
+        IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
         return new ClusterReport
         {
             ClusterId = _node.ClusterId,
@@ -120,22 +122,32 @@ internal sealed class ClusterView : IDisposable
             Controller = _node.Controller.Value,
             Level = image.Level,
             Partitions = Count(image),
-            Nodes = [.. image.Brokers.Values.OrderBy(broker => broker.Id.Value).Select(broker => Row(broker, byNode) with
-            {
-                Use = broker.IsStandby ? "standby" : broker.IsLeaving ? "leaving" : broker.IsDraining ? "draining" : null,
-            })],
+            Nodes = [.. brokers.Select(broker => Row(broker, byNode) with { Use = UseOf(broker) })],
             Samples = _heard.Together(),
         };
     }
+
+    private static string? UseOf(BrokerImage broker) => broker switch
+    {
+        { IsStandby: true } => "standby",
+        { IsLeaving: true } => "leaving",
+        { IsDraining: true } => "draining",
+        _ => null,
+    };
+
+    private static string? NoteOn(BrokerImage broker) => broker switch
+    {
+        { IsStandby: true } => "standby: it has a copy of every partition",
+        { IsDraining: true } => "draining: its replicas move to others",
+        _ => null,
+    };
 
     private NodeRow Row(BrokerImage broker, Dictionary<NodeId, NodeReply> answers)
     {
         string address = broker.Endpoints.Length == 0 ? "" : $"{broker.Endpoints[0].Host}:{broker.Endpoints[0].Port}";
         (NodeId _, NodeAnswer? answer, string? why) = answers.GetValueOrDefault(broker.Id);
-        string? isDraining = broker.IsStandby ? "standby: it has a copy of every partition"
-            : broker.IsDraining ? "draining: its replicas move to others" : null;
         long? heardAt = _heard.HeardAt(broker.Id.Value);
-        if (answer?.Self is { } report) return new NodeRow(broker.Id.Value, address, broker.Place, "up", isDraining, heardAt, report);
+        if (answer?.Self is { } report) return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, report);
         return _node.IsThere(broker.Id)
             ? new NodeRow(broker.Id.Value, address, broker.Place, "silent", $"does not answer: {why}", heardAt, null)
             : new NodeRow(broker.Id.Value, address, broker.Place, "down", "cannot be reached", heardAt, null);

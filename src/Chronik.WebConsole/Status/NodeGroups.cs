@@ -26,7 +26,11 @@ internal sealed class NodeGroups
     private readonly ChronikNode _node;
     private readonly CachedValue<GroupList> _all;
 
-    public NodeGroups(ChronikNode node) => (_node, _all) = (node, new(CollectAsync, TimeSpan.FromSeconds(0.5)));
+    public NodeGroups(ChronikNode node)
+    {
+        _node = node;
+        _all = new(CollectAsync, TimeSpan.FromSeconds(0.5));
+    }
 
     /// <summary>All groups, by id.</summary>
     public Task<GroupList> AllAsync() => _all.GetAsync();
