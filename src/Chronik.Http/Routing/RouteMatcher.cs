@@ -20,10 +20,35 @@ internal sealed class RouteMatcher
 
     private static readonly Lock Building = new(); // UseEndpoints changes a list that all matchers of an application share.
 
-    private readonly RequestDelegate _selectEndpoint;
+    private readonly ILookup<string, HttpRoute> _withoutPlaceholders;
+    private readonly Lazy<RequestDelegate> _selectEndpoint;
 
     /// <param name="services">They include those of AddRoutingCore.</param>
-    public RouteMatcher(IEnumerable<HttpRoute> routes, IServiceProvider services)
+    public RouteMatcher(IReadOnlyList<HttpRoute> routes, IServiceProvider services)
+    {
+        _withoutPlaceholders = routes.Where(one => !one.Pattern.Contains('{', StringComparison.Ordinal)).ToLookup(one => one.Pattern);
+        _selectEndpoint = new(() => BuildPipeline(routes, services));
+    }
+
+    /// <summary>The match has no routes if no pattern fits.</summary>
+    public async ValueTask<RouteMatch> MatchAsync(string path)
+    {
+        // Health checks and the console's first view arrive while the node starts. They need not wait for ASP.NET to build its matcher.
+        if (_withoutPlaceholders.Contains(path)) return new RouteMatch([.. _withoutPlaceholders[path]], []);
+
+        string[] segments = path is "" or "/" ? [] : path[1..].Split('/');
+        DefaultHttpContext lookup = new();
+        lookup.Request.Path = new PathString("/" + string.Join('/', segments.Select(segment => segment is "" ? EmptySegment : segment)));
+        await _selectEndpoint.Value(lookup).ConfigureAwait(false);
+        if (lookup.GetEndpoint() is not RouteEndpoint found || !HasSameCase(found.RoutePattern, segments)) return new RouteMatch([], []);
+
+        RouteValueDictionary values = [];
+        foreach ((string name, object? value) in lookup.Request.RouteValues)
+            values[name] = (value as string)?.Replace(EmptySegment, "", StringComparison.Ordinal);
+        return new RouteMatch(found.Metadata.GetOrderedMetadata<HttpRoute>(), values);
+    }
+
+    private static RequestDelegate BuildPipeline(IEnumerable<HttpRoute> routes, IServiceProvider services)
     {
         DefaultEndpointDataSource endpoints = new(routes.GroupBy(route => route.Pattern).Select(EndpointOf));
         ApplicationBuilder pipeline = new(services);
@@ -32,23 +57,8 @@ internal sealed class RouteMatcher
             pipeline.UseRouting();
             pipeline.Run(_ => Task.CompletedTask); // Ends the pipeline here: the table serves the request, after the checks.
             pipeline.UseEndpoints(builder => builder.DataSources.Add(endpoints));
-            _selectEndpoint = pipeline.Build();
+            return pipeline.Build();
         }
-    }
-
-    /// <summary>The match has no routes if no pattern fits.</summary>
-    public async ValueTask<RouteMatch> MatchAsync(string path)
-    {
-        string[] segments = path is "" or "/" ? [] : path[1..].Split('/');
-        DefaultHttpContext lookup = new();
-        lookup.Request.Path = new PathString("/" + string.Join('/', segments.Select(segment => segment is "" ? EmptySegment : segment)));
-        await _selectEndpoint(lookup).ConfigureAwait(false);
-        if (lookup.GetEndpoint() is not RouteEndpoint found || !HasSameCase(found.RoutePattern, segments)) return new RouteMatch([], []);
-
-        RouteValueDictionary values = [];
-        foreach ((string name, object? value) in lookup.Request.RouteValues)
-            values[name] = (value as string)?.Replace(EmptySegment, "", StringComparison.Ordinal);
-        return new RouteMatch(found.Metadata.GetOrderedMetadata<HttpRoute>(), values);
     }
 
     private static RouteEndpoint EndpointOf(IGrouping<string, HttpRoute> routes) => new(

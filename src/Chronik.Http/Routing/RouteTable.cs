@@ -58,7 +58,7 @@ internal sealed class RouteTable
 
     private sealed class Branch(RouteFamily family, IServiceProvider services)
     {
-        private readonly Lazy<RouteMatcher> _matcher = new(() => new RouteMatcher(family.Routes, services));
+        private readonly Lazy<RouteMatcher> _matcher = new(() => new RouteMatcher([.. family.Routes], services));
 
         public RouteFamily Family => family;
 
