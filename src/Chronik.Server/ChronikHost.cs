@@ -375,7 +375,8 @@ public sealed class ChronikHost : IAsyncDisposable
 
     private (Stream Requests, Stream Answers) ConnectConsole(Client caller)
     {
-        InProcessConnection opened = InProcessConnection.Open(connection => ServeAsync(connection, caller), Ended, ConsoleConnector.ClientId);
+        InProcessConnection opened =
+            InProcessConnection.Open(connection => ServeAsync(connection, caller), Ended, ConsoleConnector.ClientId);
         return (opened.Requests, opened.Answers);
     }
 

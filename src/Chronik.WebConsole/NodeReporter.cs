@@ -72,7 +72,8 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     private IReadOnlyList<LedReport> Partitions(NodeRequest request, int most)
     {
         IEnumerable<LedPartition> found = request.Keys is { } keys
-            ? keys.Take(most).Select(key => _node.DescribeLed(new PartitionId(new TopicId(key.Topic), key.Partition))).OfType<LedPartition>()
+            ? keys.Take(most).Select(key => _node.DescribeLed(new PartitionId(new TopicId(key.Topic), key.Partition)))
+                .OfType<LedPartition>()
             : _node.FindLed(most, request.Order == "size" ? PartitionOrder.Size : PartitionOrder.Lag, request.Filter);
         return
         [

@@ -140,7 +140,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         object users = services.Node.Metadata.Security.Credentials;
         string key = Convert.ToHexString(HMACSHA256.HashData(_secret, Encoding.UTF8.GetBytes(token)));
         long now = Environment.TickCount64;
-        if (_cache.TryGetValue(key, out CachedLogin? cached) && cached.UntilMs > now && ReferenceEquals(cached.Users, users)) return cached.Principal;
+        if (_cache.TryGetValue(key, out CachedLogin? cached) && cached.UntilMs > now && ReferenceEquals(cached.Users, users))
+            return cached.Principal;
         SaslStep step = await Task.Run(() => Check(services, token)).ConfigureAwait(false);
         if (step.Identity is not { } identity)
         {

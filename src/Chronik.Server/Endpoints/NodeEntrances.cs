@@ -121,7 +121,8 @@ internal sealed class NodeEntrances
                 + $"set chronik.kafka.acls = on, or {advice}";
         }
 
-        if (obeysAnybody && _areLocal) return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {advice}";
+        if (obeysAnybody && _areLocal)
+            return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {advice}";
         return !http.IsEncrypted && _encrypted is { } encrypted
             ? $"has no TLS, unlike {encrypted.Name}: set {http.Port.Key} = https://{http.Port.Text}"
             : null;

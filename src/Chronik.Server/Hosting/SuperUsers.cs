@@ -7,7 +7,7 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Hosting;
 
-/// <summary>Refuses to start where ACLs are checked, but no client could ever give any.</summary>
+/// <summary>Refuses to start where ACLs are checked, but no client could ever create one.</summary>
 internal static class SuperUsers
 {
     private const string Key = $"{ConfigurationLayers.BrokerSection}.super.users";

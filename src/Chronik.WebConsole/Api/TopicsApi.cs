@@ -49,7 +49,8 @@ internal static class TopicsApi
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
     {
         string topic = call.Topic(AclOperation.Describe).Name;
-        PartitionPage page = await call.Api.View.PartitionsAsync(call.List, call.Flag("problems"), withInternal: true, name => name == topic);
+        PartitionPage page =
+            await call.Api.View.PartitionsAsync(call.List, call.Flag("problems"), withInternal: true, name => name == topic);
         return SeesSizes(call) ? page : page with
         {
             Rows = [.. page.Rows.Select(row => row with { Led = row.Led is { } led ? led with { Size = -1, Followers = [] } : null })],

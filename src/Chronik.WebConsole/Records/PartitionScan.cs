@@ -85,7 +85,8 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
             RecordBatchView batch = batches.Batch;
 
             // The batch is here anyway. Reading all of it saves fetching it again for the next window.
-            if (options.IsNewestFirst && _at == _from && !options.Filter.IsEmpty) _from = _at = Math.Clamp(batch.BaseOffset.Value, _low, _at);
+            if (options.IsNewestFirst && _at == _from && !options.Filter.IsEmpty)
+                _from = _at = Math.Clamp(batch.BaseOffset.Value, _low, _at);
             _windowBytes += batch.Size;
             _windowOffsets += batch.LastOffsetDelta + 1L;
             if (!Read(batch, batches.IsHidden)) break;

@@ -119,8 +119,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         long rank = best is null ? long.MaxValue : Rank(best.Found.Peek().Timestamp);
         return
         [
-            .. _scans.Values.Where(scan => scan.NeedsFetch && !_unavailable.Contains(scan.Partition) && (best is null || RankOf(scan) < rank))
-                .OrderBy(RankOf).Take(PartitionsAtOnce),
+            .. _scans.Values.Where(scan => scan.NeedsFetch && !_unavailable.Contains(scan.Partition))
+                .Where(scan => best is null || RankOf(scan) < rank).OrderBy(RankOf).Take(PartitionsAtOnce),
         ];
 
         long RankOf(PartitionScan scan) => scan.Time is { } time ? Rank(time) : long.MinValue;

@@ -66,8 +66,11 @@ internal sealed class PageRoutes(Func<ClusterView?> cluster) : RouteFamily
         return WriteAsync(page, StatusJson.Default.PartitionPage, context);
     }
 
-    private static Task SendGroupsAsync(ClusterView view, HttpContext context) =>
-        WriteAsync(view.Groups.PageAsync(QueryOf(context), topic: null, HttpCaller.Of(context).Sees), StatusJson.Default.GroupPage, context);
+    private static Task SendGroupsAsync(ClusterView view, HttpContext context)
+    {
+        Task<GroupPage> page = view.Groups.PageAsync(QueryOf(context), topic: null, HttpCaller.Of(context).Sees);
+        return WriteAsync(page, StatusJson.Default.GroupPage, context);
+    }
 
     private static ListQuery QueryOf(HttpContext context)
     {

@@ -98,7 +98,8 @@ internal sealed class ClusterView : IDisposable
             nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
         foreach ((NodeId id, NodeAnswer? answer, _) in answers)
             if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
-        if (!_hasAskedForHistory && answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null) is { Answer: not null } other)
+        NodeReply other = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
+        if (!_hasAskedForHistory && other.Answer is not null)
         {
             _hasAskedForHistory = true;
             NodeRequest request = new() { About = NodeRequest.Heard };

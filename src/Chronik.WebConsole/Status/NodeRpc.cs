@@ -20,8 +20,8 @@ internal static class NodeRpc
 
     public static async Task<NodeReply> RequestAsync(this ChronikNode node, NodeId id, NodeRequest request, TimeSpan? timeout = null)
     {
-        (JsonElement? answer, string? why) = await node.AskAsync(
-            id, JsonSerializer.SerializeToElement(request, StatusJson.Default.NodeRequest), timeout ?? RequestTimeout).ConfigureAwait(false);
+        JsonElement json = JsonSerializer.SerializeToElement(request, StatusJson.Default.NodeRequest);
+        (JsonElement? answer, string? why) = await node.AskAsync(id, json, timeout ?? RequestTimeout).ConfigureAwait(false);
         try
         {
             return new NodeReply(id, answer?.Deserialize(StatusJson.Default.NodeAnswer), why);
