@@ -5,7 +5,6 @@ using Akka.Actor;
 using Chronik.Broker;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
 using Chronik.Broker.Tls;
 using Chronik.Broker.Transport;
 using Chronik.Gateway;

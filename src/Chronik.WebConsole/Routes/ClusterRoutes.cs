@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
-using Chronik.Broker.Operations;
 using Chronik.Clients;
 using Chronik.Http;
 using Chronik.Metadata;
