@@ -3,18 +3,17 @@ using Chronik.Broker.Tls;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using Chronik.Security;
-using Chronik.Server.Bearer;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Hosting;
 
-/// <summary>Refuses to start where rights are checked, but no client could ever give any.</summary>
+/// <summary>Refuses to start where ACLs are checked, but no client could ever create one.</summary>
 internal static class SuperUsers
 {
     private const string Key = $"{ConfigurationLayers.BrokerSection}.super.users";
 
     /// <summary>The first user is in the metadata moments after a cluster was founded.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstUserTimeout = TimeSpan.FromSeconds(10);
 
     /// <exception cref="ChronikStartException">No super user can log in.</exception>
     public static async Task RequireAsync(ChronikOptions options, IBrokerNode node)
@@ -22,13 +21,13 @@ internal static class SuperUsers
         long since = Environment.TickCount64;
         while (WhyNone(options, node.Metadata.Security) is { } reason)
         {
-            if (Environment.TickCount64 - since > Patience.TotalMilliseconds || options.Gateway.Access.SuperUsers.Count == 0)
+            if (Environment.TickCount64 - since > FirstUserTimeout.TotalMilliseconds || options.Gateway.Access.SuperUsers.Count == 0)
                 throw new ChronikStartException(reason);
             await Task.Delay(50).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Why no super user can log in; null when one can, or when rights are not checked.</summary>
+    /// <summary>Why no super user can log in; null when one can, or when ACLs are not checked.</summary>
     public static string? WhyNone(ChronikOptions options, SecurityImage users)
     {
         const string Why = "chronik.kafka.acls = on, but no super user can log in";

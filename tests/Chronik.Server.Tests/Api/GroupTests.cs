@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Chronik.Clients;
 using Chronik.Protocol.Messages;
-using Chronik.Server.Api;
+using Chronik.WebConsole;
 using Confluent.Kafka;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 using TopicPartition = Chronik.Model.TopicPartition;
@@ -167,7 +167,7 @@ public sealed class GroupTests(ConsoleBroker broker)
         GroupDetails group = new(
             "g", "classic", "Stable", [new LagRow("t", 0, 9000 - lag, 9000, lag, "app/host")],
             [new MemberRow("m", "app", "/host", [partition])]);
-        LagPast past = new(
+        LagHistory past = new(
             [new LagSample(0, before, 9000 - written), new LagSample(30_000, lag, 9000)],
             new Dictionary<TopicPartition, TimeSpan> { [partition] = TimeSpan.FromSeconds(standing) });
         Assert.Contains(finding, GroupFindings.Of(group, past, new HashSet<TopicPartition>()).Select(one => $"{one.Level} {one.Text}"));

@@ -1,0 +1,118 @@
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using Microsoft.IdentityModel.Tokens;
+
+namespace Chronik.Gateway.Access;
+
+/// <summary>
+/// The public keys of an issuer of tokens, from a file or a web server. They are loaded at the start, on a timer, and when a token names a
+/// new one. A failed attempt keeps the former keys. Thread-safe.
+/// </summary>
+/// <param name="location">A JSON Web Key Set: file, https, or http on this machine.</param>
+/// <param name="time">The clock.</param>
+internal sealed class BearerKeys(Uri location, TimeProvider time)
+{
+    private const int BytesMax = 1 << 20;
+
+    /// <summary>Clients can invent names of keys, and must not make this node ask for each of them.</summary>
+    private static readonly TimeSpan UnknownKeyInterval = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+    private static readonly HttpClient Http = new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(1), // The issuer's address may change.
+    })
+    {
+        Timeout = RequestTimeout,
+        MaxResponseContentBufferSize = BytesMax,
+    };
+
+    private readonly Lock _lock = new();
+    private volatile Loaded _loaded = new([], null);
+    private Task _loading = Task.CompletedTask;
+    private long? _unknownKeyAt;
+
+    /// <summary>The time between two loads. A key that the issuer has withdrawn is accepted for so long.</summary>
+    public TimeSpan RefreshInterval { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>The pause after a failure. It doubles with each further one.</summary>
+    public TimeSpan FirstBackoff { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The longest pause after a failure.</summary>
+    public TimeSpan MaxBackoff { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Loads the keys now and then again, until the node stops. Logs when failures begin and end.</summary>
+    public async Task RefreshAsync(Action<LogLevel, string> log, CancellationToken stopping)
+    {
+        TimeSpan? backoff = null;
+        while (!stopping.IsCancellationRequested)
+        {
+            await Load().ConfigureAwait(false);
+            if (stopping.IsCancellationRequested) return;
+            Loaded loaded = _loaded;
+            if (loaded.Problem is null && backoff is not null) log(LogLevel.Information, $"the keys of {location} are loaded");
+            if (loaded.Problem is not null && backoff is null)
+            {
+                string meanwhile = loaded.Keys.Count > 0 ? "the former keys stay" : "no client can log in with a token";
+                log(LogLevel.Warning, $"{loaded.Problem}; this node tries again, and {meanwhile} until then");
+            }
+
+            backoff = loaded.Problem is null ? null : Shorter(2 * backoff ?? FirstBackoff, MaxBackoff);
+            await Task.Delay(backoff ?? RefreshInterval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+    }
+
+    /// <summary>All keys. Waits a few seconds for new ones if a key is not known, unless the issuer is known to fail.</summary>
+    public Loaded For(string keyId)
+    {
+        Loaded before = _loaded;
+        if (before.Keys.Any(key => key.KeyId == keyId)) return before;
+        Task loading;
+        lock (_lock)
+        {
+            bool mayAsk = _unknownKeyAt is not { } at || time.GetElapsedTime(at) > UnknownKeyInterval;
+            if (mayAsk) _unknownKeyAt = time.GetTimestamp();
+            loading = mayAsk ? Load() : _loading;
+        }
+
+        // Each waiting login holds a thread.
+        bool isDone = loading.Wait(before.Problem is null ? RequestTimeout : TimeSpan.Zero);
+        Loaded now = _loaded;
+        return isDone ? now : now with { Problem = now.Problem ?? $"{location} has not answered yet" };
+    }
+
+    /// <summary>An empty list withdraws all keys. But the library also makes one of an error message in JSON with status 200.</summary>
+    private static bool ListsKeys(string text) =>
+        JsonElement.Parse(text).TryGetProperty("keys", out JsonElement keys) && keys.ValueKind == JsonValueKind.Array;
+
+    private Task Load()
+    {
+        lock (_lock) return _loading = _loading.IsCompleted ? Task.Run(LoadAsync) : _loading;
+    }
+
+    private async Task LoadAsync()
+    {
+        try
+        {
+            string text = location.IsFile
+                ? await File.ReadAllTextAsync(location.LocalPath).ConfigureAwait(false)
+                : await Http.GetStringAsync(location).ConfigureAwait(false);
+
+            IReadOnlyList<SecurityKey> keys = [.. new JsonWebKeySet(text).GetSigningKeys()];
+            string? problem = keys.Count > 0 ? null : $"{location} has no keys for signatures";
+            _loaded = new Loaded(keys.Count > 0 || ListsKeys(text) ? keys : _loaded.Keys, problem);
+        }
+        catch (Exception e)
+        {
+            // The library does not say what it throws for a damaged set, and no failure may end the timer.
+            _loaded = _loaded with { Problem = $"{location} cannot be read: {e.Message.ReplaceLineEndings(" ")}" };
+        }
+    }
+
+    /// <param name="Keys">The keys that the issuer has listed last.</param>
+    /// <param name="Problem">Why they may be incomplete; null if the last attempt was successful.</param>
+    internal sealed record Loaded(IReadOnlyList<SecurityKey> Keys, string? Problem);
+}

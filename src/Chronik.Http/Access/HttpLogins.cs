@@ -1,0 +1,175 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Security.Cryptography;
+using System.Text;
+using Chronik.Gateway;
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Tls;
+using Chronik.Metadata;
+using Chronik.Security;
+using Microsoft.AspNetCore.Http.Features;
+
+namespace Chronik.Http;
+
+/// <summary>
+/// Finds out who sends an HTTP request, and asks for a login where one is needed. Where ACLs are checked, an operator needs Describe on
+/// the cluster to read, and Alter to send commands. A client needs what a Kafka port would ask of it (<see cref="HttpAccessPolicy"/>).
+/// </summary>
+internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
+{
+    private const string LogIn = "log in with a user and a password";
+    private const string NeedsTls = "a password could be read on its way: set chronik.http = https://HOST:PORT";
+    private const string Unnamed = "no Kafka port admits this user, so it needs a rule on the cluster that has its name";
+
+    private const int CacheMax = 1000;
+
+    private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Checking a password takes 2 ms, and the console asks every second.</summary>
+    private static readonly TimeSpan CacheTime = TimeSpan.FromMinutes(1);
+
+    private readonly AccessMode _mode = access.Mode;
+    private readonly Authorizer _rules = new(access.SuperUsers);
+    private readonly ConcurrentDictionary<string, CachedLogin> _cache = new();
+    private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
+    private volatile GatewayServices? _services;
+
+    /// <summary>The node is ready: it knows users and ACLs.</summary>
+    public void Begin(GatewayServices services) => _services = services;
+
+    /// <summary>True if a request changes nothing.</summary>
+    public static bool Reads(HttpRequest request) => HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+
+    /// <summary>The caller's address, as rules name it.</summary>
+    public static string HostOf(HttpContext context) =>
+        context.Connection.RemoteIpAddress is { } address ? Client.HostOf(address.GetAddressBytes()) : "unknown";
+
+    /// <summary>Why a request is not served; null if it is. Sets the request's <see cref="HttpCaller"/>.</summary>
+    public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, HttpAudience audience)
+    {
+        bool checksAcls = _mode == AccessMode.On;
+
+        // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
+        bool isForAnybody = !checksAcls && audience == HttpAudience.Operators;
+        if (isForAnybody && _mode == AccessMode.Off && Reads(context.Request)) return null;
+        if (_services is not { } services) return checksAcls || audience == HttpAudience.KafkaClients ? HttpRefusal.Starting : null;
+        CallerOrigin origin = OriginOf(context);
+        Client client = new(policy.CertifiedUser(origin) is { } name ? Principal.OfUser(name) : Principal.Anonymous, HostOf(context));
+        bool isPrivate = policy.IsPrivate(origin);
+        if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, NeedsTls);
+        if (!isPrivate && checksAcls) return HttpRefusal.Forbidden(NeedsTls);
+
+        // Without users, a password in the request is that of a proxy.
+        bool hasUsers = policy.TakesPasswords || checksAcls || (isForAnybody && _mode == AccessMode.Log);
+        if (isPrivate && hasUsers && BasicToken(context.Request) is { } token)
+        {
+            Principal? user = await LogInAsync(services, client, token).ConfigureAwait(false);
+            if (user is null && !isForAnybody) return AskForLogin(context);
+            client = client with { Principal = user ?? Principal.Anonymous };
+            origin = origin with { HasPassword = user is not null };
+        }
+
+        HttpCaller caller = new(client, services.Access, policy.DenialReason(origin));
+        context.Features.Set(caller);
+        if (audience != HttpAudience.Operators && caller.ClientDenialReason is null) return null;
+        if (audience != HttpAudience.KafkaClients) return RefuseOperator(context, services, caller, origin);
+        bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
+        return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
+    }
+
+    private static CallerOrigin OriginOf(HttpContext context) => new(
+        IsLoopback: context.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address),
+        context.Connection.LocalIpAddress,
+        HasPassword: false,
+        (context.Features.Get<ITlsConnectionFeature>() as TlsSession)?.ClientName);
+
+    private static string? BasicToken(HttpRequest request) =>
+        AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out AuthenticationHeaderValue? login) && login.Scheme == "Basic"
+            ? login.Parameter
+            : null;
+
+    private static AclOperation OperationOf(HttpRequest request) => Reads(request) ? AclOperation.Describe : AclOperation.Alter;
+
+    private static HttpRefusal AskForLogin(HttpContext context)
+    {
+        context.Response.Headers.WWWAuthenticate = "Basic realm=\"chronik\", charset=\"UTF-8\"";
+        return new HttpRefusal(StatusCodes.Status401Unauthorized, LogIn);
+    }
+
+    private HttpRefusal? RefuseOperator(
+        HttpContext context, GatewayServices services, HttpCaller caller, CallerOrigin origin)
+    {
+        if (_mode == AccessMode.Off) return null;
+        Client client = caller.Client;
+        AclOperation operation = OperationOf(context.Request);
+        bool isAnonymous = client.Principal == Principal.Anonymous;
+
+        // A browser always tries without a login first. That is not worth a line.
+        bool isAudited = !(isAnonymous && _mode == AccessMode.On && Reads(context.Request));
+
+        // User:* and allow.everyone.if.no.acl.found mean everybody whom the Kafka ports admit.
+        bool isUnknownUser = isAnonymous
+            ? caller.ClientDenialReason is not null
+            : !policy.HasKafkaIdentity(origin) && !IsNamed(services, client, operation);
+        if (isUnknownUser && isAudited) Audit(context, services, client, isAnonymous ? LogIn : Unnamed);
+        bool isAllowed = isUnknownUser
+            ? _mode == AccessMode.Log
+            : services.Access.Allows(client, operation, AclResourceType.Cluster, AclRule.ClusterName, isAudited);
+        if (isAllowed) return null;
+        if (isAnonymous) return AskForLogin(context);
+        string refusal = $"{client.Principal} needs the permission {operation} on the cluster";
+        return HttpRefusal.Forbidden(isUnknownUser ? $"{refusal}: {Unnamed}" : refusal);
+    }
+
+    /// <summary>True for a super user, and for a user about whose operation a rule with its name decides.</summary>
+    private bool IsNamed(GatewayServices services, Client client, AclOperation operation)
+    {
+        AclTable acls = services.Node.Metadata.Security.Acls;
+        AclDecision decision = _rules.Decide(acls, client, operation, AclResourceType.Cluster, AclRule.ClusterName);
+        return decision.Reason == AclReason.SuperUser || decision.Rule?.Principal == client.Principal.Text;
+    }
+
+    private void Audit(HttpContext context, GatewayServices services, Client client, string reason) => services.Audit.Refused(
+        client, OperationOf(context.Request), AclResourceType.Cluster, AclRule.ClusterName, $"on the HTTP port, {reason}",
+        isOnlyLogged: _mode == AccessMode.Log);
+
+    /// <summary>The user of a Basic login; null when it is wrong.</summary>
+    private async Task<Principal?> LogInAsync(GatewayServices services, Client client, string token)
+    {
+        object users = services.Node.Metadata.Security.Credentials;
+        string key = Convert.ToHexString(HMACSHA256.HashData(_secret, Encoding.UTF8.GetBytes(token)));
+        long now = Environment.TickCount64;
+        if (_cache.TryGetValue(key, out CachedLogin? cached) && cached.UntilMs > now && ReferenceEquals(cached.Users, users))
+            return cached.Principal;
+        SaslStep step = await Task.Run(() => Check(services, token)).ConfigureAwait(false);
+        if (step.Identity is not { } identity)
+        {
+            services.Logins.Failed(client, $"HTTP: {step.Failure}");
+            await Task.Delay(FailureDelay).ConfigureAwait(false);
+            return null;
+        }
+
+        if (_cache.Count >= CacheMax) _cache.Clear();
+        _cache[key] = new CachedLogin(identity.Principal, users, now + (long)CacheTime.TotalMilliseconds);
+        services.Logins.Succeeded(client with { Principal = identity.Principal }, "HTTP");
+        return identity.Principal;
+    }
+
+    private static SaslStep Check(GatewayServices services, string token)
+    {
+        Span<byte> bytes = new byte[token.Length];
+        if (!Convert.TryFromBase64String(token, bytes, out int length)) return SaslStep.Fail("the header is invalid");
+        int colon = bytes[..length].IndexOf((byte)':');
+        if (colon < 0) return SaslStep.Fail("the header is invalid");
+
+        // PLAIN has the same parts: nothing, the user, and the password, each after a zero.
+        bytes[colon] = 0;
+        return new PlainExchange().Next([0, .. bytes[..length]], services.UsersAt(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+    }
+
+    /// <param name="Principal">The user.</param>
+    /// <param name="Users">The credentials that the login was checked against. Any change makes it count no longer.</param>
+    /// <param name="UntilMs">When the login is checked again.</param>
+    private sealed record CachedLogin(Principal Principal, object Users, long UntilMs);
+}

@@ -1,0 +1,85 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Chronik.Broker;
+using Chronik.Broker.Operations;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Answers requests of the console about this node. The console may be open on any node.</summary>
+internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples heard)
+{
+    private const int TransfersMax = 100;
+
+    private static readonly Lazy<DateTime> StartTime = new(() => Process.GetCurrentProcess().StartTime);
+
+    private readonly ChronikNode _node = host.Node;
+
+    /// <summary>Answers a request. Ignores parts of it that only newer versions know.</summary>
+    public async Task<JsonElement> AnswerAsync(JsonElement json)
+    {
+        NodeRequest request = json.Deserialize(StatusJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
+        int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
+        NodeAnswer answer = request.About switch
+        {
+            NodeRequest.Self => new NodeAnswer { Self = Self(request.Newest ?? Samples.Count) },
+            NodeRequest.Heard => new NodeAnswer { Heard = heard.Tell() },
+            NodeRequest.Partitions => new NodeAnswer { Partitions = Partitions(request, most) },
+            NodeRequest.Groups => new NodeAnswer { Groups = await console.View.OwnGroups.AnswerAsync(request).ConfigureAwait(false) },
+            NodeRequest.Logs => new NodeAnswer
+            {
+                Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),
+            },
+            NodeRequest.Tunnel when request.Piece is { } piece =>
+                new NodeAnswer { Relayed = await console.Api.Tunnels.ServeAsync(piece).ConfigureAwait(false) },
+            _ => new NodeAnswer(),
+        };
+        return JsonSerializer.SerializeToElement(answer, StatusJson.Default.NodeAnswer);
+    }
+
+    private NodeReport Self(int newest)
+    {
+        StorageStatus status = _node.Storage;
+        CompactionReport compaction = _node.Compaction;
+        return new NodeReport
+        {
+            Version = typeof(NodeReporter).Assembly.GetName().Version?.ToString(3) ?? "",
+            UptimeSeconds = (long)(DateTime.Now - StartTime.Value).TotalSeconds,
+            Clock = DateTimeOffset.UtcNow.ToUnixTimeSeconds(),
+            Problem = host.Problem() ?? _node.DiskProblem,
+            Directory = status.DataDirectory,
+            DiskTotal = status.TotalBytes,
+            DiskFree = status.FreeBytes,
+            WalBytes = host.Storage.Wal.SizeBytes,
+            Compaction = new CompactionNote(
+                compaction.DirtyBytes, compaction.Running?.ToString(), compaction.Last?.ToString(),
+                compaction.LastEnd?.ToUnixTimeSeconds()),
+            CertificateDays = host.Certificates.Select(certificate => (int?)Math.Floor(certificate.DaysLeft)).Min(),
+            Connections = host.GatewayMetrics.Connections,
+            Replicas = _node.Replicas.All,
+            Leading = _node.Replicas.Led,
+            Samples = samples.Series.Newest(Math.Max(0, newest)),
+            Transfers =
+            [
+                .. _node.SnapshotTransfers.Take(TransfersMax).Select(one => new TransferReport(
+                    one.Partition.ToString(), one.Peer.Value, one.IsSending, one.IsWaiting, one.BytesDone, one.BytesTotal,
+                    one.Remaining?.TotalSeconds)),
+            ],
+        };
+    }
+
+    private IReadOnlyList<LedReport> Partitions(NodeRequest request, int most)
+    {
+        IEnumerable<LedPartition> found = request.Keys is { } keys
+            ? keys.Take(most).Select(key => _node.DescribeLed(new PartitionId(new TopicId(key.Topic), key.Partition)))
+                .OfType<LedPartition>()
+            : _node.FindLed(most, request.Order == "size" ? PartitionOrder.Size : PartitionOrder.Lag, request.Filter);
+        return
+        [
+            .. found.Select(led => new LedReport(
+                led.Group.Topic.Value, led.Name.Topic, led.Name.Partition, led.LogStartOffset.Value, led.HighWatermark.Value, led.SizeBytes,
+                [.. led.Followers.Select(follower => new FollowerReport(follower.Node.Value, follower.Records))])),
+        ];
+    }
+}

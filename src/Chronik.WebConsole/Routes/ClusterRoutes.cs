@@ -1,0 +1,197 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Chronik.Broker;
+using Chronik.Broker.Controller;
+using Chronik.Clients;
+using Chronik.Http;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.WebConsole;
+
+/// <summary>
+/// The routes below /cluster: the cluster's status, and the commands of operators. Every node serves them, and forwards changes to the
+/// controller.
+/// </summary>
+/// <remarks>
+/// 200 accepted, 400 malformed, 403 sent by a page of another site or under an unknown host name, 404 no such broker, 405, 409 refused with
+/// the reason, 503 no controller. Without chronik.kafka.acls, every client that reaches the port may send commands. Browsers are protected
+/// from pages of other sites that try to send commands through them.
+/// </remarks>
+/// <param name="node">Returns null while the node is starting.</param>
+internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog commands) : RouteFamily
+{
+    private const string Prefix = "/cluster";
+
+    private static readonly RouteAccess Operators = new(HttpAudience.Operators, CrossSiteCheck.Commands);
+
+    public override IEnumerable<HttpRoute> Routes =>
+    [
+        new("GET", "/cluster/status", Operators, StatusAsync),
+        new("POST", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, DrainAsync)),
+        new("POST", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, RemoveAsync)),
+        new("POST", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, MakeStandbyAsync)),
+        new("DELETE", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
+        new("DELETE", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
+        new("DELETE", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
+        new("POST", "/cluster/balance", Operators, context => WithDryRunAsync(context, BalanceAsync)),
+        new("DELETE", "/cluster/moves", Operators, CancelMovesAsync),
+        new("POST", "/cluster/level", Operators, context => WithDryRunAsync(context, RaiseLevelAsync)),
+        new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
+    ];
+
+    public override RouteAccess AccessWithoutRoute => Operators;
+
+    // AfterChecksAsync serves no route before the node has started.
+    private ChronikNode Node => node()!;
+
+    public override bool Owns(PathString path) => path.StartsWithSegments(Prefix, StringComparison.Ordinal);
+
+    /// <summary>Doubled slashes and a slash at the end do not count here.</summary>
+    public override string Normalize(string path) => "/" + string.Join('/', path.Split('/', StringSplitOptions.RemoveEmptyEntries));
+
+    public override async Task AroundChecksAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            await next(context).ConfigureAwait(false);
+        }
+        finally
+        {
+            commands.Note(context);
+        }
+    }
+
+    public override async Task AfterChecksAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            Task answer = node() is null ? RefuseAsync(context, HttpRefusal.Starting) : next(context);
+            await answer.ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is TimeoutException or MetadataAppendException or Akka.Actor.AskTimeoutException)
+        {
+            await FailAsync(context, StatusCodes.Status503ServiceUnavailable, e.Message, KafkaError.NotController).ConfigureAwait(false);
+        }
+    }
+
+    public override Task RefuseAsync(HttpContext context, HttpRefusal refusal) => FailAsync(context, refusal.Status, refusal.Reason);
+
+    public override Task NotFoundAsync(HttpContext context) => FailAsync(
+        context, StatusCodes.Status404NotFound,
+        "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
+        + "/cluster/balance, /cluster/moves, /cluster/level and /cluster/restore.");
+
+    private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
+    {
+        string text = (string)context.Request.RouteValues["node"]!;
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int id)
+            ? command(context, new NodeId(id))
+            : FailAsync(context, StatusCodes.Status400BadRequest, $"{text} is not the id of a broker");
+    }
+
+    private static Task WithDryRunAsync(HttpContext context, Func<HttpContext, bool, Task> command)
+    {
+        string dryRun = context.Request.Query["dry-run"].ToString();
+        return dryRun is "" or "false" or "true"
+            ? command(context, dryRun == "true")
+            : FailAsync(context, StatusCodes.Status400BadRequest, "dry-run is true or false");
+    }
+
+    private static RestoreAnswer Describe(RestorePlan plan) => new(plan.ClusterId, [.. plan.Topics.Select(topic =>
+    {
+        IReadOnlyList<RemoteRange>[] partitions = [.. topic.Partitions.Select(partition => partition.Chosen())];
+        long missing = partitions.Sum(ranges => RemoteRanges.CountMissing(ranges));
+        long offsets = partitions.Where(ranges => ranges.Count > 0).Sum(ranges => ranges[^1].Next - RemoteRanges.BeginOf(ranges));
+        return new RestoredTopicAnswer(
+            topic.Topic.Name, partitions.Length, offsets - missing, missing, topic.LatestUpload?.ToUniversalTime());
+    })]);
+
+    /// <param name="granted">The message if the command succeeds.</param>
+    private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
+    {
+        ItemResult result = await command.ConfigureAwait(false);
+        if (result.Error == KafkaError.None)
+        {
+            OperationAnswer done = new(true, null, granted);
+            await WriteAsync(context, StatusCodes.Status200OK, done, ClusterJson.Default.OperationAnswer).ConfigureAwait(false);
+            return;
+        }
+
+        int status = result.Error == KafkaError.BrokerIdNotRegistered ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict;
+        await FailAsync(context, status, result.Message ?? "refused", result.Error).ConfigureAwait(false);
+    }
+
+    private static Task FailAsync(HttpContext context, int status, string message, KafkaError? error = null) =>
+        WriteAsync(context, status, new OperationAnswer(false, error?.ToString(), message), ClusterJson.Default.OperationAnswer);
+
+    private static Task WriteAsync<T>(HttpContext context, int status, T value, JsonTypeInfo<T> type)
+    {
+        context.Response.StatusCode = status;
+        context.Response.ContentType = "application/json; charset=utf-8";
+        context.Response.Headers.CacheControl = "no-store";
+        return JsonSerializer.SerializeAsync(context.Response.Body, value, type, context.RequestAborted);
+    }
+
+    private async Task StatusAsync(HttpContext context)
+    {
+        ClusterStatus status = await Node.Operator.DescribeAsync().ConfigureAwait(false);
+        await WriteAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
+    }
+
+    private Task DrainAsync(HttpContext context, NodeId id) =>
+        AnswerAsync(context, Node.Operator.DrainAsync(id, drains: true), $"Broker {id.Value} is being drained.");
+
+    private Task RemoveAsync(HttpContext context, NodeId id) => AnswerAsync(
+        context, Node.Operator.DrainAsync(id, drains: true, thenRemove: true),
+        $"Broker {id.Value} is being drained, and will be removed when it is empty.");
+
+    private Task MakeStandbyAsync(HttpContext context, NodeId id) => AnswerAsync(
+        context, Node.Operator.DrainAsync(id, drains: true, asStandby: true),
+        $"Broker {id.Value} is being drained, and copies every partition as a standby.");
+
+    private Task UseAgainAsync(HttpContext context, NodeId id) =>
+        AnswerAsync(context, Node.Operator.DrainAsync(id, drains: false), $"Broker {id.Value} is in normal use.");
+
+    /// <summary>Balances replicas and leaders. A dry run lists the moves.</summary>
+    private async Task BalanceAsync(HttpContext context, bool isDry)
+    {
+        if (!isDry)
+        {
+            await AnswerAsync(context, Node.Operator.BalanceAsync(), "Replicas and leaders are being balanced.").ConfigureAwait(false);
+            return;
+        }
+
+        PlannedBalance planned = await Node.Operator.PlanAsync().ConfigureAwait(false);
+        PlanAnswer plan = new(planned.Plan.Moves, planned.Plan.Stuck, planned.Reason);
+        await WriteAsync(context, StatusCodes.Status200OK, plan, ClusterJson.Default.PlanAnswer).ConfigureAwait(false);
+    }
+
+    private Task CancelMovesAsync(HttpContext context) =>
+        AnswerAsync(context, Node.Operator.CancelMovesAsync(), "All moves are cancelled, and no new ones begin.");
+
+    private Task RaiseLevelAsync(HttpContext context, bool isDry)
+    {
+        string text = context.Request.Query["level"].ToString();
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int level))
+            return FailAsync(context, StatusCodes.Status400BadRequest, $"level={text} is not a level; such as ?level=2");
+        string granted = isDry ? $"Level {level} would be granted." : $"The cluster is at level {level}.";
+        return AnswerAsync(context, Node.Operator.RaiseLevelAsync(level, isDry), granted);
+    }
+
+    /// <summary>Restores the topics of another cluster from the object store. A dry run lists them.</summary>
+    private async Task RestoreAsync(HttpContext context, bool isDry)
+    {
+        try
+        {
+            RestorePlan plan = await Node.Restore.RestoreAsync(isDry).ConfigureAwait(false);
+            await WriteAsync(context, StatusCodes.Status200OK, Describe(plan), ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
+        }
+        catch (ObjectStoreException refused)
+        {
+            await FailAsync(context, StatusCodes.Status409Conflict, refused.Message).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using Chronik.Broker;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The groups of all nodes. Filters, sorts and pages them here, so that thousands of groups cost the browser nothing.</summary>
+internal sealed class ClusterGroups
+{
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5); // A node describes all its groups first.
+
+    private readonly ChronikNode _node;
+    private readonly NodeGroups _own;
+    private readonly CachedValue<GroupSnapshot> _snapshot;
+
+    /// <param name="own">The groups of this node.</param>
+    public ClusterGroups(ChronikNode node, NodeGroups own)
+    {
+        _node = node;
+        _own = own;
+        _snapshot = new(CollectAsync, TimeSpan.FromSeconds(0.5));
+    }
+
+    /// <summary>A change has outdated the lags. The groups of other nodes follow within a moment.</summary>
+    public void Forget()
+    {
+        _own.Forget();
+        _snapshot.Forget();
+    }
+
+    /// <summary>Returns one page of the groups.</summary>
+    /// <param name="query">The filter is a part of the id. The order is lag; anything else sorts by id.</param>
+    /// <param name="topic">Only the groups that read this topic, with their lag there; null for all.</param>
+    /// <param name="sees">Whether the caller may see a group or a topic.</param>
+    public async Task<GroupPage> PageAsync(ListQuery query, string? topic, Func<AclResourceType, string, bool> sees)
+    {
+        GroupSnapshot snapshot = await _snapshot.GetAsync().ConfigureAwait(false);
+        List<GroupReport> groups =
+        [
+            .. snapshot.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
+                .Select(group => group.Topics?.All(IsShown) == false ? group.With([.. group.Topics.Where(IsShown)]) : group)
+                .Where(group => topic is null || group.Topics is { Count: > 0 }),
+        ];
+
+        // The snapshot is sorted by id, and this sort keeps that order.
+        IEnumerable<GroupReport> sorted = query.Order == "lag" ? groups.OrderByDescending(group => group.Lag ?? -1) : groups;
+        return new GroupPage(groups.Count, query.Offset, query.PageOf(sorted), snapshot.Silent) { IsIncomplete = snapshot.IsIncomplete };
+
+        bool IsShown(TopicLag read) => (topic is null || read.Topic == topic) && sees(AclResourceType.Topic, read.Topic);
+    }
+
+    private async Task<GroupSnapshot> CollectAsync()
+    {
+        MetadataImage image = _node.Metadata;
+        if (!image.Topics.TryGetValue(TopicNames.ConsumerOffsets, out TopicImage? offsets)) return new GroupSnapshot([], [], false);
+        NodeId[] nodes = [.. image.Brokers.Keys];
+        GroupList?[] lists = await Task.WhenAll(nodes.Select(async id =>
+            id == _node.Id ? await _own.AllAsync().ConfigureAwait(false) : await OfAsync(id).ConfigureAwait(false))).ConfigureAwait(false);
+        bool isComplete = lists.All(list => list is null || list.Groups.Count >= list.Total)
+            && lists.Sum(list => list is null ? 0 : list.Coordinators ?? offsets.Partitions.Length) >= offsets.Partitions.Length;
+
+        // While a coordinator moves, two nodes may report its groups.
+        return new GroupSnapshot(
+            [.. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)],
+            [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isComplete);
+    }
+
+    /// <summary>All groups of another node; null if it does not answer.</summary>
+    private async Task<GroupList?> OfAsync(NodeId id)
+    {
+        List<GroupReport> groups = [];
+        for (string after = ""; ;)
+        {
+            NodeRequest request = new() { About = NodeRequest.Groups, Most = NodeAnswer.RowsMax, After = after };
+            if ((await _node.RequestAsync(id, request, RequestTimeout).ConfigureAwait(false)).Answer?.Groups is not { } list) return null;
+            groups.AddRange(list.Groups);
+
+            // Groups come and go between two answers. Only a node of an older version leaves groups out.
+            if (list.Next is null) return list with { Groups = groups, Total = list.Coordinators is null ? list.Total : groups.Count };
+            after = list.Next;
+        }
+    }
+
+    private sealed record GroupSnapshot(IReadOnlyList<GroupReport> Groups, IReadOnlyList<int> Silent, bool IsIncomplete);
+}

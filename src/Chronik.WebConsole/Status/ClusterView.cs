@@ -1,0 +1,261 @@
+using Chronik.Broker;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.WebConsole;
+
+/// <summary>
+/// The data of the console, as this node knows it: the metadata, the announcements of leaders, and the answers of other nodes about
+/// themselves. Also asks the nodes while the console is not open, so that it can show the past of a lost node.
+/// </summary>
+internal sealed class ClusterView : IDisposable
+{
+    private static readonly TimeSpan Age = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Watch = TimeSpan.FromSeconds(Samples.StepSeconds);
+
+    private readonly ChronikNode _node;
+    private readonly ClusterSamples _heard;
+    private readonly PeriodicTimer _watch = new(Watch);
+    private CachedValue<ClusterReport>? _report;
+    private NodeGroups? _ownGroups;
+    private ClusterGroups? _groups;
+    private volatile bool _hasAskedForHistory;
+
+    /// <param name="heard">Keeps the samples of all nodes.</param>
+    public ClusterView(ChronikNode node, ClusterSamples heard)
+    {
+        _node = node;
+        _heard = heard;
+        _ = WatchAsync();
+    }
+
+    /// <summary>The groups that this node coordinates. Created on first use.</summary>
+    public NodeGroups OwnGroups => LazyInitializer.EnsureInitialized(ref _ownGroups, () => new NodeGroups(_node));
+
+    /// <summary>The groups of all nodes. Created on first use.</summary>
+    public ClusterGroups Groups => LazyInitializer.EnsureInitialized(ref _groups, () => new ClusterGroups(_node, OwnGroups));
+
+    public void Dispose() => _watch.Dispose();
+
+    /// <summary>The cluster and its nodes. Collected at most every 2 s, however many browsers ask.</summary>
+    public Task<ClusterReport> ClusterAsync() => LazyInitializer.EnsureInitialized(ref _report, () => new(CollectAsync, Age)).GetAsync();
+
+    /// <summary>The console has changed the cluster: the next report shows that.</summary>
+    public void NoteChange() => _report?.Forget();
+
+    /// <summary>Returns one page of the partitions, filtered and sorted.</summary>
+    /// <param name="query">The filter is a part of the name, topic-number. The order is lag or size; anything else sorts by name.</param>
+    /// <param name="onlyProblems">True for only the partitions with problems, if they are sorted by name.</param>
+    /// <param name="withInternal">Whether to include internal topics. Their partitions with problems are always included.</param>
+    /// <param name="ofTopic">Chooses topics by their names.</param>
+    public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool withInternal, Func<string, bool> ofTopic)
+    {
+        MetadataImage image = _node.Metadata;
+        bool isRanked = query.Order is "lag" or "size";
+        bool isTroubled = !isRanked && onlyProblems;
+        List<(TopicImage Topic, int Partition)> all = [.. All(image, query.Filter, ofTopic)];
+        List<(TopicImage Topic, int Partition)> shown =
+            withInternal || isTroubled ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
+        PartitionPage page = isRanked
+            ? await RankedAsync(image, shown, query).ConfigureAwait(false)
+            : await NamedAsync(image, shown, isTroubled, query.Offset, query.Limit).ConfigureAwait(false);
+        return page with { Hidden = all.Count - shown.Count };
+    }
+
+    /// <summary>The worst problem of a topic's partitions, and how many partitions have it.</summary>
+    public (PartitionProblem Problem, int Partitions) TroubleOf(MetadataImage image, TopicImage topic)
+    {
+        KeyValuePair<PartitionProblem, int> worst = Enumerable.Range(0, topic.Partitions.Length)
+            .CountBy(partition => ProblemOf(image, topic, partition)).MaxBy(count => count.Key);
+        return (worst.Key, worst.Value);
+    }
+
+    private async Task WatchAsync()
+    {
+        while (await _watch.WaitForNextTickAsync().ConfigureAwait(false))
+        {
+            try
+            {
+                List<int> due = _heard.Due(_node.Metadata.Brokers.Keys.Where(IsOtherAndThere).Select(id => id.Value));
+                await AskNodesAsync([_node.Id, .. due.Select(id => new NodeId(id))]).ConfigureAwait(false);
+            }
+            catch (Exception)
+            {
+                // The node is stopping, or the next round shows the problem.
+            }
+        }
+    }
+
+    private bool IsOtherAndThere(NodeId id) => id != _node.Id && _node.IsThere(id);
+
+    /// <summary>
+    /// Asks nodes about themselves. Once, also asks the first other node that answers for the samples from before this node started.
+    /// </summary>
+    private async Task<NodeReply[]> AskNodesAsync(IEnumerable<NodeId> nodes)
+    {
+        NodeReply[] answers = await _node.RequestAllAsync(
+            nodes, id => new NodeRequest { About = NodeRequest.Self, Newest = _heard.Missing(id.Value) }).ConfigureAwait(false);
+        foreach ((NodeId id, NodeAnswer? answer, _) in answers)
+            if (answer?.Self is { } said) _heard.Take(id.Value, said.Clock > 0 ? said.Clock : said.Samples.End, said.Samples);
+        NodeReply other = answers.FirstOrDefault(one => one.Node != _node.Id && one.Answer?.Self is not null);
+        if (!_hasAskedForHistory && other.Answer is not null)
+        {
+            _hasAskedForHistory = true;
+            NodeRequest request = new() { About = NodeRequest.Heard };
+            (_, NodeAnswer? answer, _) = await _node.RequestAsync(other.Node, request).ConfigureAwait(false);
+            if (answer?.Heard is { } told) _heard.Take(other.Node.Value, told);
+        }
+
+        return answers;
+    }
+
+    private async Task<ClusterReport> CollectAsync()
+    {
+        MetadataImage image = _node.Metadata;
+        NodeReply[] answers = await AskNodesAsync(image.Brokers.Keys).ConfigureAwait(false);
+        Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
+        IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
+        return new ClusterReport
+        {
+            ClusterId = _node.ClusterId,
+            Self = _node.Id.Value,
+            Controller = _node.Controller.Value,
+            Level = image.Level,
+            Partitions = Count(image),
+            Nodes = [.. brokers.Select(broker => Row(broker, byNode) with { Use = UseOf(broker) })],
+            Samples = _heard.Together(),
+        };
+    }
+
+    private static string? UseOf(BrokerImage broker) => broker switch
+    {
+        { IsStandby: true } => "standby",
+        { IsLeaving: true } => "leaving",
+        { IsDraining: true } => "draining",
+        _ => null,
+    };
+
+    private static string? NoteOn(BrokerImage broker) => broker switch
+    {
+        { IsStandby: true } => "standby: it has a copy of every partition",
+        { IsDraining: true } => "draining: its replicas move to others",
+        _ => null,
+    };
+
+    private NodeRow Row(BrokerImage broker, Dictionary<NodeId, NodeReply> answers)
+    {
+        string address = broker.Endpoints.Length == 0 ? "" : $"{broker.Endpoints[0].Host}:{broker.Endpoints[0].Port}";
+        (NodeId _, NodeAnswer? answer, string? why) = answers.GetValueOrDefault(broker.Id);
+        long? heardAt = _heard.HeardAt(broker.Id.Value);
+        if (answer?.Self is { } report) return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, report);
+        return _node.IsThere(broker.Id)
+            ? new NodeRow(broker.Id.Value, address, broker.Place, "silent", $"does not answer: {why}", heardAt, null)
+            : new NodeRow(broker.Id.Value, address, broker.Place, "down", "cannot be reached", heardAt, null);
+    }
+
+    private ProblemCounts Count(MetadataImage image)
+    {
+        int[] counts = new int[Enum.GetValues<PartitionProblem>().Length];
+        foreach (TopicImage topic in image.Topics.Values)
+        {
+            for (int partition = 0; partition < topic.Partitions.Length; partition++) counts[(int)ProblemOf(image, topic, partition)]++;
+        }
+
+        return new ProblemCounts(
+            image.Topics.Count, counts.Sum(), counts[(int)PartitionProblem.Leaderless], counts[(int)PartitionProblem.UnderMinIsr],
+            counts[(int)PartitionProblem.UnderReplicated], counts[(int)PartitionProblem.Moving]);
+    }
+
+    private async Task<PartitionPage> NamedAsync(
+        MetadataImage image, IEnumerable<(TopicImage Topic, int Partition)> all, bool onlyProblems, int offset, int limit)
+    {
+        int total = 0;
+        List<PartitionRow> rows = new();
+        foreach ((TopicImage? topic, int partition) in all)
+        {
+            if (onlyProblems && ProblemOf(image, topic, partition) == PartitionProblem.None) continue;
+            if (total++ >= offset && rows.Count < limit && Row(image, topic, partition, null) is { } row) rows.Add(row);
+        }
+
+        // Asks the leaders only about the partitions that are shown.
+        IEnumerable<IGrouping<int, PartitionKey>> keys = rows.Where(row => row.Leader >= 0)
+            .GroupBy(row => row.Leader, row => new PartitionKey(image.Topics[row.Topic].Id.Value, row.Partition));
+        NodeReply[] answers = await Task.WhenAll(keys.Select(ofLeader =>
+        {
+            NodeRequest request = new() { About = NodeRequest.Partitions, Keys = [.. ofLeader], Most = ListQuery.RowsMax };
+            return _node.RequestAsync(new NodeId(ofLeader.Key), request);
+        })).ConfigureAwait(false);
+        ILookup<(string Name, int Partition), LedReport> led =
+            answers.SelectMany(one => one.Answer?.Partitions ?? []).ToLookup(one => (one.Name, one.Partition));
+        return new PartitionPage(
+            total, offset, [.. rows.Select(row => row with { Led = led[(row.Topic, row.Partition)].FirstOrDefault() })], 0);
+    }
+
+    /// <summary>Asks leaders for more partitions than are shown, because some of the first may be left out.</summary>
+    private async Task<PartitionPage> RankedAsync(MetadataImage image, List<(TopicImage Topic, int Partition)> shown, ListQuery query)
+    {
+        int all = All(image, query.Filter, null).Count();
+        HashSet<string> names = shown.Select(one => one.Topic.Name).ToHashSet();
+        NodeRequest request = new()
+        {
+            About = NodeRequest.Partitions,
+            Order = query.Order,
+            Filter = query.Filter,
+            Most = (int)Math.Min((long)query.Offset + query.Limit + all - shown.Count, NodeAnswer.RowsMax),
+        };
+        NodeReply[] answers = await _node.RequestAllAsync(_node.Metadata.Brokers.Keys, _ => request).ConfigureAwait(false);
+        List<LedReport> ranked = answers.SelectMany(one => one.Answer?.Partitions ?? []).Where(led => names.Contains(led.Name))
+            .OrderByDescending(led => query.Order == "lag" ? led.Lag : led.Size)
+            .ThenBy(led => led.Name, StringComparer.Ordinal).ThenBy(led => led.Partition).ToList();
+        IEnumerable<PartitionRow> rows = query.PageOf(ranked)
+            .Select(led => Row(image, image.Topics[led.Name], led.Partition, led)).OfType<PartitionRow>();
+        return new PartitionPage(Math.Min(shown.Count, NodeAnswer.RowsMax), query.Offset, [.. rows], 0);
+    }
+
+    private static IEnumerable<(TopicImage Topic, int Partition)> All(MetadataImage image, string filter, Func<string, bool>? ofTopic)
+    {
+        // Internal topics come last.
+        IOrderedEnumerable<TopicImage> topics = image.Topics.Values.Where(topic => ofTopic?.Invoke(topic.Name) != false)
+            .OrderBy(topic => TopicNames.IsInternal(topic.Name)).ThenBy(topic => topic.Name, StringComparer.Ordinal);
+        foreach (TopicImage topic in topics)
+        {
+            for (int n = 0; n < topic.Partitions.Length; n++)
+            {
+                if (filter.Length == 0 || $"{topic.Name}-{n}".Contains(filter, StringComparison.OrdinalIgnoreCase)) yield return (topic, n);
+            }
+        }
+    }
+
+    private PartitionRow? Row(MetadataImage image, TopicImage topic, int partition, LedReport? led)
+    {
+        if (_node.Locate(topic.Id, partition) is not { } location) return null;
+        PartitionHealth health = HealthOf(image, topic, partition);
+        return new PartitionRow
+        {
+            Topic = topic.Name,
+            Partition = partition,
+            Leader = location.Leader.Value,
+            Epoch = location.Epoch.Value,
+            Replicas = [.. location.Replicas.Select(id => id.Value)],
+            Isr = [.. location.Isr.Select(id => id.Value)],
+            Trouble = health.Problem,
+            Why = health.Why,
+            Led = led,
+        };
+    }
+
+    /// <summary>Most partitions are well, and need no explanation. That saves most of the time for thousands of them.</summary>
+    private PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition) =>
+        _node.Locate(topic.Id, partition) is { Leader.IsSome: true } location && location.Isr.Count == location.Replicas.Count
+        && !topic.Partitions[partition].IsMoving
+            ? PartitionProblem.None
+            : HealthOf(image, topic, partition).Problem;
+
+    private PartitionHealth HealthOf(MetadataImage image, TopicImage topic, int partition) =>
+        _node.Locate(topic.Id, partition) is not { } location
+            ? new PartitionHealth(PartitionProblem.Leaderless, [], "it is being created or deleted")
+            : PartitionHealth.Of(
+                location, topic.Partitions[partition], () => TopicConfigs.Parse(image, topic, _node.Id, _node.Settings).MinInsyncReplicas,
+                _node.IsThere, _node.Find(topic.Id, partition)?.View.Failure);
+}

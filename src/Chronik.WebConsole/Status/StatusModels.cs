@@ -1,0 +1,274 @@
+using System.Text.Json.Serialization;
+using Chronik.Broker.Partitions;
+
+namespace Chronik.WebConsole;
+
+/// <summary>A request to a node. The console of any node may ask it.</summary>
+internal sealed record NodeRequest
+{
+    public const string Self = "self";
+    public const string Partitions = "partitions";
+    public const string Groups = "groups";
+    public const string Heard = "heard";
+    public const string Logs = "logs";
+    public const string Tunnel = "relay";
+
+    /// <summary>The subject: one of the constants.</summary>
+    public required string About { get; init; }
+
+    /// <summary>The partitions to describe; null for the first ones in an order.</summary>
+    public IReadOnlyList<PartitionKey>? Keys { get; init; }
+
+    /// <summary>The order of partitions: lag or size.</summary>
+    public string? Order { get; init; }
+
+    /// <summary>A part of the name; empty for all.</summary>
+    public string Filter { get; init; } = "";
+
+    /// <summary>The most partitions or groups to return.</summary>
+    public int Most { get; init; }
+
+    /// <summary>How many of the newest samples to return; null for all.</summary>
+    public int? Newest { get; init; }
+
+    /// <summary>The topics whose logs to describe; null for all.</summary>
+    public IReadOnlyCollection<string>? Topics { get; init; }
+
+    /// <summary>For lists of logs and groups that need several answers: the last name of the previous answer; empty at first.</summary>
+    public string? After { get; init; }
+
+    public TunnelPiece? Piece { get; init; }
+}
+
+internal enum TunnelAction
+{
+    Write,
+
+    /// <summary>Write, and then return the next piece of the answer.</summary>
+    Read,
+    Close,
+}
+
+/// <summary>A step of a Kafka connection that a console has to another node.</summary>
+/// <param name="Id">Names the connection.</param>
+/// <param name="Bytes">The next bytes of a request.</param>
+/// <param name="User">The user of the console. Only the first piece has it, and opens the connection.</param>
+/// <param name="Host">That user's address.</param>
+internal sealed record TunnelPiece(Guid Id, TunnelAction Action, byte[] Bytes, string? User = null, string? Host = null);
+
+internal readonly record struct PartitionKey(Guid Topic, int Partition);
+
+/// <summary>A node's answer. Only the part that was asked for is set.</summary>
+internal sealed record NodeAnswer
+{
+    /// <summary>A list ends at about this size, because nodes refuse answers of more than 1 MiB.</summary>
+    public const int BytesMax = 600_000;
+
+    /// <summary>The most partitions or groups of one answer.</summary>
+    public const int RowsMax = 500;
+
+    public NodeReport? Self { get; init; }
+
+    public IReadOnlyList<LedReport>? Partitions { get; init; }
+
+    public GroupList? Groups { get; init; }
+
+    /// <summary>The samples that the node has collected from all nodes.</summary>
+    public IReadOnlyList<HeardNode>? Heard { get; init; }
+
+    public LogList? Logs { get; init; }
+
+    /// <summary>The next bytes of a tunnelled connection.</summary>
+    public byte[]? Relayed { get; init; }
+}
+
+/// <param name="Next">The last topic, if more follow.</param>
+internal sealed record LogList(IReadOnlyList<TopicLogs> Topics, string? Next);
+
+/// <param name="Figures">Four numbers for each partition that the node leads: the partition, its start, its end and its bytes.</param>
+internal sealed record TopicLogs(string Name, IReadOnlyList<long> Figures);
+
+internal sealed record NodeReport
+{
+    public required string Version { get; init; }
+
+    public required long UptimeSeconds { get; init; }
+
+    /// <summary>The node's clock, in seconds since 1970; 0 from old versions, which do not send it.</summary>
+    public long Clock { get; init; }
+
+    /// <summary>Why the node does not serve clients, or refuses writes; null if it is well.</summary>
+    public string? Problem { get; init; }
+
+    public required string Directory { get; init; }
+
+    public required long DiskTotal { get; init; }
+
+    public required long DiskFree { get; init; }
+
+    public required long WalBytes { get; init; }
+
+    /// <summary>Null from old versions, which cannot compact.</summary>
+    public CompactionNote? Compaction { get; init; }
+
+    /// <summary>Days until the first certificate of the node's ports expires; null without TLS.</summary>
+    public int? CertificateDays { get; init; }
+
+    public required long Connections { get; init; }
+
+    public required int Replicas { get; init; }
+
+    public required int Leading { get; init; }
+
+    public required SampleSeries Samples { get; init; }
+
+    public required IReadOnlyList<TransferReport> Transfers { get; init; }
+}
+
+/// <param name="DirtyBytes">Bytes written since the last compaction, in all compacted logs.</param>
+/// <param name="Running">The partition that is being compacted.</param>
+/// <param name="Last">The partition that was compacted last.</param>
+/// <param name="LastEnd">When that compaction ended, in seconds since 1970.</param>
+internal sealed record CompactionNote(long DirtyBytes, string? Running, string? Last, long? LastEnd);
+
+/// <summary>A snapshot that is being sent or received.</summary>
+internal sealed record TransferReport(
+    string Partition, int Peer, bool Sending, bool Waiting, long Done, long Total, double? RemainingSeconds);
+
+/// <summary>A partition, as its leader describes it.</summary>
+internal sealed record LedReport(
+    Guid Topic, string Name, int Partition, long Start, long End, long Size, IReadOnlyList<FollowerReport> Followers)
+{
+    [JsonIgnore]
+    public long Lag => Followers.Count == 0 ? 0 : Followers.Max(follower => follower.Lag);
+}
+
+/// <summary>A follower's lag, in records.</summary>
+internal sealed record FollowerReport(int Node, long Lag);
+
+/// <summary>Some of a node's groups, and the number of all of them.</summary>
+internal sealed record GroupList(int Total, IReadOnlyList<GroupReport> Groups)
+{
+    /// <summary>The last id, if more groups follow.</summary>
+    public string? Next { get; init; }
+
+    /// <summary>How many coordinators have listed their groups; null from old versions.</summary>
+    public int? Coordinators { get; init; }
+}
+
+/// <param name="State">The state, such as Stable.</param>
+/// <param name="Members">How many members the group has; null if unknown.</param>
+/// <param name="Coordinator">The node that coordinates the group.</param>
+/// <param name="Lag">Records after the group's committed offsets, in all partitions; null if unknown.</param>
+/// <param name="Worst">The partition with the largest lag.</param>
+/// <param name="WorstLag">The lag in that partition.</param>
+/// <param name="Partitions">How many partitions have a committed offset.</param>
+internal sealed record GroupReport(
+    string Id, string State, int? Members, int Coordinator, long? Lag, string? Worst, long WorstLag, int Partitions)
+{
+    /// <summary>classic, consumer, share or streams; null from old versions.</summary>
+    public string? Kind { get; init; }
+
+    /// <summary>The topics that the group reads; null from old versions.</summary>
+    public IReadOnlyList<TopicLag>? Topics { get; init; }
+
+    /// <summary>The same group with these topics, and with the sums of their figures.</summary>
+    public GroupReport With(IReadOnlyList<TopicLag> topics)
+    {
+        TopicLag? worst = topics.MaxBy(topic => topic.WorstLag);
+        return this with
+        {
+            Topics = topics,
+            Lag = worst is null || topics.Any(topic => topic.Lag is null) ? null : topics.Sum(topic => topic.Lag),
+            Worst = worst is null ? null : $"{worst.Topic}-{worst.Worst}",
+            WorstLag = worst?.WorstLag ?? 0,
+            Partitions = topics.Sum(topic => topic.Partitions),
+        };
+    }
+}
+
+/// <summary>A group's lag in one topic. The figures mean the same as those of the whole group.</summary>
+internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLag, int Partitions);
+
+/// <summary>The cluster, as the node that answers knows it.</summary>
+internal sealed record ClusterReport
+{
+    public required string ClusterId { get; init; }
+
+    public required int Self { get; init; }
+
+    /// <summary>The controller; -1 if unknown.</summary>
+    public required int Controller { get; init; }
+
+    public required int Level { get; init; }
+
+    public required ProblemCounts Partitions { get; init; }
+
+    public required IReadOnlyList<NodeRow> Nodes { get; init; }
+
+    /// <summary>The samples of all nodes from the last 15 minutes, including nodes that are gone.</summary>
+    public required SampleSeries Samples { get; init; }
+}
+
+/// <summary>Numbers of partitions by their worst trouble.</summary>
+internal sealed record ProblemCounts(int Topics, int All, int Leaderless, int UnderMinIsr, int UnderReplicated, int Moving);
+
+/// <param name="Address">Where clients reach the node.</param>
+/// <param name="Rack">The data centre and the rack.</param>
+/// <param name="State">up, silent (reachable, but does not answer) or down.</param>
+/// <param name="Why">Why the node is not up, or that it is draining.</param>
+/// <param name="HeardAt">When the node last answered, in seconds since 1970; null if it has not since this node started.</param>
+/// <param name="Report">The node's own report; null if it does not answer.</param>
+internal sealed record NodeRow(int Id, string Address, string? Rack, string State, string? Why, long? HeardAt, NodeReport? Report)
+{
+    /// <summary>draining, leaving or standby; null for a node in normal use.</summary>
+    public string? Use { get; init; }
+}
+
+/// <param name="Total">How many partitions there are on all pages.</param>
+/// <param name="Offset">How many were skipped.</param>
+/// <param name="Rows">The partitions of this page.</param>
+/// <param name="Hidden">How many partitions of internal topics were left out.</param>
+internal sealed record PartitionPage(int Total, int Offset, IReadOnlyList<PartitionRow> Rows, int Hidden);
+
+internal sealed record PartitionRow
+{
+    public required string Topic { get; init; }
+
+    public required int Partition { get; init; }
+
+    /// <summary>-1 if no leader is known.</summary>
+    public required int Leader { get; init; }
+
+    public required int Epoch { get; init; }
+
+    public required IReadOnlyList<int> Replicas { get; init; }
+
+    public required IReadOnlyList<int> Isr { get; init; }
+
+    public required PartitionProblem Trouble { get; init; }
+
+    /// <summary>The problem in words; null if there is none.</summary>
+    public string? Why { get; init; }
+
+    /// <summary>The leader's report; null if the leader did not answer.</summary>
+    public LedReport? Led { get; init; }
+}
+
+/// <summary>One page of the groups, and the nodes whose groups are missing because they did not answer.</summary>
+internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupReport> Rows, IReadOnlyList<int> Silent)
+{
+    /// <summary>True if groups may be missing, because a coordinator has no node, is loading, or did not answer.</summary>
+    public bool IsIncomplete { get; init; }
+}
+
+/// <summary>The JSON between the console and nodes, and between nodes.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    UseStringEnumConverter = true)]
+[JsonSerializable(typeof(NodeRequest))]
+[JsonSerializable(typeof(NodeAnswer))]
+[JsonSerializable(typeof(ClusterReport))]
+[JsonSerializable(typeof(PartitionPage))]
+[JsonSerializable(typeof(GroupPage))]
+internal sealed partial class StatusJson : JsonSerializerContext;
