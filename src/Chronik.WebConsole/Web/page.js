@@ -23,7 +23,7 @@ const pages = [
   { part: 'groups', title: 'Groups', key: 'g', view: Groups, one: Group },
   { part: 'nodes', title: 'Nodes', key: 'n', view: Nodes, isForOperators: true },
   { part: 'partitions', title: 'Partitions', key: 'p', view: Partitions, isForOperators: true },
-  { part: 'rights', title: 'Rights', key: 'r', view: Rights, isForOperators: true },
+  { part: 'rights', title: 'ACLs', key: 'r', view: Rights, isForOperators: true },
 ];
 
 const isOperator = session => session.may.includes('Describe');

@@ -5,10 +5,10 @@ import { bytesPerSecond, count, known } from './format.js';
 import { Badge, Filter, Heading, Loaded, Pager, Section, Table } from './parts.js';
 
 const modes = {
-  off: ['note', 'Rights are not checked.',
+  off: ['note', 'ACLs are not checked.',
     'Every client that can connect may do everything. chronik.kafka.acls = on makes these rules count.'],
-  log: ['warn', 'Rights are only logged.', 'Every client may do everything, and the log says what these rules would refuse.'],
-  on: ['good', 'Rights are checked.', 'A rule that denies wins over every rule that allows.'],
+  log: ['warn', 'ACLs are only logged.', 'Every client may do everything, and the log says what these rules would refuse.'],
+  on: ['good', 'ACLs are checked.', 'A rule that denies wins over every rule that allows.'],
 };
 
 function resource({ type, pattern, name }) {
@@ -62,9 +62,9 @@ function Rules({ page, filter }) {
 const Entrances = ({ rows }) => html`
   <div class="findings">
     ${rows.filter(row => row.warning).map(row => html`<p class="notice warn" key=${row.address}><b>Warning:</b> ${row.warning}</p>`)}
-    <${Table} name="Entrances" rows=${rows} keyOf=${row => `${row.name} ${row.address}`}
+    <${Table} name="Endpoints" rows=${rows} keyOf=${row => `${row.name} ${row.address}`}
       columns=${[
-        { title: 'Entrance', kind: 'name', cell: row => row.name },
+        { title: 'Endpoint', kind: 'name', cell: row => row.name },
         { title: 'Address', kind: 'plain', cell: row => html`<code>${row.address}</code>` },
         { title: 'TLS', kind: 'plain', cell: row => row.hasTls ? 'yes' : 'no' },
         { title: 'Admits', kind: 'plain', cell: row => row.admits },
@@ -77,7 +77,7 @@ export function Rights({ session, params: { filter, offset, quotas: skipped } })
   const quotas = usePolled(maySeeConfigs ? 'quotas' : null, { filter, offset: skipped }, 10);
   const entrances = usePolled(maySeeConfigs ? 'entrances' : null, {}, 30);
   return html`
-    <${Heading} title="Rights" />
+    <${Heading} title="ACLs" />
     <${Loaded} of=${rules}>${page => html`<${Rules} page=${page} filter=${filter} />`}<//>
     ${maySeeConfigs && html`
       <${Section} title="Quotas">
@@ -88,7 +88,7 @@ export function Rights({ session, params: { filter, offset, quotas: skipped } })
           <${Pager} page=${page} name="quotas" />`}
         <//>
       <//>
-      <${Section} title=${`Entrances of node ${session.node}`}>
+      <${Section} title=${`Endpoints of node ${session.node}`}>
         <${Loaded} of=${entrances}>${rows => html`<${Entrances} rows=${rows} />`}<//>
       <//>`}`;
 }

@@ -59,7 +59,7 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
     }
     return may('Read')
       ? html`<${Records} key=${sent} topic=${topic} params=${params} session=${session} send=${send} />`
-      : html`<p class="card nothing">${session.user} needs the right Read on this topic to see its records.</p>`;
+      : html`<p class="card nothing">${session.user} needs the permission Read on this topic to see its records.</p>`;
   };
   return html`
     <${Heading} title=${name} above=${{ name: 'Topics', href: link(['topics']) }} beside=${topic && html`<${TopicState} topic=${topic} />`}>

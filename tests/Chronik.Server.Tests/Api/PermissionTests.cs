@@ -145,13 +145,13 @@ public sealed class PermissionTests(ConsoleBroker shared)
     {
         await using (Page.Tab tab = await shared.Browser.OpenAsync(host.HttpAddress, "#/topics/seen", login: ("alice", "hers")))
         {
-            await tab.ShowsAsync("User:alice needs the right Read on this topic");
+            await tab.ShowsAsync("User:alice needs the permission Read on this topic");
             Assert.Equal(["Overview", "Topics", "Groups"], await tab.Page.Locator("header nav a").AllTextContentsAsync());
             Assert.Equal(0, await tab.Page.Locator("main button").CountAsync());
         }
 
         await using (Page.Tab tab = await shared.Browser.OpenAsync(host.HttpAddress, "#/rights", login: ("admin", "first")))
-            await tab.ShowsAsync("Rights are checked.", "topic seen", "producer_byte_rate 2 KiB/s", "callers with a password");
+            await tab.ShowsAsync("ACLs are checked.", "topic seen", "producer_byte_rate 2 KiB/s", "callers with a password");
     }
 
     private static AclRule Rule(AclResourceType type, string name, AclOperation operation) =>
