@@ -7,7 +7,7 @@ namespace Samples.Tests;
 /// <summary>Runs the samples as users do.</summary>
 public sealed class ProgramTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(1);
 
     [Fact]
     public async Task Orders_are_written_and_shipped()
@@ -41,19 +41,19 @@ public sealed class ProgramTests
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         })!;
-        using CancellationTokenSource patience = new(Patience);
+        using CancellationTokenSource timeout = new(RunTimeout);
         List<string> lines = [];
         try
         {
             while (!lines.Contains(until))
             {
-                string? line = await process.StandardOutput.ReadLineAsync(patience.Token);
+                string? line = await process.StandardOutput.ReadLineAsync(timeout.Token);
                 lines.Add(line ?? throw new EndOfStreamException("the sample has ended"));
             }
 
             process.StandardInput.Close();
-            await process.StandardOutput.ReadToEndAsync(patience.Token);
-            await process.WaitForExitAsync(patience.Token);
+            await process.StandardOutput.ReadToEndAsync(timeout.Token);
+            await process.WaitForExitAsync(timeout.Token);
             Assert.Equal(0, process.ExitCode);
         }
         catch (Exception e) when (e is EndOfStreamException or OperationCanceledException)

@@ -17,8 +17,8 @@ namespace Chronik.Hosting;
 /// <summary>The broker in an application's process. An extension of the application's actor system.</summary>
 internal sealed class HostedBroker : IExtension
 {
-    private static readonly TimeSpan TopicPatience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan SubscriptionPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TopicTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SubscriptionTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ChronikHost _host;
     private readonly ConcurrentDictionary<IActorRef, Task> _subscriptions = new(); // With their last commits.
@@ -144,7 +144,7 @@ internal sealed class HostedBroker : IExtension
                 .Select(topic => new NewTopic { Name = topic.Key, PartitionCount = topic.Value }),
         ];
         if (missing.Count == 0) return;
-        IReadOnlyList<ItemResult> results = await node.SubmitAsync(new CreateTopics(missing), TopicPatience).ConfigureAwait(false);
+        IReadOnlyList<ItemResult> results = await node.SubmitAsync(new CreateTopics(missing), TopicTimeout).ConfigureAwait(false);
         for (int i = 0; i < missing.Count; i++)
         {
             if (results[i].Error is not (KafkaError.None or KafkaError.TopicAlreadyExists)) // Another node may have created it.
@@ -155,7 +155,7 @@ internal sealed class HostedBroker : IExtension
     private async Task<Done> StopSubscriptionsAsync()
     {
         IActorRef[] all = [.. _subscriptions.Keys];
-        await Task.WhenAll(all.Select(one => one.GracefulStop(SubscriptionPatience))).ConfigureAwait(false);
+        await Task.WhenAll(all.Select(one => one.GracefulStop(SubscriptionTimeout))).ConfigureAwait(false);
         await Task.WhenAll(_subscriptions.Values).ConfigureAwait(false);
         return Done.Instance;
     }

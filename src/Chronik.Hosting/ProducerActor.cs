@@ -23,7 +23,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private const int RequestBytes = 512 << 10;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2); // Kafka's default for delivery.timeout.ms.
+    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2); // Kafka's default for delivery.timeout.ms.
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly HostedBroker _broker = HostedBroker.Of(Context.System);
@@ -58,7 +58,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
             string problem = $"{_topic}: the broker assigns no producer id at the moment: {(KafkaError)answer.ErrorCode}";
             foreach (PartitionWriter partition in _partitions.Values.Where(partition => partition is { NeedsId: true, HasRecords: true }))
             {
-                if (partition.Age > Patience) Refuse(partition.Clear(), new TimeoutException(problem));
+                if (partition.Age > DeliveryTimeout) Refuse(partition.Clear(), new TimeoutException(problem));
                 else partition.Pause(Pause);
             }
 
@@ -183,7 +183,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         {
             Refuse(partition.GiveUp(), new InvalidOperationException(problem));
         }
-        else if (partition.Age > Patience)
+        else if (partition.Age > DeliveryTimeout)
         {
             Refuse(partition.GiveUp(), new TimeoutException($"{problem}; the record may be written or not"));
         }

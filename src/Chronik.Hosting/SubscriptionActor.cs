@@ -16,9 +16,9 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     private const short Version = 12;
     private const int AnswerBytes = 1 << 20;
 
-    private const int AckPatience = 60; // In ticks of KeepEvery, which are seconds.
+    private const int AckWarningTicks = 60; // In ticks of CommitInterval, which are seconds.
 
-    private static readonly TimeSpan KeepEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -31,12 +31,12 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     private readonly Dictionary<int, long> _done = []; // The next offset to commit, by partition.
     private readonly Dictionary<int, long> _committed = [];
     private Dictionary<int, long> _next = []; // The next offset to read, by partition.
-    private ReadRecord? _told; // The record that the parent, or the dead-letter topic, has not acknowledged yet.
+    private ReadRecord? _unacknowledged; // The record that the parent, or the dead-letter topic, has not acknowledged yet.
     private IActorRef? _deadLetters; // Writes to the dead-letter topic.
-    private int _toldFor; // How long the parent has had the record, in seconds.
+    private int _unacknowledgedSeconds; // How long the parent has had the record, in seconds.
     private Task<SubscriptionMember> _joining = null!;
     private SubscriptionMember? _member;
-    private Task _keeping = Task.CompletedTask;
+    private Task _committing = Task.CompletedTask;
     private BrokerConnection? _connection;
     private bool _isJoining = true;
     private int _assignment; // Changes with each rebalance, so that answers from before it are ignored.
@@ -54,12 +54,17 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
             _member = member;
             Begin(member.Positions);
         });
-        Receive<Kept>(kept =>
+        Receive<Committed>(committed =>
         {
-            if (!kept.IsMember) Join(_member!.JoinAgainAsync(Uncommitted()));
-            else foreach ((int partition, long offset) in kept.Done) _committed[partition] = offset;
+            if (!committed.IsMember)
+            {
+                Join(_member!.JoinAgainAsync(Uncommitted()));
+                return;
+            }
+
+            foreach ((int partition, long offset) in committed.Done) _committed[partition] = offset;
         });
-        Receive<Lost>(lost =>
+        Receive<CoordinatorLost>(lost =>
         {
             _log.Warning("{0}: lost the coordinator of the group {1}, joining again: {2}", _topic, _group, lost.Reason);
             _member?.Dispose();
@@ -68,14 +73,15 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
             Timers.StartSingleTimer(nameof(JoinLater), JoinLater.Instance, Pause);
         });
         Receive<JoinLater>(_ => Join());
-        Receive<Keep>(_ =>
+        Receive<CommitTick>(_ =>
         {
-            if (!_isJoining && _keeping.IsCompleted) _keeping = KeepAsync(_member!, Uncommitted());
-            if (_told is not null && ++_toldFor == AckPatience) _log.Warning(
+            if (!_isJoining && _committing.IsCompleted) _committing = CommitAndHeartbeatAsync(_member!, Uncommitted());
+            if (_unacknowledged is null || ++_unacknowledgedSeconds != AckWarningTicks) return;
+            _log.Warning(
                 "{0}-{1}: {2} has had the record at offset {3} for a minute. The next one comes when it answers with the record's Ack",
-                _topic, _told.Partition, Context.Parent.Path, _told.Offset);
+                _topic, _unacknowledged.Partition, Context.Parent.Path, _unacknowledged.Offset);
         });
-        Receive<Answer>(answer => answer.Assignment == _assignment, answer =>
+        Receive<Fetched>(answer => answer.Assignment == _assignment, answer =>
         {
             bool isWhole = true;
             foreach (FetchResponse.PartitionData partition in answer.Response.Responses.SelectMany(topic => topic.Partitions))
@@ -83,26 +89,26 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
             if (isWhole || _ready.Count > 0) Continue();
             else FetchLater();
         });
-        Receive<Failure>(failure => failure.Assignment == _assignment, failure =>
+        Receive<FetchFailed>(failure => failure.Assignment == _assignment, failure =>
         {
             _log.Warning("{0} cannot be read at the moment, trying again: {1}", _topic, failure.Reason);
             CloseConnection();
             FetchLater();
         });
         Receive<FetchAgain>(again => again.Assignment == _assignment, _ => Continue());
-        Receive<TellAgain>(again => again.Assignment == _assignment && !_isJoining, _ => Tell());
-        Receive<IFromBefore>(_ => { });
+        Receive<Redeliver>(again => again.Assignment == _assignment && !_isJoining, _ => Deliver());
+        Receive<IAssignmentMessage>(_ => { });
         Receive<Ack>(ack =>
         {
-            if (_told is not null && _told.Partition == ack.Partition && _told.Offset == ack.Offset) End(_told);
+            if (_unacknowledged is { } record && record.Partition == ack.Partition && record.Offset == ack.Offset) End(record);
         });
-        Receive<Produced>(_ => End(_told!)); // The record is in the dead-letter topic.
+        Receive<Produced>(_ => End(_unacknowledged!)); // The record is in the dead-letter topic.
         Receive<Status.Failure>(failure =>
         {
             _log.Error("{0} cannot be written at the moment, trying again: {1}", _deadLetterTopic, failure.Cause.Message);
-            Timers.StartSingleTimer(nameof(PassOnAgain), PassOnAgain.Instance, Pause);
+            Timers.StartSingleTimer(nameof(RetryDeadLetter), RetryDeadLetter.Instance, Pause);
         });
-        Receive<PassOnAgain>(_ => PassOn(_told!));
+        Receive<RetryDeadLetter>(_ => WriteDeadLetter(_unacknowledged!));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -110,14 +116,14 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         _broker.Add(Self);
-        Timers.StartPeriodicTimer(nameof(Keep), Keep.Instance, KeepEvery);
+        Timers.StartPeriodicTimer(nameof(CommitTick), CommitTick.Instance, CommitInterval);
         Join();
     }
 
     protected override void PostStop()
     {
         CloseConnection();
-        if (_told is not null) _broker.Failures.Add(_group, _topic, _told);
+        if (_unacknowledged is not null) _broker.Failures.Add(_group, _topic, _unacknowledged);
         _broker.Remove(Self, LeaveAsync(Uncommitted()));
     }
 
@@ -133,7 +139,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     {
         _isJoining = true;
         _joining = joining;
-        joining.PipeTo(Self, failure: reason => new Lost(reason.Message));
+        joining.PipeTo(Self, failure: reason => new CoordinatorLost(reason.Message));
     }
 
     private KeyValuePair<int, long>[] Uncommitted() =>
@@ -146,16 +152,21 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         _assignment++;
         _ready.Clear();
         CloseConnection();
-        _next = positions.ToDictionary(one => one.Key, one => Math.Max(
-            Math.Max(one.Value, _done.GetValueOrDefault(one.Key)), _told?.Partition == one.Key ? _told.Offset + 1 : 0));
+        _next = positions.ToDictionary(one => one.Key, one => Math.Max(one.Value, OffsetAfterDelivered(one.Key)));
         foreach (int gone in _done.Keys.Where(partition => !_next.ContainsKey(partition)).ToList()) _done.Remove(gone);
         _committed.Clear();
         Continue();
     }
 
+    private long OffsetAfterDelivered(int partition)
+    {
+        long acknowledged = _done.GetValueOrDefault(partition);
+        return _unacknowledged?.Partition == partition ? Math.Max(acknowledged, _unacknowledged.Offset + 1) : acknowledged;
+    }
+
     private void Continue()
     {
-        if (_told is not null || _isJoining) return;
+        if (_unacknowledged is not null || _isJoining) return;
         if (!_ready.TryPeek(out ReadRecord? next))
         {
             if (_next.Count > 0) Fetch();
@@ -165,23 +176,25 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         int failures = _broker.Failures.CountOf(_group, _topic, next);
         if (failures == 0 || (_deadLetterTopic is not null && failures >= _attempts))
         {
-            Tell();
+            Deliver();
             return;
         }
 
         TimeSpan pause = FailedRecords.PauseAfter(failures);
-        Timers.StartSingleTimer(nameof(TellAgain), new TellAgain(_assignment), pause);
+        Timers.StartSingleTimer(nameof(Redeliver), new Redeliver(_assignment), pause);
         _log.Warning(
             "{0}-{1}: {2} failed {3} times with the record at offset {4}, and gets it again in {5} s",
             _topic, next.Partition, Context.Parent.Path, failures, next.Offset, pause.TotalSeconds);
     }
 
-    private void Tell()
+    private void Deliver()
     {
-        _told = _ready.Dequeue();
-        _toldFor = 0;
-        object message = _told.ToMessage<T>(_topic);
-        if (_deadLetterTopic is null || (message is not Unreadable && _broker.Failures.CountOf(_group, _topic, _told) < _attempts))
+        ReadRecord record = _ready.Dequeue();
+        _unacknowledged = record;
+        _unacknowledgedSeconds = 0;
+        object message = record.ToMessage<T>(_topic);
+        bool mayTry = message is not Unreadable && _broker.Failures.CountOf(_group, _topic, record) < _attempts;
+        if (mayTry || _deadLetterTopic is null)
         {
             Context.Parent.Tell(message);
             return;
@@ -189,12 +202,12 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
         string reason = message is Unreadable unreadable ? unreadable.Reason : $"{Context.Parent.Path} failed {_attempts} times with it";
         _log.Warning(
-            "{0}-{1}: the record at offset {2} goes to {3}: {4}", _topic, _told.Partition, _told.Offset, _deadLetterTopic, reason);
-        _toldFor = AckPatience; // Prevents the warning about a missing Ack.
-        PassOn(_told);
+            "{0}-{1}: the record at offset {2} goes to {3}: {4}", _topic, record.Partition, record.Offset, _deadLetterTopic, reason);
+        _unacknowledgedSeconds = AckWarningTicks; // Prevents the warning about a missing Ack.
+        WriteDeadLetter(record);
     }
 
-    private void PassOn(ReadRecord record)
+    private void WriteDeadLetter(ReadRecord record)
     {
         _deadLetters ??= Context.ActorOf(ChronikProducer<byte[]>.Props(_deadLetterTopic!));
         _deadLetters.Tell(FailedRecord.Of(_topic, record));
@@ -202,7 +215,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
     private void End(ReadRecord record)
     {
-        _told = null;
+        _unacknowledged = null;
         _broker.Failures.Remove(_group, _topic, record);
         if (_next.ContainsKey(record.Partition)) _done[record.Partition] = record.Offset + 1;
         Continue();
@@ -216,7 +229,9 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         int assignment = _assignment;
         _connection ??= _broker.Connect();
         _connection.AskAsync(request, Version).PipeTo(
-            Self, success: response => new Answer(response, assignment), failure: reason => new Failure(reason.Message, assignment));
+            Self,
+            success: response => new Fetched(response, assignment),
+            failure: reason => new FetchFailed(reason.Message, assignment));
     }
 
     // Returns false if the partition cannot be read.
@@ -238,18 +253,19 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         }
     }
 
-    private Task KeepAsync(SubscriptionMember member, KeyValuePair<int, long>[] done)
+    private Task CommitAndHeartbeatAsync(SubscriptionMember member, KeyValuePair<int, long>[] done)
     {
-        Task<bool> keeping = member.KeepAsync(done);
-        keeping.PipeTo(Self, success: isMember => new Kept(done, isMember), failure: reason => new Lost(reason.Message));
-        return keeping;
+        Task<bool> committing = member.CommitAndHeartbeatAsync(done);
+        committing.PipeTo(
+            Self, success: isMember => new Committed(done, isMember), failure: reason => new CoordinatorLost(reason.Message));
+        return committing;
     }
 
     private async Task LeaveAsync(KeyValuePair<int, long>[] done)
     {
         try
         {
-            await _keeping.WaitAsync(Pause).ConfigureAwait(false);
+            await _committing.WaitAsync(Pause).ConfigureAwait(false);
             using SubscriptionMember member = await _joining.WaitAsync(Pause).ConfigureAwait(false);
             await member.LeaveAsync(done).WaitAsync(Pause).ConfigureAwait(false);
         }
@@ -269,32 +285,32 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     /// <summary>
     /// A message that belongs to an assignment of partitions. It is ignored after the next rebalance, and is not logged as a dead letter.
     /// </summary>
-    private interface IFromBefore : IDeadLetterSuppression;
+    private interface IAssignmentMessage : IDeadLetterSuppression;
 
-    private sealed record Answer(FetchResponse Response, int Assignment) : IFromBefore;
+    private sealed record Fetched(FetchResponse Response, int Assignment) : IAssignmentMessage;
 
-    private sealed record Failure(string Reason, int Assignment) : IFromBefore;
+    private sealed record FetchFailed(string Reason, int Assignment) : IAssignmentMessage;
 
-    private sealed record FetchAgain(int Assignment) : IFromBefore;
+    private sealed record FetchAgain(int Assignment) : IAssignmentMessage;
 
-    private sealed record TellAgain(int Assignment) : IFromBefore;
+    private sealed record Redeliver(int Assignment) : IAssignmentMessage;
 
-    private sealed record Kept(KeyValuePair<int, long>[] Done, bool IsMember) : IDeadLetterSuppression;
+    private sealed record Committed(KeyValuePair<int, long>[] Done, bool IsMember) : IDeadLetterSuppression;
 
-    private sealed record Lost(string Reason) : IDeadLetterSuppression;
+    private sealed record CoordinatorLost(string Reason) : IDeadLetterSuppression;
 
     private sealed class JoinLater
     {
         public static readonly JoinLater Instance = new();
     }
 
-    private sealed class PassOnAgain
+    private sealed class RetryDeadLetter
     {
-        public static readonly PassOnAgain Instance = new();
+        public static readonly RetryDeadLetter Instance = new();
     }
 
-    private sealed class Keep
+    private sealed class CommitTick
     {
-        public static readonly Keep Instance = new();
+        public static readonly CommitTick Instance = new();
     }
 }

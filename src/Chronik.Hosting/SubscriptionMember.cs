@@ -9,7 +9,7 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 {
     private readonly BrokerConnection _coordinator;
     private readonly GroupMember _member;
-    private DateTime _heardAt = DateTime.UtcNow;
+    private DateTime _heartbeatAt = DateTime.UtcNow;
 
     private SubscriptionMember(HostedBroker broker, BrokerConnection coordinator, string topic, string group, string instance)
     {
@@ -41,12 +41,12 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 
     /// <summary>Commits offsets, and sends a heartbeat when one is due. Returns false if the member must join again.</summary>
     /// <exception cref="GroupException">The coordinator refuses the request.</exception>
-    public async Task<bool> KeepAsync(IReadOnlyCollection<KeyValuePair<int, long>> done)
+    public async Task<bool> CommitAndHeartbeatAsync(IReadOnlyCollection<KeyValuePair<int, long>> done)
     {
         if (done.Count > 0 && !await _member.CommitAsync(done).ConfigureAwait(false)) return false;
-        if (DateTime.UtcNow - _heardAt < GroupMember.HeartbeatInterval) return true;
-        _heardAt = DateTime.UtcNow;
-        return await _member.BeatAsync().ConfigureAwait(false);
+        if (DateTime.UtcNow - _heartbeatAt < GroupMember.HeartbeatInterval) return true;
+        _heartbeatAt = DateTime.UtcNow;
+        return await _member.HeartbeatAsync().ConfigureAwait(false);
     }
 
     /// <summary>Commits offsets if the coordinator still accepts them, and joins the group again.</summary>

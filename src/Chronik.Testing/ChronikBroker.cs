@@ -10,7 +10,7 @@ namespace Chronik.Testing;
 /// </remarks>
 public sealed class ChronikBroker : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(30);
 
     private readonly TestNode _node;
     private readonly TestCertificates? _certificates;
@@ -54,7 +54,7 @@ public sealed class ChronikBroker : IAsyncDisposable
         try
         {
             await node.StartAsync().ConfigureAwait(false);
-            await node.ReadyAsync(Patience).ConfigureAwait(false);
+            await node.ReadyAsync(OperationTimeout).ConfigureAwait(false);
             return new ChronikBroker(node, certificates, clock, faults);
         }
         catch
@@ -78,7 +78,7 @@ public sealed class ChronikBroker : IAsyncDisposable
     public Task CreateTopicAsync(string name, int partitions = 1, params IReadOnlyCollection<(string Key, string Value)> settings)
     {
         if (_isDisposed) throw Gone();
-        return _node.CreateTopicAsync(name, partitions, settings, Patience);
+        return _node.CreateTopicAsync(name, partitions, settings, OperationTimeout);
     }
 
     /// <summary>Writes a record with acks=all, and waits for the answer.</summary>

@@ -25,7 +25,7 @@ public sealed class ChronikBrokerOptions
     public IDictionary<string, string> Users { get; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// The names of users that may do everything. With at least one, the broker checks the rights of clients (ACLs): other users may do
+    /// The names of users that may do everything. With at least one, the broker checks ACLs: other users may do
     /// only what a super user has allowed. Without, every client may do everything.
     /// </summary>
     public ICollection<string> SuperUsers { get; } = new List<string>();
@@ -69,7 +69,7 @@ public sealed class ChronikBrokerOptions
             ("chronik.kafka.listeners", $"[\"{protocol}://127.0.0.1:{port.ToString(CultureInfo.InvariantCulture)}\"]"),
             ("chronik.http", "127.0.0.1:0"),
             .. Logins(),
-            .. Rights(),
+            .. AclSettings(),
             ("chronik.groups.initial-rebalance-delay", "0"),
             ("chronik.broker.offsets.topic.num.partitions", "1"),
             ("chronik.broker.transaction.state.log.num.partitions", "1"),
@@ -84,7 +84,7 @@ public sealed class ChronikBrokerOptions
     private IEnumerable<(string Key, string Value)> Logins() =>
         Users.Count == 0 ? [] : [("chronik.broker.sasl.enabled.mechanisms", "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN")];
 
-    private IEnumerable<(string Key, string Value)> Rights() => SuperUsers.Count == 0 ? [] :
+    private IEnumerable<(string Key, string Value)> AclSettings() => SuperUsers.Count == 0 ? [] :
     [
         ("chronik.kafka.acls", "on"),
         ("chronik.broker.super.users", string.Join(';', SuperUsers.Select(name => $"User:{name}"))),

@@ -8,7 +8,7 @@ namespace Chronik.Testing;
 /// </summary>
 public sealed class ChronikCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(60);
 
     private readonly TestClock _clock = new();
     private readonly AnswerFaults _faults = new();
@@ -50,7 +50,7 @@ public sealed class ChronikCluster : IAsyncDisposable
         try
         {
             foreach (TestNode node in cluster._nodes) await cluster.BeginAsync(node).ConfigureAwait(false);
-            await Task.WhenAll(cluster._nodes.Select(node => node.ReadyAsync(Patience))).ConfigureAwait(false);
+            await Task.WhenAll(cluster._nodes.Select(node => node.ReadyAsync(OperationTimeout))).ConfigureAwait(false);
             await cluster.UntilAllKnowAsync(nodes).ConfigureAwait(false);
             return cluster;
         }
@@ -70,7 +70,7 @@ public sealed class ChronikCluster : IAsyncDisposable
     /// <param name="settings">Kafka's settings for the topic, such as ("min.insync.replicas", "2").</param>
     /// <exception cref="InvalidOperationException">The topic exists already, or a value is wrong. The message says why.</exception>
     public Task CreateTopicAsync(string name, int partitions = 1, params IReadOnlyCollection<(string Key, string Value)> settings) =>
-        Running.First().CreateTopicAsync(name, partitions, settings, Patience);
+        Running.First().CreateTopicAsync(name, partitions, settings, OperationTimeout);
 
     /// <summary>Writes a record with acks=all, and waits for the answer.</summary>
     /// <param name="topic">An existing topic.</param>
@@ -137,7 +137,7 @@ public sealed class ChronikCluster : IAsyncDisposable
         {
             if (back.IsRunning) throw new InvalidOperationException($"Node {node} runs: only a node that was lost can be brought back.");
             await BeginAsync(back).ConfigureAwait(false);
-            await back.ReadyAsync(Patience).ConfigureAwait(false);
+            await back.ReadyAsync(OperationTimeout).ConfigureAwait(false);
             await UntilAllKnowAsync(Running.Count()).ConfigureAwait(false);
         }
         finally
@@ -223,6 +223,6 @@ public sealed class ChronikCluster : IAsyncDisposable
     private static async Task UntilAsync(Func<bool> condition, string otherwise)
     {
         for (long began = TimeProvider.System.GetTimestamp(); !condition(); await Task.Delay(5).ConfigureAwait(false))
-            if (TimeProvider.System.GetElapsedTime(began) > Patience) throw new TimeoutException(otherwise);
+            if (TimeProvider.System.GetElapsedTime(began) > OperationTimeout) throw new TimeoutException(otherwise);
     }
 }

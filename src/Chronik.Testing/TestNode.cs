@@ -56,13 +56,13 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
     /// <summary>Completes when the node serves clients, and knows the users.</summary>
     /// <exception cref="ChronikStartException">The node cannot start. The message says what to change.</exception>
     /// <exception cref="TimeoutException">That takes too long.</exception>
-    public async Task ReadyAsync(TimeSpan patience)
+    public async Task ReadyAsync(TimeSpan timeout)
     {
         long began = TimeProvider.System.GetTimestamp();
-        await Host.Ready.WaitAsync(patience).ConfigureAwait(false);
+        await Host.Ready.WaitAsync(timeout).ConfigureAwait(false);
         while (options.Users.Count > 0 && Host.Node!.Metadata.Security.Credentials.Count == 0)
         {
-            if (TimeProvider.System.GetElapsedTime(began) > patience) throw new TimeoutException($"node {id} does not know its users");
+            if (TimeProvider.System.GetElapsedTime(began) > timeout) throw new TimeoutException($"node {id} does not know its users");
             await Task.Delay(5).ConfigureAwait(false);
         }
     }
@@ -106,7 +106,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
 
     /// <summary>Creates a topic. Completes when its partitions have leaders.</summary>
     public async Task CreateTopicAsync(
-        string name, int partitions, IReadOnlyCollection<(string Key, string Value)> settings, TimeSpan patience)
+        string name, int partitions, IReadOnlyCollection<(string Key, string Value)> settings, TimeSpan timeout)
     {
         NewTopic topic = new()
         {
@@ -114,7 +114,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
             PartitionCount = partitions,
             Configs = [.. settings.Select(setting => KeyValuePair.Create(setting.Key, (string?)setting.Value))],
         };
-        ItemResult result = (await Host.Node!.SubmitAsync(new CreateTopics([topic]), patience).ConfigureAwait(false))[0];
+        ItemResult result = (await Host.Node!.SubmitAsync(new CreateTopics([topic]), timeout).ConfigureAwait(false))[0];
         if (result.Error != KafkaError.None)
             throw new InvalidOperationException($"The topic {name} was not created: {result.Error}. {result.Message}".TrimEnd());
     }

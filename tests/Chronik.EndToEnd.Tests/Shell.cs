@@ -5,7 +5,7 @@ namespace Chronik.EndToEnd.Tests;
 
 internal static class Shell
 {
-    public static readonly TimeSpan Patience = 2 * Eventually.Timeout;
+    public static readonly TimeSpan DefaultTimeout = 2 * Eventually.Timeout;
 
     /// <summary>The repository of this build.</summary>
     public static string Repository { get; } = FindRepository();
@@ -28,16 +28,16 @@ internal static class Shell
             StandardOutputEncoding = Encoding.UTF8,
         };
         using Process process = Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
-        using CancellationTokenSource patience = new(limit ?? Patience);
+        using CancellationTokenSource timeout = new(limit ?? DefaultTimeout);
         Task<string> output = process.StandardOutput.ReadToEndAsync(CancellationToken.None);
         Task<string> error = process.StandardError.ReadToEndAsync(CancellationToken.None);
         Task both = Task.WhenAll(output, error);
         try
         {
-            await process.StandardInput.WriteAsync((input ?? string.Empty).AsMemory(), patience.Token);
+            await process.StandardInput.WriteAsync((input ?? string.Empty).AsMemory(), timeout.Token);
             process.StandardInput.Close();
-            await process.WaitForExitAsync(patience.Token);
-            await both.WaitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
+            await both.WaitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -45,7 +45,7 @@ internal static class Shell
             await both.WaitAsync(TimeSpan.FromSeconds(5)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             string said = both.IsCompletedSuccessfully ? $"{await output}{await error}" : "unknown";
             throw new TimeoutException(
-                $"No end within {limit ?? Patience}. Last output: {said[^Math.Min(said.Length, 400)..]}\n"
+                $"No end within {limit ?? DefaultTimeout}. Last output: {said[^Math.Min(said.Length, 400)..]}\n"
                 + $"{file} {string.Join(' ', arguments)}");
         }
 

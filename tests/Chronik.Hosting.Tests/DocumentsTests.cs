@@ -36,17 +36,17 @@ public sealed partial class DocumentsTests
     public async Task The_list_of_APIs_names_those_that_a_broker_advertises()
     {
         await using ChronikBroker broker = await ChronikBroker.StartAsync();
-        using CancellationTokenSource patience = new(TimeSpan.FromMinutes(1));
+        using CancellationTokenSource timeout = new(TimeSpan.FromMinutes(1));
         using TcpClient client = new();
-        await client.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), patience.Token);
+        await client.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers), timeout.Token);
         NetworkStream stream = client.GetStream();
 
         // ApiVersions, version 0. The response has its size, the correlation id, an error, a count, and 6 bytes for each API.
-        await stream.WriteAsync((byte[])[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0], patience.Token);
+        await stream.WriteAsync((byte[])[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0, 0], timeout.Token);
         byte[] head = new byte[14];
-        await stream.ReadExactlyAsync(head, patience.Token);
+        await stream.ReadExactlyAsync(head, timeout.Token);
         byte[] apis = new byte[6 * BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(10))];
-        await stream.ReadExactlyAsync(apis, patience.Token);
+        await stream.ReadExactlyAsync(apis, timeout.Token);
 
         IEnumerable<ApiKey> served = apis.Chunk(6).Select(api => (ApiKey)BinaryPrimitives.ReadInt16BigEndian(api))
             .Union([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]); // These two need a collector.

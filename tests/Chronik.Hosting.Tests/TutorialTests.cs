@@ -12,7 +12,7 @@ public sealed class TutorialTests
     private const string Test = "Write a test";
     private const int PartitionOfAnna = 0; // librdkafka takes the key's CRC-32, modulo the 3 partitions.
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(1);
 
     [Fact]
     public async Task The_producer_and_the_consumer_print_what_the_page_says_and_survive_a_killed_node()
@@ -35,12 +35,13 @@ public sealed class TutorialTests
         finally
         {
             enter.SetResult(string.Empty);
-            await consumer.WaitAsync(Patience);
+            await consumer.WaitAsync(StepTimeout);
         }
 
         async Task ExpectShipmentsAsync()
         {
-            foreach (string line in OutputOf(Consumer)) Assert.Equal(line, await shipped.Reader.ReadAsync().AsTask().WaitAsync(Patience));
+            foreach (string line in OutputOf(Consumer))
+                Assert.Equal(line, await shipped.Reader.ReadAsync().AsTask().WaitAsync(StepTimeout));
         }
     }
 
@@ -54,7 +55,8 @@ public sealed class TutorialTests
     private static async Task<List<string>> ProduceAsync(ChronikCluster cluster)
     {
         List<string> lines = [];
-        await DocumentCode.RunProgramAsync(CodeOf(Producer), [cluster.BootstrapServers], lines.Add, () => string.Empty).WaitAsync(Patience);
+        await DocumentCode.RunProgramAsync(CodeOf(Producer), [cluster.BootstrapServers], lines.Add, () => string.Empty)
+            .WaitAsync(StepTimeout);
         return lines;
     }
 

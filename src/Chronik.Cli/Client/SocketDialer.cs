@@ -27,19 +27,19 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
 
     public void Dispose() => security?.Dispose();
 
-    public Task<ClientConnection> OpenAsync(string address, TimeSpan patience, CancellationToken stop) =>
-        OpenAsync(address, patience, patience, stop);
+    public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) =>
+        OpenAsync(address, timeout, timeout, stop);
 
     /// <param name="address">HOST:PORT, or HOST; may begin with PLAINTEXT://, or another protocol.</param>
-    /// <param name="patience">Connecting may take a third of this time.</param>
-    /// <param name="answerPatience">How long to wait for an answer.</param>
+    /// <param name="timeout">Connecting may take a third of this time.</param>
+    /// <param name="answerTimeout">How long to wait for an answer.</param>
     /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
     /// <exception cref="CommandException">The broker refuses the login, or its certificate is refused.</exception>
-    public async Task<ClientConnection> OpenAsync(string address, TimeSpan patience, TimeSpan answerPatience, CancellationToken stop)
+    public async Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, TimeSpan answerTimeout, CancellationToken stop)
     {
         (string host, int port) = Parse(address);
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        TimeSpan most = patience / AttemptsToConnect;
+        TimeSpan most = timeout / AttemptsToConnect;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(most);
         try
@@ -48,7 +48,7 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (security?.HasTls == true) stream = await SecureAsync(address, stream, security.TlsFor(host), limit.Token);
             if (security?.Login is { } login) await LogInAsync(address, stream, login, limit.Token);
-            return new ClientConnection(address, ClientId, stream, stream, answerPatience, stop) { PatienceOption = "--timeout" };
+            return new ClientConnection(address, ClientId, stream, stream, answerTimeout, stop) { TimeoutOption = "--timeout" };
         }
         catch (CommandException)
         {

@@ -13,9 +13,9 @@ internal sealed class NodeSilentException(string message) : CommandException(mes
 /// <summary>Sends requests to a node's /cluster endpoints.</summary>
 internal sealed class ClusterClient : IDisposable
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15); // A node answers after 10 s if there is no controller.
-    private static readonly TimeSpan RestorePatience = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15); // A node answers after 10 s if there is no controller.
+    private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
 
     private readonly HttpClient _http;
     private readonly string _address;
@@ -30,7 +30,7 @@ internal sealed class ClusterClient : IDisposable
         if (!Uri.TryCreate(_address, UriKind.Absolute, out Uri? uri))
             throw new CommandException($"--http {address}: must be HOST:PORT", ExitCodes.Usage);
 
-        SocketsHttpHandler handler = new() { ConnectTimeout = ConnectPatience, AllowAutoRedirect = false };
+        SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTimeout, AllowAutoRedirect = false };
         if (security?.HasTls == true) handler.SslOptions = security.TlsFor(uri.Host);
         _http = new HttpClient(handler)
         {
@@ -48,13 +48,13 @@ internal sealed class ClusterClient : IDisposable
 
     /// <param name="left">A shorter time limit than the usual one.</param>
     public Task<ClusterStatus> StatusAsync(CancellationToken stop, TimeSpan? left = null) => SendAsync(
-        HttpMethod.Get, "/cluster/status", ClusterJson.Default.ClusterStatus, stop, left < Patience ? left : null);
+        HttpMethod.Get, "/cluster/status", ClusterJson.Default.ClusterStatus, stop, left < RequestTimeout ? left : null);
 
     public Task<PlanAnswer> PlanAsync(CancellationToken stop) =>
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 
     public Task<RestoreAnswer> RestoreAsync(bool isDry, CancellationToken stop) => SendAsync(
-        HttpMethod.Post, $"/cluster/restore{(isDry ? "?dry-run=true" : "")}", ClusterJson.Default.RestoreAnswer, stop, RestorePatience);
+        HttpMethod.Post, $"/cluster/restore{(isDry ? "?dry-run=true" : "")}", ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);
 
     public Task<OperationAnswer> AskAsync(HttpMethod method, string path, CancellationToken stop) =>
         SendAsync(method, path, ClusterJson.Default.OperationAnswer, stop);
@@ -68,9 +68,9 @@ internal sealed class ClusterClient : IDisposable
     }
 
     private async Task<T> SendAsync<T>(
-        HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? patience = null)
+        HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? timeout = null)
     {
-        TimeSpan most = patience ?? Patience;
+        TimeSpan most = timeout ?? RequestTimeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         limit.CancelAfter(most);
         string body;
@@ -92,7 +92,7 @@ internal sealed class ClusterClient : IDisposable
             stop.ThrowIfCancellationRequested();
             string reason = e is HttpRequestException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
                 : limit.IsCancellationRequested ? $"no answer within {most.TotalSeconds:0} s"
-                : $"no connection within {ConnectPatience.TotalSeconds} s";
+                : $"no connection within {ConnectTimeout.TotalSeconds} s";
             Uri node = _http.BaseAddress!;
             bool isClosed = e is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
             string advice = isClosed && node.Scheme == Uri.UriSchemeHttp ? $"; if it has TLS, use --http https://{node.Authority}" : "";

@@ -12,7 +12,7 @@ internal sealed record FollowLine(bool Ended, int? ExitCode, string Message);
 internal sealed class Following(ClusterRun run, ClusterClient client, CancellationToken stop)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30); // How long the node may fail to answer.
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30); // How long the node may fail to answer.
 
     /// <summary>Follows until a broker has no replicas and leads no partition, or is removed.</summary>
     public Task<int> EmptyAsync(int node, bool removes)
@@ -141,7 +141,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                     answered = TimeProvider.System.GetTimestamp();
                     now = step(last);
                 }
-                catch (NodeSilentException e) when (TimeProvider.System.GetElapsedTime(answered) < Patience)
+                catch (NodeSilentException e) when (TimeProvider.System.GetElapsedTime(answered) < SilenceTimeout)
                 {
                     now = (last is null ? null : silent?.Invoke(last)) ?? new(null, e.Message);
                 }

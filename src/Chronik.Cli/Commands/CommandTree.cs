@@ -7,7 +7,7 @@ namespace Chronik.Cli;
 /// <summary>Creates all commands, runs one, and turns failures into messages and exit codes.</summary>
 internal static class CommandTree
 {
-    private static readonly TimeSpan TimeToEnd = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Runs a command line. Returns the exit code.</summary>
     public static async Task<int> RunAsync(string[] args, Terminal terminal, CancellationToken stop = default)
@@ -21,7 +21,7 @@ internal static class CommandTree
                 Output = terminal.Text,
                 Error = terminal.Errors,
                 EnableDefaultExceptionHandler = false,
-                ProcessTerminationTimeout = TimeToEnd, // After Ctrl-C, a consumer commits and leaves its group.
+                ProcessTerminationTimeout = ShutdownTimeout, // After Ctrl-C, a consumer commits and leaves its group.
             }, stop);
             await terminal.Text.FlushAsync(CancellationToken.None);
             return parsed.Errors.Count > 0 ? ExitCodes.Usage : code;
@@ -73,7 +73,7 @@ internal static class CommandTree
 /// <summary>Connects commands with their actions, and arguments with their completions.</summary>
 internal sealed class Runner(CommonOptions common, Terminal terminal)
 {
-    private static readonly TimeSpan CompletionTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(1);
 
     public void Set(Command command, Func<Session, Task> action) => command.SetAction(async (parsed, stop) =>
     {
@@ -95,11 +95,11 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
         Argument<T> argument = new(name) { HelpName = name };
         argument.CompletionSources.Add(context =>
         {
-            using CancellationTokenSource limit = new(CompletionTime);
+            using CancellationTokenSource limit = new(CompletionTimeout);
             try
             {
                 using SocketDialer dialer = common.DialerOf(context.ParseResult, TextWriter.Null);
-                using KafkaCluster cluster = new(dialer, CompletionTime, limit.Token);
+                using KafkaCluster cluster = new(dialer, CompletionTimeout, limit.Token);
                 return list(cluster).GetAwaiter().GetResult().ToList();
             }
             catch (Exception e) when (e is ClientException or ConnectionLostException or OperationCanceledException)

@@ -3,7 +3,7 @@ using System.CommandLine.Completions;
 
 namespace Chronik.Cli;
 
-/// <summary><c>chronik completion</c>: prints a completion script for the shell, and answers that script's questions.</summary>
+/// <summary><c>chronik completion</c>: prints a completion script for the shell, and answers that script's requests.</summary>
 internal static class CompletionCommand
 {
     // These commands belong to the broker's program.

@@ -11,10 +11,10 @@ internal sealed class GroupReading(
     Session session, string topic, string group, Consumer consumer, Position? position, bool isEndless)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan RebalancePatience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromSeconds(90);
 
-    private readonly Patience _patience = session.Cluster.NewPatience(); // For the coordinator.
+    private readonly RetryTimeout _retries = session.Cluster.NewRetryTimeout(); // For the coordinator.
     private Dictionary<int, long> _committed = [];
     private bool _hasBegun;
 
@@ -32,7 +32,7 @@ internal sealed class GroupReading(
                     // The member has a connection of its own, which Ctrl-C does not close.
                     string found = await session.Cluster.FindCoordinatorAsync(group);
                     using ClientConnection coordinator =
-                        await session.Dialer.OpenAsync(found, session.Timeout, RebalancePatience, CancellationToken.None);
+                        await session.Dialer.OpenAsync(found, session.Timeout, RebalanceTimeout, CancellationToken.None);
                     address = found;
                     member = new GroupMember(coordinator, group, topic, instance: null, CountAsync, member?.Id ?? string.Empty);
                     await ReadAsync(member);
@@ -42,11 +42,11 @@ internal sealed class GroupReading(
                 {
                     ClientException refusal = Refusal.Of(group, e.Error);
                     if (!e.Error.IsRetriable()) throw refusal;
-                    _patience.Fail(refusal.Message); // Another broker may coordinate the group now.
+                    _retries.Fail(refusal.Message); // Another broker may coordinate the group now.
                 }
                 catch (ConnectionLostException e)
                 {
-                    _patience.Fail(e.Message);
+                    _retries.Fail(e.Message);
                 }
 
                 await Task.Delay(Pause, session.Stop);
@@ -63,7 +63,7 @@ internal sealed class GroupReading(
     {
         try
         {
-            using ClientConnection coordinator = await session.Dialer.OpenAsync(address, TimeToLeave, CancellationToken.None);
+            using ClientConnection coordinator = await session.Dialer.OpenAsync(address, LeaveTimeout, CancellationToken.None);
             await new GroupMember(coordinator, group, topic, instance: null, CountAsync, id).LeaveAsync();
         }
         catch (ConnectionLostException)
@@ -79,7 +79,7 @@ internal sealed class GroupReading(
         {
             int[] mine = await member.JoinAsync().WaitAsync(session.Stop);
             _committed = new(await member.CommittedAsync(mine));
-            _patience.Renew();
+            _retries.Reset();
             if (mine.Length > 0 && !_hasBegun) await BeginAsync();
             try
             {
@@ -92,7 +92,9 @@ internal sealed class GroupReading(
             }
 
             bool isMember = await CommitAsync(member);
-            isOver |= consumer.HasEnough || (!isEndless && isMember && await member.BeatAsync());
+            if (consumer.HasEnough) return;
+            bool isAtEnd = !isEndless && isMember && await member.HeartbeatAsync();
+            isOver |= isAtEnd;
         }
     }
 
@@ -119,20 +121,20 @@ internal sealed class GroupReading(
         }
 
         Dictionary<int, long>? ends = isEndless ? null : await ConsumeCommand.EndsAsync(session, topic, mine);
-        long beaten = Stopwatch.GetTimestamp();
+        long lastHeartbeat = Stopwatch.GetTimestamp();
         await consumer.ReadAsync(start, ends, async () =>
         {
             if (!await CommitAsync(member)) return false;
-            if (Stopwatch.GetElapsedTime(beaten) < GroupMember.HeartbeatInterval) return true;
-            beaten = Stopwatch.GetTimestamp();
-            return await member.BeatAsync();
+            if (Stopwatch.GetElapsedTime(lastHeartbeat) < GroupMember.HeartbeatInterval) return true;
+            lastHeartbeat = Stopwatch.GetTimestamp();
+            return await member.HeartbeatAsync();
         });
     }
 
     // Other members read all partitions at the moment.
     private async Task WaitAsync(GroupMember member)
     {
-        while (await member.BeatAsync())
+        while (await member.HeartbeatAsync())
             await Task.Delay(GroupMember.HeartbeatInterval, session.Stop);
     }
 

@@ -16,7 +16,8 @@ internal static class Misuse
         if (parsed.Action is HelpAction) return null;
         CommandResult at = parsed.CommandResult;
         string name = NameOf(at);
-        int names = Array.IndexOf(args, "--") is >= 0 and int dashes ? args.Length - dashes - 1 : 0; // Not options.
+        int dashes = Array.IndexOf(args, "--");
+        int names = dashes < 0 ? 0 : args.Length - dashes - 1; // Not options.
         string[] words = [.. at.Tokens.Select(token => token.Value), .. parsed.UnmatchedTokens];
         if (words.SkipLast(names).FirstOrDefault(word => word.StartsWith('-')) is { } given)
         {
@@ -24,17 +25,19 @@ internal static class Misuse
             IEnumerable<Command> neighbours = at.Command.Parents.OfType<Command>().SelectMany(parent => parent.Subcommands);
             return neighbours.SelectMany(NamesOfOptions).Contains(option)
                 ? $"{name} has no {option}"
-                : $"there is no option {option}{QuestionOr(Lists, option, Above(at).SelectMany(one => NamesOfOptions(one.Command)))}";
+                : $"there is no option {option}{SuggestionOr(Lists, option, Above(at).SelectMany(one => NamesOfOptions(one.Command)))}";
         }
 
         if (parsed.UnmatchedTokens is [var word, ..])
         {
             return at.Command.Subcommands.Count == 0
                 ? $"{name} does not take {word}"
-                : $"there is no command {name} {word}{QuestionOr(Lists, word, at.Command.Subcommands.Select(one => one.Name))}";
+                : $"there is no command {name} {word}{SuggestionOr(Lists, word, at.Command.Subcommands.Select(one => one.Name))}";
         }
 
-        return parsed.Errors is not [var error, ..] || at.Command.Subcommands.Count > 0 ? null : error.SymbolResult switch
+        if (parsed.Errors.Count == 0 || at.Command.Subcommands.Count > 0) return null;
+        ParseError error = parsed.Errors[0];
+        return error.SymbolResult switch
         {
             OptionResult { Tokens.Count: 0 } option => $"{option.Option.Name} needs a value",
             ArgumentResult { Tokens.Count: 0, Parent: CommandResult } argument => $"{name} needs {Described(argument.Argument)}",
@@ -54,8 +57,8 @@ internal static class Misuse
     private static IEnumerable<string> NamesOfOptions(Command command) =>
         command.Options.SelectMany(option => option.Aliases.Prepend(option.Name));
 
-    private static string QuestionOr(string other, string word, IEnumerable<string> known) =>
-        Nearest.Question(word, known) is { Length: > 0 } question ? question : other;
+    private static string SuggestionOr(string other, string word, IEnumerable<string> known) =>
+        Nearest.Question(word, known) is { Length: > 0 } suggestion ? suggestion : other;
 
     private static string Described(Argument argument) => argument.Description is { } text
         ? char.ToLowerInvariant(text[0]) + text[1..]

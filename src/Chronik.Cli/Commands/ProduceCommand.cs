@@ -12,7 +12,7 @@ namespace Chronik.Cli;
 /// <summary><c>chronik produce</c>: writes each line of the input as a record.</summary>
 internal static class ProduceCommand
 {
-    private static readonly TimeSpan CreationTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public static Command Create(Runner run)
@@ -93,10 +93,9 @@ internal static class ProduceCommand
         KafkaError error = await AskAsync(create: false);
         if (error != KafkaError.UnknownTopicOrPartition) return await session.Cluster.TopicAsync(name);
         // Brokers answer UNKNOWN_TOPIC_OR_PARTITION while they create a topic, but also if they never will.
-        TimeSpan most = session.Timeout < CreationTime ? session.Timeout : CreationTime;
-        for (long start = Stopwatch.GetTimestamp();
-            error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable
-            && Stopwatch.GetElapsedTime(start) < most;)
+        TimeSpan most = session.Timeout < CreationTimeout ? session.Timeout : CreationTimeout;
+        long start = Stopwatch.GetTimestamp();
+        while (error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable && Stopwatch.GetElapsedTime(start) < most)
         {
             error = await AskAsync(create: true);
             if (error != KafkaError.None) await Task.Delay(Pause, session.Stop);

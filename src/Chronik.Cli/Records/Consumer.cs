@@ -17,7 +17,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<int, Patience> _troubles = []; // For partitions that cannot be read at the moment.
+    private readonly Dictionary<int, RetryTimeout> _retries = []; // For partitions that cannot be read at the moment.
     private Dictionary<int, long> _next = [];
     private IReadOnlyDictionary<int, long>? _ends;
 
@@ -36,7 +36,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
     {
         _next = new(from);
         _ends = ends;
-        _troubles.Clear();
+        _retries.Clear();
         Dictionary<int, Task<Fetched>> fetches = []; // By broker.
         try
         {
@@ -111,7 +111,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
             KafkaError error = Refusal.OfLeader(partition.ErrorCode);
             if (error == KafkaError.None)
             {
-                _troubles.Remove(number);
+                _retries.Remove(number);
                 Print(partition);
                 continue;
             }
@@ -128,8 +128,8 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
 
     private void Fail(int partition, string problem)
     {
-        if (!_troubles.TryGetValue(partition, out Patience? left)) _troubles[partition] = left = cluster.NewPatience();
-        left.Fail(problem);
+        if (!_retries.TryGetValue(partition, out RetryTimeout? retries)) _retries[partition] = retries = cluster.NewRetryTimeout();
+        retries.Fail(problem);
     }
 
     private void Print(FetchResponse.PartitionData partition)

@@ -7,9 +7,9 @@ namespace Chronik.Clients;
 /// <summary>A connection to a broker. Handles one request at a time.</summary>
 /// <param name="requests">Takes the requests. The connection closes both streams.</param>
 /// <param name="answers">Has the answers; may be the same stream.</param>
-/// <param name="patience">How long to wait for an answer.</param>
+/// <param name="timeout">How long to wait for an answer.</param>
 internal sealed class ClientConnection(
-    string address, string clientId, Stream requests, Stream answers, TimeSpan patience, CancellationToken stop)
+    string address, string clientId, Stream requests, Stream answers, TimeSpan timeout, CancellationToken stop)
     : IKafkaConnection, IDisposable
 {
     private const int LargestAnswer = 1 << 29;
@@ -20,7 +20,7 @@ internal sealed class ClientConnection(
     public string Address => address;
 
     /// <summary>The option that sets the time limit, for messages; null if the user cannot set it.</summary>
-    public string? PatienceOption { get; init; }
+    public string? TimeoutOption { get; init; }
 
     /// <summary>Sends a request, and returns the answer. Its bytes and records are valid until the next request.</summary>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
@@ -29,7 +29,7 @@ internal sealed class ClientConnection(
         where TResponse : IResponseMessage
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
             _writer.Clear();
@@ -43,9 +43,9 @@ internal sealed class ClientConnection(
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            string option = PatienceOption is null ? string.Empty : $" ({PatienceOption})";
+            string option = TimeoutOption is null ? string.Empty : $" ({TimeoutOption})";
             throw new ConnectionLostException(
-                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {patience.TotalSeconds} s{option}"));
+                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {timeout.TotalSeconds} s{option}"));
         }
         catch (IOException e)
         {

@@ -15,8 +15,8 @@ internal interface IDialer
     /// <summary>The address of a broker that the cluster names.</summary>
     string AddressOf(int id, string host, int port);
 
-    /// <param name="patience">How long to wait for an answer.</param>
+    /// <param name="timeout">How long to wait for an answer.</param>
     /// <exception cref="ConnectionLostException">The broker is not reachable.</exception>
     /// <exception cref="ClientException">The broker refuses this client.</exception>
-    Task<ClientConnection> OpenAsync(string address, TimeSpan patience, CancellationToken stop);
+    Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop);
 }

@@ -9,8 +9,8 @@ namespace Chronik.Clients;
 /// The cluster that a client works with. Connects to each broker when it is first needed. Until a broker has answered once, a failure ends
 /// the work. After that, failures are retried, also with other brokers.
 /// </summary>
-/// <param name="patience">How long to wait for an answer, and how long to retry.</param>
-internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, CancellationToken stop) : IDisposable
+/// <param name="timeout">How long to wait for an answer, and how long to retry.</param>
+internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, CancellationToken stop) : IDisposable
 {
     // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
     private const short MetadataVersion = 7;
@@ -27,10 +27,10 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
     public CancellationToken Stop => stop;
 
     /// <summary>The time limit that requests name.</summary>
-    public int TimeoutMs => (int)patience.TotalMilliseconds;
+    public int TimeoutMs => (int)timeout.TotalMilliseconds;
 
     /// <summary>A time limit for retries.</summary>
-    public Patience NewPatience() => new(patience);
+    public RetryTimeout NewRetryTimeout() => new(timeout);
 
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
     public async Task<ClientConnection> AnyAsync()
@@ -41,7 +41,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
         {
             try
             {
-                return _any = await dialer.OpenAsync(address, patience, stop);
+                return _any = await dialer.OpenAsync(address, timeout, stop);
             }
             catch (ConnectionLostException e)
             {
@@ -123,7 +123,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
     /// <exception cref="ClientException">The error is permanent, or lasts too long.</exception>
     public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt)
     {
-        Patience left = NewPatience();
+        RetryTimeout retries = NewRetryTimeout();
         while (true)
         {
             try
@@ -133,12 +133,12 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
                 if (error == KafkaError.None) return answer;
                 ClientException refusal = Refusal.Of(subject, error);
                 if (!error.IsRetriable()) throw refusal;
-                left.Fail(refusal.Message);
+                retries.Fail(refusal.Message);
             }
             catch (ConnectionLostException lost) when (_hasAnswered)
             {
                 Forget(lost);
-                left.Fail(lost.Message);
+                retries.Fail(lost.Message);
             }
 
             await Task.Delay(Pause, stop);
@@ -174,7 +174,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
         if (_connections.TryGetValue((address, isForFetches), out ClientConnection? open)) return open;
         try
         {
-            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, patience, stop);
+            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, timeout, stop);
         }
         catch (ConnectionLostException e)
         {

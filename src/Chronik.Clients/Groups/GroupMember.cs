@@ -79,12 +79,12 @@ internal sealed class GroupMember(
 
     /// <summary>Sends a heartbeat. Returns false if the member must join again.</summary>
     /// <exception cref="GroupException">The coordinator refuses the member.</exception>
-    public async Task<bool> BeatAsync()
+    public async Task<bool> HeartbeatAsync()
     {
         HeartbeatResponse answer = await coordinator.AskAsync(
             new HeartbeatRequest { GroupId = group, GenerationId = _generation, MemberId = _id, GroupInstanceId = instance },
             HeartbeatVersion).ConfigureAwait(false);
-        if (IsOver((KafkaError)answer.ErrorCode)) return false;
+        if (MustRejoin((KafkaError)answer.ErrorCode)) return false;
         Require(answer.ErrorCode);
         return true;
     }
@@ -135,7 +135,7 @@ internal sealed class GroupMember(
         }, CommitVersion).ConfigureAwait(false);
         foreach (OffsetCommitResponse.OffsetCommitResponsePartition partition in answer.Topics.SelectMany(one => one.Partitions))
         {
-            if (IsOver((KafkaError)partition.ErrorCode)) return false;
+            if (MustRejoin((KafkaError)partition.ErrorCode)) return false;
             Require(partition.ErrorCode);
         }
 
@@ -147,7 +147,7 @@ internal sealed class GroupMember(
         ? Task.CompletedTask
         : coordinator.AskAsync(new LeaveGroupRequest { GroupId = group, MemberId = _id }, LeaveVersion);
 
-    private static bool IsOver(KafkaError error) =>
+    private static bool MustRejoin(KafkaError error) =>
         error is KafkaError.RebalanceInProgress or KafkaError.IllegalGeneration or KafkaError.UnknownMemberId;
 
     private async Task<int[]?> SyncAsync(JoinGroupResponse joined)
@@ -161,7 +161,7 @@ internal sealed class GroupMember(
         }
 
         SyncGroupResponse synced = await coordinator.AskAsync(request, SyncVersion).ConfigureAwait(false);
-        if (IsOver((KafkaError)synced.ErrorCode)) return null;
+        if (MustRejoin((KafkaError)synced.ErrorCode)) return null;
         Require(synced.ErrorCode);
         return [.. RangeAssignor.PartitionsOf(synced.Assignment).Where(one => one.Topic == topic).Select(one => one.Partition)];
     }

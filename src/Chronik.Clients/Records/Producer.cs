@@ -115,7 +115,7 @@ internal sealed class Producer
             if (_partitions[i].Batch.Count > 0) waiting[i] = _partitions[i].Batch.Build();
         }
 
-        Patience left = _cluster.NewPatience();
+        RetryTimeout retries = _cluster.NewRetryTimeout();
         while (waiting.Count > 0)
         {
             string? problem = null;
@@ -128,7 +128,7 @@ internal sealed class Producer
                 }
             }));
             if (problem is null) continue;
-            left.Fail(problem);
+            retries.Fail(problem);
             await Task.Delay(Pause, _cluster.Stop);
             _leaders = LeadersOf(await _cluster.TopicAsync(_topic, waiting.Keys));
         }

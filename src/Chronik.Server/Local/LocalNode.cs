@@ -9,7 +9,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
 {
     private const int LastLines = 5;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     public int Id => id;
@@ -61,8 +61,9 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
         {
             if (Process is null)
                 throw new ChronikStartException($"node {id} has ended:\n{string.Join('\n', File.ReadLines(Log).TakeLast(LastLines))}");
-            if (Stopwatch.GetElapsedTime(start) > Patience)
-                throw new ChronikStartException($"node {id} does not serve after {Patience.TotalSeconds} s; see: chronik local logs {id}");
+            if (Stopwatch.GetElapsedTime(start) > NodeTimeout)
+                throw new ChronikStartException(
+                    $"node {id} does not serve after {NodeTimeout.TotalSeconds} s; see: chronik local logs {id}");
             await Task.Delay(Interval).ConfigureAwait(false);
         }
     }
@@ -77,7 +78,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
             long start = Stopwatch.GetTimestamp();
             while (process.IsRunning)
             {
-                if (Stopwatch.GetElapsedTime(start) > Patience) process.Kill();
+                if (Stopwatch.GetElapsedTime(start) > NodeTimeout) process.Kill();
                 await Task.Delay(Interval).ConfigureAwait(false);
             }
         }

@@ -194,9 +194,9 @@ public sealed class ConfluentTests
     {
         using IConsumer<string, string> consumer = Consumer(group);
         consumer.Subscribe(_topic);
-        using CancellationTokenSource patience = new(Eventually.Timeout);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
         List<string> values =
-            await Task.Run(() => Enumerable.Range(0, count).Select(_ => consumer.Consume(patience.Token).Message.Value).ToList());
+            await Task.Run(() => Enumerable.Range(0, count).Select(_ => consumer.Consume(timeout.Token).Message.Value).ToList());
         consumer.Commit();
         consumer.Close();
         return values;

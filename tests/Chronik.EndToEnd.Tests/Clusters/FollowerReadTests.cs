@@ -106,17 +106,17 @@ public sealed class FollowerReadTests
         NodeId leader = (await cluster.Client.LeadersAsync(Topic))[0];
         NodeProcess follower = cluster.Nodes.First(node => node.Id != leader);
         string bootstrap = $"{cluster[leader].Kafka.Host}:{cluster[leader].Kafka.Port}";
-        TimeSpan patience = TimeSpan.FromSeconds(60);
+        TimeSpan timeout = TimeSpan.FromSeconds(60);
         try
         {
             using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
                 new ProducerConfig { BootstrapServers = bootstrap, TransactionalId = "t" }).Build();
-            producer.InitTransactions(patience);
+            producer.InitTransactions(timeout);
             for (int i = 0; i < 20; i++)
             {
                 Write(producer, $"{i}");
-                if (i % 2 == 0) producer.CommitTransaction(patience);
-                else producer.AbortTransaction(patience);
+                if (i % 2 == 0) producer.CommitTransaction(timeout);
+                else producer.AbortTransaction(timeout);
             }
 
             Write(producer, "open");
@@ -128,20 +128,20 @@ public sealed class FollowerReadTests
                 IsolationLevel = IsolationLevel.ReadCommitted,
             }).Build();
             consumer.Assign(new Confluent.Kafka.TopicPartitionOffset(Topic, 0, Offset.Beginning));
-            for (int i = 0; i < 20; i += 2) Assert.Equal($"{i}", consumer.Consume(patience)?.Message.Value);
+            for (int i = 0; i < 20; i += 2) Assert.Equal($"{i}", consumer.Consume(timeout)?.Message.Value);
             Assert.Null(consumer.Consume(2_000));
-            producer.CommitTransaction(patience);
-            Assert.Equal("open", consumer.Consume(patience)?.Message.Value);
+            producer.CommitTransaction(timeout);
+            Assert.Equal("open", consumer.Consume(timeout)?.Message.Value);
 
             // The consumer is sent there when the replica is in sync.
             await Eventually.TrueAsync(async () =>
             {
                 if (Metrics.Value(await follower.MetricsAsync(), "chronik_follower_reads_total") >= 5) return true;
                 Write(producer, "aborted");
-                producer.AbortTransaction(patience);
+                producer.AbortTransaction(timeout);
                 Write(producer, "committed");
-                producer.CommitTransaction(patience);
-                Assert.Equal("committed", consumer.Consume(patience)?.Message.Value);
+                producer.CommitTransaction(timeout);
+                Assert.Equal("committed", consumer.Consume(timeout)?.Message.Value);
                 return false;
             }, "the consumer reads from the follower");
         }
@@ -154,7 +154,7 @@ public sealed class FollowerReadTests
         {
             producer.BeginTransaction();
             producer.Produce(Topic, new() { Value = value });
-            producer.Flush(patience);
+            producer.Flush(timeout);
         }
     }
 

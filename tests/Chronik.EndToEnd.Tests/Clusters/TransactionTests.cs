@@ -24,7 +24,7 @@ public sealed class TransactionTests(ITestOutputHelper output)
     private static readonly TimeSpan KillEvery = TimeSpan.FromSeconds(5);
 
     /// <summary>A copier whose call takes longer starts over, while the reader still waits.</summary>
-    private static readonly TimeSpan CallPatience = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(25);
 
     [Fact]
     public async Task Numbers_are_copied_exactly_once_while_nodes_are_killed_in_turns()
@@ -103,9 +103,9 @@ public sealed class TransactionTests(ITestOutputHelper output)
     {
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = bootstrap, TransactionalId = "copier", TransactionTimeoutMs = 20_000 }).Build();
-        producer.InitTransactions(CallPatience);
+        producer.InitTransactions(CallTimeout);
         using IConsumer<Ignore, string> consumer = Reader(bootstrap, "copiers");
-        Dictionary<TopicPartition, long> positions = consumer.Committed(All(From), CallPatience)
+        Dictionary<TopicPartition, long> positions = consumer.Committed(All(From), CallTimeout)
             .ToDictionary(one => one.TopicPartition, one => one.Offset.IsSpecial ? 0 : one.Offset.Value);
         consumer.Assign(positions.Select(one => new TopicPartitionOffset(one.Key, one.Value)));
         Dictionary<TopicPartition, Offset> next = [];
@@ -122,19 +122,19 @@ public sealed class TransactionTests(ITestOutputHelper output)
             if (next.Count == 0)
             {
                 if (!feeding.IsCompleted) continue;
-                if (positions.All(one => one.Value >= consumer.QueryWatermarkOffsets(one.Key, CallPatience).High)) return;
+                if (positions.All(one => one.Value >= consumer.QueryWatermarkOffsets(one.Key, CallTimeout).High)) return;
                 continue;
             }
 
             producer.SendOffsetsToTransaction(
-                next.Select(one => new TopicPartitionOffset(one.Key, one.Value)), consumer.ConsumerGroupMetadata, CallPatience);
+                next.Select(one => new TopicPartitionOffset(one.Key, one.Value)), consumer.ConsumerGroupMetadata, CallTimeout);
             if (random.Next(20) == 0)
             {
-                producer.AbortTransaction(CallPatience);
+                producer.AbortTransaction(CallTimeout);
                 throw new KafkaException(ErrorCode.Local_Intr); // The copier gives up, and starts over.
             }
 
-            producer.CommitTransaction(CallPatience);
+            producer.CommitTransaction(CallTimeout);
         }
     }
 

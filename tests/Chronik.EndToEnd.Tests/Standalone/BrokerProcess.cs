@@ -42,8 +42,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     {
         _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache);
         Task<string> errors = _process.StandardError.ReadToEndAsync();
-        using CancellationTokenSource patience = new(Eventually.Timeout);
-        while (await _process.StandardOutput.ReadLineAsync(patience.Token) is { } line)
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        while (await _process.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
         {
             if (Ready().IsMatch(line))
             {
@@ -59,12 +59,12 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments)
     {
         using Process process = Launch(Shell.Chronik, arguments, cache: "/dev/null");
-        using CancellationTokenSource patience = new(Eventually.Timeout);
-        Task<string> output = process.StandardOutput.ReadToEndAsync(patience.Token);
-        Task<string> error = process.StandardError.ReadToEndAsync(patience.Token);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        Task<string> output = process.StandardOutput.ReadToEndAsync(timeout.Token);
+        Task<string> error = process.StandardError.ReadToEndAsync(timeout.Token);
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
             return (process.ExitCode, await output, await error);
         }
         catch (OperationCanceledException)
@@ -87,8 +87,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     {
         long start = Stopwatch.GetTimestamp();
         await Shell.RunAsync("/bin/kill", [$"-{signal}", $"{_process!.Id}"]);
-        using CancellationTokenSource patience = new(Eventually.Timeout);
-        await _process.WaitForExitAsync(patience.Token);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        await _process.WaitForExitAsync(timeout.Token);
         (int ExitCode, TimeSpan) result = (_process.ExitCode, Stopwatch.GetElapsedTime(start));
         _process.Dispose();
         _process = null;

@@ -11,7 +11,7 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 public sealed class InstallTests : IDisposable
 {
     // The script compiles the whole broker. That takes minutes.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(20);
 
     private const string AppHost = """
         using Aspire.Hosting;
@@ -120,7 +120,7 @@ public sealed class InstallTests : IDisposable
             $"DcpPublisher__CliPath={orchestrator}/tools/dcp", "DcpPublisher__DashboardPath=none",
             "DOTNET_ADD_GLOBAL_TOOLS_TO_PATH=false", "DOTNET_TieredPGO=0", // The latter saves CPU time in short commands.
         ];
-        return Shell.RunAsync("env", ["-C", _home, .. variables, .. command], limit: Patience);
+        return Shell.RunAsync("env", ["-C", _home, .. variables, .. command], limit: CommandTimeout);
     }
 
     private static string CodeOf(string page, string language) =>

@@ -4,7 +4,7 @@ using Confluent.Kafka.Admin;
 
 namespace Chronik.Testing.Tests;
 
-/// <summary>Brokers of tests check passwords, certificates and rights.</summary>
+/// <summary>Brokers of tests check passwords, certificates and ACLs.</summary>
 public sealed class SecurityTests(ITestOutputHelper output)
 {
     [Theory]

@@ -79,8 +79,8 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     /// <summary>Waits until the process ends by itself; returns its exit code.</summary>
     public async Task<int> EndedAsync()
     {
-        using CancellationTokenSource patience = new(Eventually.Timeout);
-        await _process!.WaitForExitAsync(patience.Token);
+        using CancellationTokenSource timeout = new(Eventually.Timeout);
+        await _process!.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }
 

@@ -13,14 +13,14 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     // Longer than the broker's own timeout, so that the broker can report it; short, because a suspended broker never answers.
-    private static readonly TimeSpan AdminPatience = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan AdminTimeout = TimeSpan.FromSeconds(8);
     private const int AdminTimeoutMs = 5_000;
 
     private int _preferred;
 
     /// <summary>Asks the brokers in turn until one answers or the time is over.</summary>
     public async Task<TResponse> AskAnyAsync<TResponse>(
-        IRequestMessage<TResponse> request, short version, TimeSpan? patience = null)
+        IRequestMessage<TResponse> request, short version, TimeSpan? timeout = null)
         where TResponse : IResponseMessage
     {
         long start = Environment.TickCount64;
@@ -29,7 +29,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
             try
             {
                 using Connection connection = await Connection.OpenAsync(bootstrap[at]);
-                TResponse response = await connection.CallAsync(request, version, patience);
+                TResponse response = await connection.CallAsync(request, version, timeout);
                 Volatile.Write(ref _preferred, at);
                 return response;
             }
@@ -86,7 +86,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
         int controller = -1;
         await Eventually.TrueAsync(async () =>
         {
-            DescribeQuorumResponse answer = await AskAnyAsync(request, 0, patience: AdminPatience);
+            DescribeQuorumResponse answer = await AskAnyAsync(request, 0, timeout: AdminTimeout);
             if (answer.ErrorCode != 0) return false;
             controller = answer.Topics[0].Partitions[0].LeaderId;
             return true;
@@ -97,7 +97,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
     /// <summary>A group's coordinator; null when unknown.</summary>
     public async Task<(NodeId Node, Address Address)?> CoordinatorAsync(string group)
     {
-        FindCoordinatorResponse answer = await AskAnyAsync(new FindCoordinatorRequest { Key = group }, 3, patience: AdminPatience);
+        FindCoordinatorResponse answer = await AskAnyAsync(new FindCoordinatorRequest { Key = group }, 3, timeout: AdminTimeout);
         if (answer.ErrorCode == 0) return (new NodeId(answer.NodeId), new Address(answer.Host, answer.Port));
         TryAnother();
         return null;
@@ -126,7 +126,7 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
         };
         await Eventually.TrueAsync(async () =>
         {
-            CreateTopicsResponse answer = await AskAnyAsync(request, 7, patience: AdminPatience);
+            CreateTopicsResponse answer = await AskAnyAsync(request, 7, timeout: AdminTimeout);
             CreateTopicsResponse.CreatableTopicResult result = answer.Topics[0];
             KafkaError error = (KafkaError)result.ErrorCode;
             if (error is KafkaError.None or KafkaError.TopicAlreadyExists) return true;

@@ -14,7 +14,7 @@ internal readonly record struct Address(string Host, int Port);
 internal sealed class Connection : IDisposable
 {
     /// <summary>The timeout for an answer; short, so that a suspended broker is left soon.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     private const int MaxFrame = 32 << 20;
 
@@ -31,8 +31,8 @@ internal sealed class Connection : IDisposable
         Connection connection = new(address);
         try
         {
-            using CancellationTokenSource patience = new(Patience);
-            await connection._socket.ConnectAsync(IPAddress.Parse(address.Host), address.Port, patience.Token);
+            using CancellationTokenSource timeout = new(RequestTimeout);
+            await connection._socket.ConnectAsync(IPAddress.Parse(address.Host), address.Port, timeout.Token);
             return connection;
         }
         catch (Exception e)
@@ -49,19 +49,19 @@ internal sealed class Connection : IDisposable
         RequestFrame.Write(writer, message, version, id, "cluster-test");
         _asked.Enqueue((message.ApiKey, version, id));
         ReadOnlyMemory<byte> bytes = writer.ToArray();
-        await GuardAsync(Patience, async stop =>
+        await GuardAsync(RequestTimeout, async stop =>
         {
             while (!bytes.IsEmpty) bytes = bytes[await _socket.SendAsync(bytes, stop)..];
         });
     }
 
     /// <summary>The answer to the oldest open request.</summary>
-    public async Task<TResponse> ReceiveAsync<TResponse>(TimeSpan? patience = null)
+    public async Task<TResponse> ReceiveAsync<TResponse>(TimeSpan? timeout = null)
         where TResponse : IResponseMessage
     {
         (ApiKey api, short version, int id) = _asked.Dequeue();
         byte[] frame = [];
-        await GuardAsync(patience ?? Patience, async stop =>
+        await GuardAsync(timeout ?? RequestTimeout, async stop =>
         {
             int size = BinaryPrimitives.ReadInt32BigEndian(await ReadAsync(4, stop));
             if (size is < 4 or > MaxFrame) throw new IOException($"an answer of {size} bytes: this is no broker");
@@ -70,11 +70,11 @@ internal sealed class Connection : IDisposable
         return (TResponse)Decode(frame, api, version, id);
     }
 
-    public async Task<TResponse> CallAsync<TResponse>(IRequestMessage<TResponse> message, short version, TimeSpan? patience = null)
+    public async Task<TResponse> CallAsync<TResponse>(IRequestMessage<TResponse> message, short version, TimeSpan? timeout = null)
         where TResponse : IResponseMessage
     {
         await SendAsync(message, version);
-        return await ReceiveAsync<TResponse>(patience);
+        return await ReceiveAsync<TResponse>(timeout);
     }
 
     public void Dispose() => _socket.Dispose();
@@ -86,9 +86,9 @@ internal sealed class Connection : IDisposable
         return response;
     }
 
-    private async Task GuardAsync(TimeSpan patience, Func<CancellationToken, Task> work)
+    private async Task GuardAsync(TimeSpan timeout, Func<CancellationToken, Task> work)
     {
-        using CancellationTokenSource limit = new(patience);
+        using CancellationTokenSource limit = new(timeout);
         try
         {
             await work(limit.Token);

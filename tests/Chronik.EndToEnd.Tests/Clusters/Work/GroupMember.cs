@@ -15,7 +15,7 @@ internal sealed class GroupMember(ClusterClient client, string group, string top
     private const int FetchWaitMs = 100;
 
     private static readonly TimeSpan HeartbeatEvery = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan JoinPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private string _id = "";
@@ -56,7 +56,7 @@ internal sealed class GroupMember(ClusterClient client, string group, string top
                 ProtocolType = "consumer",
                 Protocols = [new() { Name = "shares", Metadata = Bytes(new ConsumerProtocolSubscription { Topics = [topic] }) }],
             },
-            5, JoinPatience);
+            5, JoinTimeout);
         if ((KafkaError)joined.ErrorCode == KafkaError.MemberIdRequired)
         {
             _id = joined.MemberId;
@@ -73,7 +73,7 @@ internal sealed class GroupMember(ClusterClient client, string group, string top
                 MemberId = _id,
                 Assignments = joined.Leader == _id ? await ShareOutAsync(joined) : [],
             },
-            3, JoinPatience);
+            3, JoinTimeout);
         if (!MayGoOn((KafkaError)synced.ErrorCode, "sync")) return;
         Dictionary<int, long> positions = [];
         foreach (int partition in Partitions(synced.Assignment))

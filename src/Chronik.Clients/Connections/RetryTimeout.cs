@@ -3,12 +3,12 @@ using System.Diagnostics;
 namespace Chronik.Clients;
 
 /// <summary>Limits how long an operation may keep failing. The time starts with the first failure.</summary>
-internal sealed class Patience(TimeSpan limit)
+internal sealed class RetryTimeout(TimeSpan limit)
 {
     private long? _since;
 
     /// <summary>Resets the time after a success.</summary>
-    public void Renew() => _since = null;
+    public void Reset() => _since = null;
 
     /// <exception cref="ClientException">The operation has failed for too long.</exception>
     public void Fail(string problem)
