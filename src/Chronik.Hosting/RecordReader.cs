@@ -1,6 +1,5 @@
 using System.Text;
 using Chronik.Clients;
-using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
@@ -31,15 +30,11 @@ internal static class RecordReader
     /// <summary>Adds the records from an offset on to a queue. Returns the next offset to read.</summary>
     public static long Read(FetchResponse.PartitionData answer, long from, Queue<ReadRecord> records)
     {
-        AbortedTransactions aborted = new(answer);
-        ReadOnlySpan<byte> rest = answer.Records is MemoryRecords { Memory: var memory } ? memory.Span : default;
-        while (rest.Length >= RecordBatchView.HeaderSize)
+        BatchEnumerator batches = new(answer);
+        while (batches.MoveNext())
         {
-            RecordBatchView batch = new(rest);
-            if (batch.Size > rest.Length) break; // The answer was full: only a part of the batch fits.
-            rest = rest[(int)batch.Size..];
-            if (!aborted.Hides(batch)) Read(answer.PartitionIndex, batch, from, records);
-            from = Math.Max(from, batch.NextOffset.Value);
+            if (!batches.IsHidden) Read(answer.PartitionIndex, batches.Batch, from, records);
+            from = Math.Max(from, batches.Batch.NextOffset.Value);
         }
 
         return from;

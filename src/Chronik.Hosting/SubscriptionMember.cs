@@ -9,7 +9,6 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 {
     private readonly BrokerConnection _coordinator;
     private readonly GroupMember _member;
-    private DateTime _heartbeatAt = DateTime.UtcNow;
 
     private SubscriptionMember(HostedBroker broker, BrokerConnection coordinator, string topic, string group, string instance)
     {
@@ -44,9 +43,7 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
     public async Task<bool> CommitAndHeartbeatAsync(IReadOnlyCollection<KeyValuePair<int, long>> done)
     {
         if (done.Count > 0 && !await _member.CommitAsync(done).ConfigureAwait(false)) return false;
-        if (DateTime.UtcNow - _heartbeatAt < GroupMember.HeartbeatInterval) return true;
-        _heartbeatAt = DateTime.UtcNow;
-        return await _member.HeartbeatAsync().ConfigureAwait(false);
+        return await _member.HeartbeatIfDueAsync().ConfigureAwait(false);
     }
 
     /// <summary>Commits offsets if the coordinator still accepts them, and joins the group again.</summary>

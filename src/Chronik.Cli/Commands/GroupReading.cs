@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Chronik.Clients;
 
 namespace Chronik.Cli;
@@ -121,14 +120,7 @@ internal sealed class GroupReading(
         }
 
         Dictionary<int, long>? ends = isEndless ? null : await ConsumeCommand.EndsAsync(session, topic, mine);
-        long lastHeartbeat = Stopwatch.GetTimestamp();
-        await consumer.ReadAsync(start, ends, async () =>
-        {
-            if (!await CommitAsync(member)) return false;
-            if (Stopwatch.GetElapsedTime(lastHeartbeat) < GroupMember.HeartbeatInterval) return true;
-            lastHeartbeat = Stopwatch.GetTimestamp();
-            return await member.HeartbeatAsync();
-        });
+        await consumer.ReadAsync(start, ends, async () => await CommitAsync(member) && await member.HeartbeatIfDueAsync());
     }
 
     // Other members read all partitions at the moment.

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Chronik.Clients;
 using Chronik.Model;
-using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
@@ -135,15 +134,11 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
     private void Print(FetchResponse.PartitionData partition)
     {
         int number = partition.PartitionIndex;
-        AbortedTransactions aborted = new(partition);
-        ReadOnlySpan<byte> rest = partition.Records is MemoryRecords { Memory: var memory } ? memory.Span : default;
-        while (rest.Length >= RecordBatchView.HeaderSize)
+        BatchEnumerator batches = new(partition);
+        while (batches.MoveNext())
         {
-            RecordBatchView batch = new(rest);
-            if (batch.Size > rest.Length) break; // The answer was full: only a part of the batch fits.
-            rest = rest[(int)batch.Size..];
-            if (!aborted.Hides(batch) && !Print(number, batch)) return;
-            _next[number] = Math.Max(_next[number], batch.NextOffset.Value);
+            if (!batches.IsHidden && !Print(number, batches.Batch)) return;
+            _next[number] = Math.Max(_next[number], batches.Batch.NextOffset.Value);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -36,6 +37,7 @@ internal sealed class GroupMember(
 
     private string _id = id;
     private int _generation = -1;
+    private long _heartbeatAt = Stopwatch.GetTimestamp();
 
     /// <summary>The id that the coordinator has assigned; empty before the member has joined.</summary>
     public string Id => _id;
@@ -81,6 +83,7 @@ internal sealed class GroupMember(
     /// <exception cref="GroupException">The coordinator refuses the member.</exception>
     public async Task<bool> HeartbeatAsync()
     {
+        _heartbeatAt = Stopwatch.GetTimestamp();
         HeartbeatResponse answer = await coordinator.AskAsync(
             new HeartbeatRequest { GroupId = group, GenerationId = _generation, MemberId = _id, GroupInstanceId = instance },
             HeartbeatVersion).ConfigureAwait(false);
@@ -88,6 +91,11 @@ internal sealed class GroupMember(
         Require(answer.ErrorCode);
         return true;
     }
+
+    /// <summary>Sends a heartbeat unless the last one is recent. Returns false if the member must join again.</summary>
+    /// <exception cref="GroupException">The coordinator refuses the member.</exception>
+    public Task<bool> HeartbeatIfDueAsync() =>
+        Stopwatch.GetElapsedTime(_heartbeatAt) < HeartbeatInterval ? Task.FromResult(true) : HeartbeatAsync();
 
     /// <summary>Returns the group's committed offsets; -1 for partitions without one.</summary>
     /// <exception cref="GroupException">The coordinator refuses the request.</exception>
