@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Akka;
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Clients;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Server;
@@ -15,18 +15,18 @@ using Microsoft.Extensions.Logging;
 namespace Chronik.Hosting;
 
 /// <summary>The broker in an application's process. An extension of the application's actor system.</summary>
-internal sealed class HostedBroker : IExtension
+internal sealed class HostedBroker : IExtension, IActorCluster
 {
     private static readonly TimeSpan TopicTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan SubscriptionTimeout = TimeSpan.FromSeconds(2);
 
     private readonly ChronikHost _host;
-    private readonly ConcurrentDictionary<IActorRef, Task> _subscriptions = new(); // With their last commits.
+    private readonly HostedDialer _dialer;
+    private volatile bool _isStopping;
 
-    private HostedBroker(ChronikHost host, TimeSpan maxIdle)
+    private HostedBroker(ChronikHost host)
     {
         _host = host;
-        MaxIdle = maxIdle;
+        _dialer = new HostedDialer(host);
     }
 
     /// <summary>The address for Kafka clients, as HOST:PORT.</summary>
@@ -39,12 +39,15 @@ internal sealed class HostedBroker : IExtension
         }
     }
 
-    public IBrokerNode Node => _host.Node!;
+    public IDialer Dialer => _dialer;
 
-    public FailedRecords Failures { get; } = new();
+    public string InstanceName => $"{Node.Id.Value}";
 
-    /// <summary>How long a connection may be idle before the broker closes it.</summary>
-    public TimeSpan MaxIdle { get; }
+    public bool IsStopping => _isStopping || _host.Ended.IsCompleted;
+
+    public Subscriptions Subscriptions { get; } = new();
+
+    private IBrokerNode Node => _host.Node!;
 
     /// <summary>Starts a broker. Completes when the broker serves clients and the topics exist.</summary>
     /// <exception cref="ChronikStartException">The broker cannot start. The message says what to change.</exception>
@@ -62,15 +65,11 @@ internal sealed class HostedBroker : IExtension
             throw;
         }
 
-        HostedBroker broker = new(host, options.Gateway.Limits.MaxIdle);
+        HostedBroker broker = new(host);
         system.RegisterExtension(new Id(broker));
         CoordinatedShutdown shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "chronik-subscriptions", broker.StopSubscriptionsAsync);
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "chronik", async () =>
-        {
-            await host.StopAsync().ConfigureAwait(false);
-            return Done.Instance;
-        });
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "chronik-subscriptions", broker.Subscriptions.StopAsync);
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "chronik", broker.StopAsync);
         log.LogInformation(
             "Kafka clients connect to {Servers}; health and metrics are at {Http}", broker.BootstrapServers, host.HttpAddress);
     }
@@ -88,32 +87,23 @@ internal sealed class HostedBroker : IExtension
             ? HealthCheckResult.Unhealthy(problem) : HealthCheckResult.Healthy(broker._host.Remark);
     }
 
-    /// <summary>Connects to the broker without a socket.</summary>
-    public BrokerConnection Connect() => new(_host.ServeAsync, _host.Ended);
-
-    /// <summary>Connects to the coordinator of a consumer group.</summary>
-    /// <exception cref="IOException">The group has no coordinator at the moment.</exception>
-    public async Task<BrokerConnection> ConnectToCoordinatorAsync(string group)
+    public TopicInfo? FindTopic(string name)
     {
-        (KafkaError error, NodeId coordinator) = await Node.FindGroupCoordinatorAsync(group).ConfigureAwait(false);
-        if (error == KafkaError.None && coordinator == Node.Id) return Connect();
-        if (error != KafkaError.None || !Node.Metadata.Brokers.TryGetValue(coordinator, out BrokerImage? broker))
-            throw new IOException($"no broker coordinates the group {group} at the moment: {error}");
-        if (_host.EndpointOf(broker) is not { } endpoint)
-            throw new IOException($"broker {coordinator} coordinates the group {group}, and has no listener for other brokers");
-        return await BrokerConnection.OpenAsync(endpoint.Host, endpoint.Port, _host.InterBrokerTls, _host.InterBrokerLogin)
-            .ConfigureAwait(false);
+        MetadataImage metadata = Node.Metadata;
+        if (!metadata.Topics.TryGetValue(name, out TopicImage? topic)) return null;
+        return new TopicInfo(name, topic.Partitions.Length)
+        {
+            Id = topic.Id,
+            MaxMessageBytes = TopicConfigs.Parse(metadata, topic, Node.Id, Node.Settings).MaxMessageBytes,
+        };
     }
 
-    /// <summary>Registers a subscription, so that it stops before the broker.</summary>
-    public void Add(IActorRef subscription) => _subscriptions[subscription] = Task.CompletedTask;
-
-    /// <summary>Forgets a stopped subscription, but only after its last commit.</summary>
-    public void Remove(IActorRef subscription, Task commit)
+    public async Task<string> FindCoordinatorAsync(string group)
     {
-        _subscriptions[subscription] = commit;
-        _ = commit.ContinueWith(
-            done => _subscriptions.TryRemove(KeyValuePair.Create(subscription, done)), TaskScheduler.Default);
+        (KafkaError error, NodeId coordinator) = await Node.FindGroupCoordinatorAsync(group).ConfigureAwait(false);
+        if (error != KafkaError.None) throw new ClientException($"no broker coordinates the group {group} at the moment: {error}");
+        return _dialer.AddressOf(coordinator.Value, Node.Metadata.Brokers.GetValueOrDefault(coordinator))
+            ?? throw new ClientException($"broker {coordinator} coordinates the group {group}, and has no listener for other brokers");
     }
 
     private static HostedBroker? Find(ActorSystem system) => system.TryGetExtension(out HostedBroker? broker) ? broker : null;
@@ -152,11 +142,10 @@ internal sealed class HostedBroker : IExtension
         }
     }
 
-    private async Task<Done> StopSubscriptionsAsync()
+    private async Task<Done> StopAsync()
     {
-        IActorRef[] all = [.. _subscriptions.Keys];
-        await Task.WhenAll(all.Select(one => one.GracefulStop(SubscriptionTimeout))).ConfigureAwait(false);
-        await Task.WhenAll(_subscriptions.Values).ConfigureAwait(false);
+        _isStopping = true;
+        await _host.StopAsync().ConfigureAwait(false);
         return Done.Instance;
     }
 

@@ -3,225 +3,207 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Clients;
-using Chronik.Metadata;
-using Chronik.Model;
-using Chronik.Protocol;
-using Chronik.Protocol.Messages;
 
 namespace Chronik.Hosting;
 
 /// <summary>
-/// Writes each record exactly once, and in order within a partition. Sends one request at a time; records that arrive meanwhile go into the
-/// next one. If a partition has no leader, its batch is repeated, and the other partitions continue.
+/// Passes records to an <see cref="IdempotentProducer"/>, and tells each sender the result. Records that arrive while the producer sends
+/// wait here for the next request.
 /// </summary>
 internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     where T : class
 {
-    private const short Version = 9;
-    private const short InitVersion = 1;
-    private const int TimeoutMs = 1_000; // How long one partition may delay the others.
-    private const int RequestBytes = 512 << 10;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2); // Kafka's default for delivery.timeout.ms.
 
+    // A partition without a leader delays the others by one request timeout after each backoff.
+    private static readonly ProducerOptions Options = new()
+    {
+        RequestTimeoutMs = 1_000,
+        Backoff = TimeSpan.FromMilliseconds(200),
+        RequestBytes = 512 << 10,
+    };
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly HostedBroker _broker = HostedBroker.Of(Context.System);
-    private readonly Dictionary<int, PartitionWriter> _partitions = [];
+    private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
     private readonly string _topic;
-    private BrokerConnection? _connection;
-    private TopicId _topicId;
-    private int _question; // The number of the request. Odd while it is pending.
-    private long _usedAt;
+    private readonly Queue<WaitingRecord> _arrived = new(); // These have no partition yet.
+    private readonly Dictionary<int, PartitionQueue> _partitions = [];
+    private KafkaCluster? _connections;
+    private IdempotentProducer? _producer;
+    private bool _isSending; // Nothing may touch the producer meanwhile.
     private uint _turn; // Chooses the partition of records without a key. Changes with each request.
 
     public ProducerActor(string topic)
     {
         _topic = topic;
-        Receive<Produce<T>>(record => Take(() => new WaitingRecord(
-            record.Key is null ? null : Encoding.UTF8.GetBytes(record.Key),
-            record.Value is null ? null : RecordFormat.Write(record.Value),
-            Asker)));
-        Receive<FailedRecord>(record => Take(() => new WaitingRecord(record.Key, record.Value, Asker) { Headers = record.Headers }));
-        Receive<Answer<InitProducerIdResponse>>(IsAwaited, got =>
+        Receive<Produce<T>>(Serialize);
+        Receive<FailedRecord>(record => Enqueue(record.Key, record.Value, record.Headers));
+        Receive<Sent>(sent => sent.Producer == _producer, sent =>
         {
-            _question++;
-            InitProducerIdResponse answer = got.Response;
-            if (answer.ErrorCode == 0)
-            {
-                foreach (PartitionWriter partition in _partitions.Values)
-                    if (partition.NeedsId) partition.Become(answer);
-                Write();
-                return;
-            }
-
-            string problem = $"{_topic}: the broker assigns no producer id at the moment: {(KafkaError)answer.ErrorCode}";
-            foreach (PartitionWriter partition in _partitions.Values.Where(partition => partition is { NeedsId: true, HasRecords: true }))
-            {
-                if (partition.Age > DeliveryTimeout) Refuse(partition.Clear(), new TimeoutException(problem));
-                else partition.Pause(Pause);
-            }
-
-            Write();
+            _isSending = false;
+            foreach (BatchResult result in sent.Results) Answer(result);
+            if (_cluster.IsStopping && sent.Results.Any(result => result.IsConnectionLost))
+                FailAll(new IOException($"{_topic}: the broker has stopped; the record may be written or not"));
+            Send();
         });
-        Receive<Answer<ProduceResponse>>(IsAwaited, got =>
+        Receive<SendFailed>(failed => failed.Producer == _producer, failed =>
         {
-            _question++;
-            foreach (ProduceResponse.PartitionProduceResponse partition in got.Response.Responses[0].PartitionResponses) Take(partition);
-            Write();
+            _isSending = false;
+            FailAll(new IOException($"{_topic}: {failed.Reason.Message}; the record may be written or not", failed.Reason));
         });
-        Receive<Lost>(IsAwaited, lost =>
-        {
-            _question++;
-            CloseConnection();
-            IOException reason = new($"{_topic}: the broker has stopped; the record may be written or not", lost.Reason);
-            foreach (PartitionWriter partition in _partitions.Values) Refuse(partition.Clear(), reason);
-        });
-        Receive<IAboutQuestion>(_ => { });
-        Receive<GoOn>(_ => Write());
+        Receive<ISendResult>(_ => { });
+        Receive<BackoffOver>(_ => Send());
     }
+
+    /// <summary>Results from before a restart of this actor are ignored, and are not logged as dead letters.</summary>
+    private interface ISendResult : IDeadLetterSuppression;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     // Code outside of actors does not wait for an answer, which would become a dead letter.
     private IActorRef Asker => Sender.Equals(Context.System.DeadLetters) ? ActorRefs.Nobody : Sender;
 
-    protected override void PostStop() => CloseConnection();
+    protected override void PostStop() => _connections?.Dispose();
 
-    private void Take(Func<WaitingRecord> make)
+    private void Serialize(Produce<T> record)
     {
+        byte[]? value;
         try
         {
-            if (!_broker.Node.Metadata.Topics.TryGetValue(_topic, out TopicImage? topic))
-                throw new InvalidOperationException(
-                    $"There is no topic {_topic}: add it to {nameof(ChronikHostingOptions)}.{nameof(ChronikHostingOptions.Topics)}.");
-            if (topic.Id != _topicId) foreach (PartitionWriter known in _partitions.Values) known.Forget();
-            _topicId = topic.Id;
-            WaitingRecord record = make();
-            int partitions = topic.Partitions.Length;
-            int number = record.Key is null ? (int)(_turn % (uint)partitions) : Partitioner.PartitionOf(record.Key, partitions);
-            if (!_partitions.TryGetValue(number, out PartitionWriter? partition)) _partitions[number] = partition = new PartitionWriter();
-            partition.Add(record);
+            value = record.Value is null ? null : RecordFormat.Write(record.Value);
         }
         catch (Exception e)
         {
-            Refuse(Asker, e);
+            Fail(Asker, e);
             return;
         }
 
-        Write();
+        Enqueue(record.Key is null ? null : Encoding.UTF8.GetBytes(record.Key), value, headers: []);
+    }
+
+    private void Enqueue(byte[]? key, byte[]? value, KeyValuePair<string, byte[]?>[] headers)
+    {
+        _arrived.Enqueue(new WaitingRecord(new NewRecord(MemoryOf(key), MemoryOf(value), headers, Timestamp: null), Asker));
+        Send();
+
+        // The implicit conversion would turn null into an empty value.
+        static ReadOnlyMemory<byte>? MemoryOf(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes.AsMemory();
     }
 
     /// <summary>Sends the waiting records, unless a request is pending.</summary>
-    private void Write()
+    private void Send()
     {
-        if (_question % 2 == 1) return;
-        KeyValuePair<int, PartitionWriter>[] ready = [.. _partitions.Where(one => one.Value.IsReady)];
-        if (ready.Length == 0)
+        if (_isSending || _arrived.Count + _partitions.Count == 0) return;
+        if (_cluster.FindTopic(_topic) is not { } topic)
         {
-            if (_partitions.Values.Any(partition => partition.HasRecords))
-                Timers.StartSingleTimer(nameof(GoOn), GoOn.Instance, Pause);
+            FailAll(new InvalidOperationException(
+                $"There is no topic {_topic}: add it to {nameof(ChronikHostingOptions)}.{nameof(ChronikHostingOptions.Topics)}."));
             return;
         }
 
-        // The broker closes idle connections, so one that was idle for half of that time is replaced.
-        if (Stopwatch.GetElapsedTime(_usedAt) > _broker.MaxIdle / 2) CloseConnection();
-        _usedAt = Stopwatch.GetTimestamp();
-        _connection ??= _broker.Connect();
-        if (ready.Any(one => one.Value.NeedsId))
+        _connections ??= new KafkaCluster(_cluster.Dialer, DeliveryTimeout, CancellationToken.None);
+        IdempotentProducer producer = _producer ??= new IdempotentProducer(_connections, topic, Options);
+        producer.Update(topic);
+        AssignPartitions(topic.PartitionCount);
+        foreach ((int number, PartitionQueue partition) in _partitions)
         {
-            InitProducerIdRequest question = new() { TransactionalId = null, TransactionTimeoutMs = TimeoutMs };
-            Ask(question, InitVersion);
+            while (partition.Waiting.TryPeek(out WaitingRecord? next) && producer.TryAdd(number, next.Record, next.ArrivedAt))
+                partition.Askers.Add(partition.Waiting.Dequeue().Asker);
+        }
+
+        if (producer.NextSend is { Ticks: > 0 } delay)
+        {
+            Timers.StartSingleTimer(nameof(BackoffOver), BackoffOver.Instance, delay);
             return;
         }
 
+        _isSending = true;
         _turn++;
-        List<ProduceRequest.PartitionProduceData> batches = [];
-        int left = RequestBytes;
-        int most = Math.Min(RequestBytes, MaxMessageBytes);
-        foreach ((int number, PartitionWriter partition) in ready.OrderByDescending(one => one.Value.Age))
-        {
-            if (left <= 0) break; // The next request takes the rest.
-            byte[] batch = partition.Batch(Math.Min(left, most));
-            left -= batch.Length;
-            batches.Add(new ProduceRequest.PartitionProduceData { Index = number, Records = new MemoryRecords(batch) });
-        }
-
-        ProduceRequest request = new()
-        {
-            Acks = -1,
-            TimeoutMs = TimeoutMs,
-            TopicData = [new() { Name = _topic, PartitionData = batches }],
-        };
-        Ask(request, Version);
+        producer.SendAsync().PipeTo(
+            Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(producer, reason));
     }
 
-    private void Ask<TResponse>(IRequestMessage<TResponse> request, short version)
-        where TResponse : IResponseMessage
+    private void AssignPartitions(int count)
     {
-        int question = ++_question;
-        _connection!.AskAsync(request, version).PipeTo(
-            Self, success: response => new Answer<TResponse>(response, question), failure: reason => new Lost(reason, question));
+        while (_arrived.TryDequeue(out WaitingRecord? next))
+        {
+            int number = next.Record.Key is { } key ? Partitioner.PartitionOf(key.Span, count) : (int)(_turn % (uint)count);
+            if (!_partitions.TryGetValue(number, out PartitionQueue? partition)) _partitions[number] = partition = new PartitionQueue();
+            partition.Waiting.Enqueue(next);
+        }
     }
 
-    private bool IsAwaited(IAboutQuestion message) => message.Question == _question;
-
-    private int MaxMessageBytes => _broker.Node is var node && node.Metadata.Topics.TryGetValue(_topic, out TopicImage? topic)
-        ? TopicConfigs.Parse(node.Metadata, topic, node.Id, node.Settings).MaxMessageBytes : RequestBytes;
-
-    private void Take(ProduceResponse.PartitionProduceResponse answer)
+    private void Answer(BatchResult result)
     {
-        PartitionWriter partition = _partitions[answer.Index];
-        KafkaError error = (KafkaError)answer.ErrorCode;
-        string problem = $"{_topic}-{answer.Index}: {error}. {answer.ErrorMessage}".TrimEnd();
-        if (error == KafkaError.None)
+        if (result.Outcome == BatchOutcome.Retrying) return;
+        PartitionQueue partition = _partitions[result.Partition];
+        if (result.Outcome == BatchOutcome.Written)
         {
-            WaitingRecord[] written = partition.Written();
-            for (int i = 0; i < written.Length; i++) written[i].Asker.Tell(new Produced(answer.Index, answer.BaseOffset + i));
-        }
-        else if (!error.IsRetriable())
-        {
-            Refuse(partition.GiveUp(), new InvalidOperationException(problem));
-        }
-        else if (partition.Age > DeliveryTimeout)
-        {
-            Refuse(partition.GiveUp(), new TimeoutException($"{problem}; the record may be written or not"));
+            for (int i = 0; i < result.Count; i++)
+                partition.Askers[i].Tell(new Produced(result.Partition, result.Offset < 0 ? -1 : result.Offset + i));
         }
         else
         {
-            partition.Pause(Pause);
+            Exception reason = FailureOf(result);
+            foreach (IActorRef asker in partition.Askers) Fail(asker, reason);
         }
+
+        partition.Askers.Clear();
+        if (partition.Waiting.Count == 0) _partitions.Remove(result.Partition);
     }
 
-    private void Refuse(WaitingRecord[] records, Exception reason)
+    private Exception FailureOf(BatchResult result)
     {
-        foreach (WaitingRecord record in records) Refuse(record.Asker, reason);
+        string cause = result.IsConnectionLost ? $"{result.Message}" : $"{result.Error}. {result.Message}".TrimEnd();
+        string problem = $"{_topic}-{result.Partition}: {cause}";
+        if (result.Outcome == BatchOutcome.Refused) return new InvalidOperationException(problem);
+        return new TimeoutException(result.MayBeWritten ? $"{problem}; the record may be written or not" : problem);
     }
 
-    private void Refuse(IActorRef asker, Exception reason)
+    // Drops the producer with its batches and connections. The next one gets a new producer id.
+    private void FailAll(Exception reason)
+    {
+        foreach (PartitionQueue partition in _partitions.Values)
+        {
+            foreach (IActorRef asker in partition.Askers) Fail(asker, reason);
+            foreach (WaitingRecord record in partition.Waiting) Fail(record.Asker, reason);
+        }
+
+        foreach (WaitingRecord record in _arrived) Fail(record.Asker, reason);
+        _partitions.Clear();
+        _arrived.Clear();
+        _producer = null;
+        _connections?.Dispose();
+        _connections = null;
+    }
+
+    private void Fail(IActorRef asker, Exception reason)
     {
         if (asker.IsNobody()) _log.Error(reason, "A record was not written, and its sender does not wait for an answer");
         else asker.Tell(new Status.Failure(reason));
     }
 
-    private void CloseConnection()
+    /// <param name="Asker">The actor that gets the answer; Nobody if the record did not come from an actor.</param>
+    private sealed record WaitingRecord(NewRecord Record, IActorRef Asker)
     {
-        _connection?.Dispose();
-        _connection = null;
+        public long ArrivedAt { get; } = Stopwatch.GetTimestamp();
     }
 
-    /// <summary>Answers to an earlier request are ignored, and are not logged as dead letters.</summary>
-    private interface IAboutQuestion : IDeadLetterSuppression
+    private sealed class PartitionQueue
     {
-        int Question { get; }
+        /// <summary>The senders of the records in the producer's batch, in order.</summary>
+        public List<IActorRef> Askers { get; } = [];
+
+        /// <summary>The records for later batches.</summary>
+        public Queue<WaitingRecord> Waiting { get; } = new();
     }
 
-    private sealed record Answer<TResponse>(TResponse Response, int Question) : IAboutQuestion;
+    private sealed record Sent(IdempotentProducer Producer, IReadOnlyList<BatchResult> Results) : ISendResult;
 
-    private sealed record Lost(Exception Reason, int Question) : IAboutQuestion;
+    private sealed record SendFailed(IdempotentProducer Producer, Exception Reason) : ISendResult;
 
-    private sealed class GoOn
+    private sealed class BackoffOver
     {
-        public static readonly GoOn Instance = new();
+        public static readonly BackoffOver Instance = new();
     }
 }

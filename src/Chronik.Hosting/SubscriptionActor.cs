@@ -22,7 +22,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly HostedBroker _broker = HostedBroker.Of(Context.System);
+    private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
     private readonly string _topic;
     private readonly string _group;
     private readonly string? _deadLetterTopic;
@@ -37,7 +37,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     private Task<SubscriptionMember> _joining = null!;
     private SubscriptionMember? _member;
     private Task _committing = Task.CompletedTask;
-    private BrokerConnection? _connection;
+    private Task<ClientConnection>? _connection;
     private bool _isJoining = true;
     private int _assignment; // Changes with each rebalance, so that answers from before it are ignored.
 
@@ -113,9 +113,11 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private FailedRecords Failures => _cluster.Subscriptions.Failures;
+
     protected override void PreStart()
     {
-        _broker.Add(Self);
+        _cluster.Subscriptions.Add(Self);
         Timers.StartPeriodicTimer(nameof(CommitTick), CommitTick.Instance, CommitInterval);
         Join();
     }
@@ -123,15 +125,15 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         CloseConnection();
-        if (_unacknowledged is not null) _broker.Failures.Add(_group, _topic, _unacknowledged);
-        _broker.Remove(Self, LeaveAsync(Uncommitted()));
+        if (_unacknowledged is not null) Failures.Add(_group, _topic, _unacknowledged);
+        _cluster.Subscriptions.Remove(Self, LeaveAsync(Uncommitted()));
     }
 
     // The name stays the same after a restart, so the member gets the same partitions again.
     private void Join()
     {
-        string name = $"{_broker.Node.Id.Value}{Self.Path.ToStringWithoutAddress()}".Replace('/', '.').Replace('$', '_');
-        Join(SubscriptionMember.JoinAsync(_broker, _topic, _group, name));
+        string name = $"{_cluster.InstanceName}{Self.Path.ToStringWithoutAddress()}".Replace('/', '.').Replace('$', '_');
+        Join(SubscriptionMember.JoinAsync(_cluster, _topic, _group, name));
     }
 
     // Reads nothing until it has joined, because other members may now read these partitions.
@@ -173,7 +175,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
             return;
         }
 
-        int failures = _broker.Failures.CountOf(_group, _topic, next);
+        int failures = Failures.CountOf(_group, _topic, next);
         if (failures == 0 || (_deadLetterTopic is not null && failures >= _attempts))
         {
             Deliver();
@@ -193,7 +195,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         _unacknowledged = record;
         _unacknowledgedSeconds = 0;
         object message = record.ToMessage<T>(_topic);
-        bool mayTry = message is not Unreadable && _broker.Failures.CountOf(_group, _topic, record) < _attempts;
+        bool mayTry = message is not Unreadable && Failures.CountOf(_group, _topic, record) < _attempts;
         if (mayTry || _deadLetterTopic is null)
         {
             Context.Parent.Tell(message);
@@ -216,7 +218,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     private void End(ReadRecord record)
     {
         _unacknowledged = null;
-        _broker.Failures.Remove(_group, _topic, record);
+        Failures.Remove(_group, _topic, record);
         if (_next.ContainsKey(record.Partition)) _done[record.Partition] = record.Offset + 1;
         Continue();
     }
@@ -227,12 +229,15 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     {
         FetchRequest request = CommittedFetch.From(_topic, _next, AnswerBytes, AnswerBytes);
         int assignment = _assignment;
-        _connection ??= _broker.Connect();
-        _connection.AskAsync(request, Version).PipeTo(
+        _connection ??= _cluster.Dialer.OpenAsync(_cluster.Dialer.First.First(), Timeout.InfiniteTimeSpan, CancellationToken.None);
+        AskAsync(_connection, request).PipeTo(
             Self,
             success: response => new Fetched(response, assignment),
             failure: reason => new FetchFailed(reason.Message, assignment));
     }
+
+    private static async Task<FetchResponse> AskAsync(Task<ClientConnection> connection, FetchRequest request) =>
+        await (await connection.ConfigureAwait(false)).AskAsync(request, Version).ConfigureAwait(false);
 
     // Returns false if the partition cannot be read.
     private bool Take(FetchResponse.PartitionData partition)
@@ -278,7 +283,9 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
     private void CloseConnection()
     {
-        _connection?.Dispose();
+        _ = _connection?.ContinueWith(
+            opened => opened.Result.Dispose(),
+            CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
         _connection = null;
     }
 

@@ -1,32 +1,35 @@
 using Akka.Event;
 using Chronik.Clients;
-using Chronik.Metadata;
 
 namespace Chronik.Hosting;
 
 /// <summary>A subscription's membership in its consumer group. Handles one call at a time.</summary>
 internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 {
-    private readonly BrokerConnection _coordinator;
+    private readonly ClientConnection _coordinator;
     private readonly GroupMember _member;
 
-    private SubscriptionMember(HostedBroker broker, BrokerConnection coordinator, string topic, string group, string instance)
+    private SubscriptionMember(ClientConnection coordinator, GroupMember member)
     {
         _coordinator = coordinator;
-        _member = new GroupMember(coordinator, group, topic, instance, topics => Task.FromResult<IReadOnlyDictionary<string, int>>(
-            topics.Where(broker.Node.Metadata.Topics.ContainsKey).ToDictionary(name => name, name => Count(broker.Node.Metadata, name))));
+        _member = member;
     }
 
     /// <summary>The next offset to read, by partition; 0 if the group has not committed one.</summary>
     public IReadOnlyDictionary<int, long> Positions { get; private set; } = new Dictionary<int, long>();
 
-    /// <exception cref="IOException">The group has no coordinator at the moment.</exception>
+    /// <exception cref="ClientException">The topic does not exist, or the group has no coordinator at the moment.</exception>
+    /// <exception cref="ConnectionLostException">The coordinator is not reachable.</exception>
     /// <exception cref="GroupException">The coordinator refuses the member.</exception>
-    public static async Task<SubscriptionMember> JoinAsync(HostedBroker broker, string topic, string group, string instance)
+    public static async Task<SubscriptionMember> JoinAsync(IActorCluster cluster, string topic, string group, string instance)
     {
-        if (!broker.Node.Metadata.Topics.ContainsKey(topic)) throw new IOException($"there is no topic {topic}");
-        BrokerConnection coordinator = await broker.ConnectToCoordinatorAsync(group).ConfigureAwait(false);
-        SubscriptionMember member = new(broker, coordinator, topic, group, instance);
+        if (cluster.FindTopic(topic) is null) throw new ClientException($"there is no topic {topic}");
+        string address = await cluster.FindCoordinatorAsync(group).ConfigureAwait(false);
+        // A rebalance takes as long as the slowest member of the group allows.
+        ClientConnection coordinator =
+            await cluster.Dialer.OpenAsync(address, Timeout.InfiniteTimeSpan, CancellationToken.None).ConfigureAwait(false);
+        SubscriptionMember member =
+            new(coordinator, new GroupMember(coordinator, group, topic, instance, topics => CountPartitionsAsync(cluster, topics)));
         try
         {
             return await member.JoinAgainAsync([]).ConfigureAwait(false);
@@ -66,5 +69,7 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 
     public void Dispose() => _coordinator.Dispose();
 
-    private static int Count(MetadataImage metadata, string topic) => metadata.Topics[topic].Partitions.Length;
+    private static Task<IReadOnlyDictionary<string, int>> CountPartitionsAsync(IActorCluster cluster, IReadOnlyList<string> topics) =>
+        Task.FromResult<IReadOnlyDictionary<string, int>>(
+            topics.Select(cluster.FindTopic).OfType<TopicInfo>().ToDictionary(topic => topic.Name, topic => topic.PartitionCount));
 }

@@ -9,7 +9,6 @@ namespace Chronik.Cli;
 internal sealed class GroupReading(
     Session session, string topic, string group, Consumer consumer, Position? position, bool isEndless)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromSeconds(90);
 
@@ -48,7 +47,7 @@ internal sealed class GroupReading(
                     _retries.Fail(e.Message);
                 }
 
-                await Task.Delay(Pause, session.Stop);
+                await Task.Delay(RetryTimeout.Backoff, session.Stop);
             }
         }
         finally

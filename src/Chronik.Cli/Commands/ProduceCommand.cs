@@ -13,7 +13,6 @@ namespace Chronik.Cli;
 internal static class ProduceCommand
 {
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     public static Command Create(Runner run)
     {
@@ -98,7 +97,7 @@ internal static class ProduceCommand
         while (error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable && Stopwatch.GetElapsedTime(start) < most)
         {
             error = await AskAsync(create: true);
-            if (error != KafkaError.None) await Task.Delay(Pause, session.Stop);
+            if (error != KafkaError.None) await Task.Delay(RetryTimeout.Backoff, session.Stop);
         }
 
         if (error == KafkaError.UnknownTopicOrPartition)

@@ -10,11 +10,10 @@ namespace Chronik.Clients;
 /// <param name="timeout">How long to wait for an answer.</param>
 internal sealed class ClientConnection(
     string address, string clientId, Stream requests, Stream answers, TimeSpan timeout, CancellationToken stop)
-    : IKafkaConnection, IDisposable
+    : IDisposable
 {
     private const int LargestAnswer = 1 << 29;
 
-    private readonly KafkaWriter _writer = new();
     private byte[] _frame = new byte[4096];
 
     public string Address => address;
@@ -32,9 +31,9 @@ internal sealed class ClientConnection(
         limit.CancelAfter(timeout);
         try
         {
-            _writer.Clear();
-            RequestFrame.Write(_writer, request, version, 0, clientId);
-            foreach (ResponseChunk chunk in _writer.Chunks)
+            using KafkaWriter writer = new(); // Not a field: its pooled block must outlive a Dispose during the request.
+            RequestFrame.Write(writer, request, version, 0, clientId);
+            foreach (ResponseChunk chunk in writer.Chunks)
                 await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit.Token);
             int size = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
             if (size is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {size} bytes");
@@ -57,11 +56,11 @@ internal sealed class ClientConnection(
         }
     }
 
+    /// <summary>Closes the connection. A request that is still waiting fails.</summary>
     public void Dispose()
     {
         requests.Dispose();
         answers.Dispose();
-        _writer.Dispose();
     }
 
     private async Task<ReadOnlyMemory<byte>> ReceiveAsync(int count, CancellationToken limit)

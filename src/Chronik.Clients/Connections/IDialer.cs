@@ -1,6 +1,6 @@
 namespace Chronik.Clients;
 
-/// <summary>Connects a client to brokers: the commands use sockets, the console uses the node that serves it.</summary>
+/// <summary>Connects a client to brokers: the commands use sockets; the console and actors use the node in their process.</summary>
 internal interface IDialer
 {
     /// <summary>The addresses to ask first.</summary>

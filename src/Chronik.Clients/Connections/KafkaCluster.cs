@@ -15,7 +15,6 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
     private const short MetadataVersion = 7;
     private const short CoordinatorVersion = 2;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // A connection handles one request at a time, and a fetch may wait for records. So fetches have their own connections.
     private readonly ConcurrentDictionary<(string Address, bool IsForFetches), ClientConnection> _connections = new();
@@ -30,7 +29,8 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     public int TimeoutMs => (int)timeout.TotalMilliseconds;
 
     /// <summary>A time limit for retries.</summary>
-    public RetryTimeout NewRetryTimeout() => new(timeout);
+    /// <param name="since">The Stopwatch timestamp at which the time starts; null to start it with the first failure.</param>
+    public RetryTimeout NewRetryTimeout(long? since = null) => new(timeout, since);
 
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
     public async Task<ClientConnection> AnyAsync()
@@ -141,7 +141,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 retries.Fail(lost.Message);
             }
 
-            await Task.Delay(Pause, stop);
+            await Task.Delay(RetryTimeout.Backoff, stop);
         }
     }
 

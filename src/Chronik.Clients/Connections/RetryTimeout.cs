@@ -2,18 +2,28 @@ using System.Diagnostics;
 
 namespace Chronik.Clients;
 
-/// <summary>Limits how long an operation may keep failing. The time starts with the first failure.</summary>
-internal sealed class RetryTimeout(TimeSpan limit)
+/// <summary>Limits how long an operation is retried. <see cref="RetriableErrors"/> says after which errors.</summary>
+/// <param name="since">The Stopwatch timestamp at which the time starts; null to start it with the first failure.</param>
+internal sealed class RetryTimeout(TimeSpan limit, long? since = null)
 {
-    private long? _since;
+    /// <summary>The pause before a retry. Kafka's default for retry.backoff.ms.</summary>
+    public static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
+
+    private long? _since = since;
 
     /// <summary>Resets the time after a success.</summary>
     public void Reset() => _since = null;
 
+    /// <summary>Call this after a failure. Returns false if the time is over.</summary>
+    public bool AllowsRetry()
+    {
+        _since ??= Stopwatch.GetTimestamp();
+        return Stopwatch.GetElapsedTime(_since.Value) <= limit;
+    }
+
     /// <exception cref="ClientException">The operation has failed for too long.</exception>
     public void Fail(string problem)
     {
-        _since ??= Stopwatch.GetTimestamp();
-        if (Stopwatch.GetElapsedTime(_since.Value) > limit) throw new ClientException(problem) { IsTemporary = true };
+        if (!AllowsRetry()) throw new ClientException(problem) { IsTemporary = true };
     }
 }

@@ -21,7 +21,7 @@ internal sealed class GroupException(string group, KafkaError error) : Exception
 /// <param name="countPartitions">Returns the number of partitions of each topic, without topics that do not exist.</param>
 /// <param name="id">The member id that the coordinator assigned on an earlier connection; empty for a new member.</param>
 internal sealed class GroupMember(
-    IKafkaConnection coordinator, string group, string topic, string? instance,
+    ClientConnection coordinator, string group, string topic, string? instance,
     Func<IReadOnlyList<string>, Task<IReadOnlyDictionary<string, int>>> countPartitions, string id = "")
 {
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(3);

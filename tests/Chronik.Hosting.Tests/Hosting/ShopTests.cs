@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using Akka.Actor;
+using Chronik.Clients;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Configuration;
 using Confluent.Kafka;
@@ -154,7 +155,8 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
         Task waiting;
         await using (Shop shop = await Shop.OpenAsync(_data))
         {
-            BrokerConnection connection = HostedBroker.Of(shop.Services.GetRequiredService<ActorSystem>()).Connect();
+            IDialer dialer = IActorCluster.Of(shop.Services.GetRequiredService<ActorSystem>()).Dialer;
+            ClientConnection connection = await dialer.OpenAsync(dialer.First.Single(), Timeout.InfiniteTimeSpan, CancellationToken.None);
             await connection.AskAsync(new ApiVersionsRequest(), version: 0);
             waiting = connection.AskAsync(new FetchRequest
             {
@@ -164,7 +166,43 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
             }, version: 12);
         }
 
-        await Assert.ThrowsAnyAsync<IOException>(() => waiting.WaitAsync(Eventually.Timeout));
+        await Assert.ThrowsAsync<ConnectionLostException>(() => waiting.WaitAsync(Eventually.Timeout));
+    }
+
+    [Fact]
+    public async Task The_producer_names_each_failure_and_continues()
+    {
+        await using Shop shop = await Shop.OpenAsync(_data);
+        ActorSystem system = shop.Services.GetRequiredService<ActorSystem>();
+        Assert.Equal(0, (await shop.OrderAsync("anna", new Order("tea", 1))).Offset);
+        Exception large = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.OrderAsync("anna", new(new('x', 2000), 2)));
+        Assert.Contains("MessageTooLarge", large.Message, StringComparison.Ordinal);
+        Assert.Equal(1, (await shop.OrderAsync("anna", null)).Offset);
+        await shop.NextAsync();
+        Assert.Null(Assert.IsType<Received<Order>>(await shop.NextAsync()).Value);
+
+        IActorRef stray = system.ActorOf(ChronikProducer<string>.Props("nosuch"));
+        Exception missing = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => stray.Ask<Produced>(new Produce<string>(null, "tea"), Eventually.Timeout));
+        Assert.StartsWith("There is no topic nosuch", missing.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_record_fails_without_retries_after_the_broker_has_stopped()
+    {
+        Exception? failure = null;
+        await using (Shop shop = await Shop.OpenAsync(_data))
+        {
+            await shop.OrderAsync("anna", new Order("tea", 1));
+            CoordinatedShutdown shutdown = CoordinatedShutdown.Get(shop.Services.GetRequiredService<ActorSystem>());
+            shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "late", async () =>
+            {
+                failure = await Xunit.Record.ExceptionAsync(() => shop.OrderAsync("anna", new Order("tea", 2)));
+                return global::Akka.Done.Instance;
+            });
+        }
+
+        Assert.Contains("the broker has stopped", Assert.IsType<IOException>(failure).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,0 +1,35 @@
+using Chronik.Model;
+
+namespace Chronik.Clients;
+
+internal enum BatchOutcome
+{
+    Written,
+
+    /// <summary>The problem is temporary. The producer keeps the batch, and sends it again.</summary>
+    Retrying,
+
+    Refused,
+
+    /// <summary>A temporary problem has lasted too long. The producer has dropped the batch.</summary>
+    TimedOut,
+}
+
+/// <summary>The result of one attempt to write a partition's batch.</summary>
+/// <param name="Count">The number of records in the batch.</param>
+internal sealed record BatchResult(int Partition, int Count, BatchOutcome Outcome)
+{
+    /// <summary>The offset of the first written record; -1 if the broker did not name it.</summary>
+    public long Offset { get; init; } = -1;
+
+    /// <summary>The broker's error; none after a success, and if the connection was lost.</summary>
+    public KafkaError Error { get; init; }
+
+    /// <summary>The broker's message if it sent one, or why the connection was lost.</summary>
+    public string? Message { get; init; }
+
+    public bool IsConnectionLost { get; init; }
+
+    /// <summary>True if the batch is written, or may be.</summary>
+    public bool MayBeWritten { get; init; }
+}

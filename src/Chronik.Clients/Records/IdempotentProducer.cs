@@ -1,0 +1,207 @@
+using System.Diagnostics;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>
+/// Writes records to a topic, each once, and in order within a partition. Each partition has one batch at a time. After a temporary problem
+/// that batch is sent again, with the same sequence numbers, while the other partitions continue.
+/// </summary>
+/// <remarks>The caller adds records, and calls <see cref="SendAsync"/> until no batch is left. One call at a time.</remarks>
+internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, ProducerOptions options)
+{
+    private const short Version = 8;
+    private const short InitVersion = 1;
+    private const int LargestBatch = 1_000_000;
+
+    private readonly Dictionary<int, PartitionBatch> _batches = [];
+    private ProducerIdentity? _identity; // The newest one.
+
+    public TopicInfo Topic { get; private set; } = topic;
+
+    /// <summary>The size at which a batch is full.</summary>
+    public int BatchBytes => Math.Min(Topic.MaxMessageBytes ?? LargestBatch, Math.Min(LargestBatch, options.RequestBytes));
+
+    /// <summary>How long until a batch may be sent; zero if one may be sent now, null if there is none.</summary>
+    public TimeSpan? NextSend
+    {
+        get
+        {
+            TimeSpan? delay = _batches.Values.Where(batch => batch.Count > 0).Min(batch => (TimeSpan?)batch.Delay);
+            return delay < TimeSpan.Zero ? TimeSpan.Zero : delay;
+        }
+    }
+
+    /// <summary>Takes newer metadata.</summary>
+    public void Update(TopicInfo current)
+    {
+        if (current.Id != Topic.Id)
+        {
+            // The topic was created again, and its new partitions do not know the producer ids.
+            _identity = null;
+            foreach (PartitionBatch batch in _batches.Values) batch.SetIdentity(null);
+        }
+
+        Topic = current;
+    }
+
+    /// <summary>Asks for a new producer id, once. <see cref="SendAsync"/> does that by itself when it needs one.</summary>
+    /// <exception cref="ConnectionLostException">No broker answers.</exception>
+    public async Task<KafkaError> InitAsync()
+    {
+        InitProducerIdRequest request = new() { TransactionalId = null, TransactionTimeoutMs = 60_000 };
+        InitProducerIdResponse answer = await (await cluster.AnyAsync()).AskAsync(request, InitVersion);
+        if (answer.ErrorCode != 0) return (KafkaError)answer.ErrorCode;
+        _identity = new ProducerIdentity(answer.ProducerId, answer.ProducerEpoch, Stopwatch.GetTimestamp());
+        foreach (PartitionBatch batch in _batches.Values.Where(batch => batch.NeedsIdentity)) batch.SetIdentity(_identity);
+        return KafkaError.None;
+    }
+
+    /// <summary>Copies a record into its partition's batch. Returns false if that batch must be written first.</summary>
+    /// <param name="arrivedAt">The Stopwatch timestamp at which the timeout starts; null to start it with the first failure.</param>
+    public bool TryAdd(int partition, in NewRecord record, long? arrivedAt = null)
+    {
+        if (!_batches.TryGetValue(partition, out PartitionBatch? batch))
+            _batches[partition] = batch = new PartitionBatch(partition, options.Compression, _identity);
+        return batch.TryAdd(record, BatchBytes, arrivedAt);
+    }
+
+    /// <summary>Sends one request to each leader, with the oldest batches that may be sent now. Returns their results.</summary>
+    /// <exception cref="ClientException">A broker refuses this client, or does not answer as a Kafka broker.</exception>
+    public async Task<IReadOnlyList<BatchResult>> SendAsync()
+    {
+        List<PartitionBatch> due =
+            [.. _batches.Values.Where(batch => batch.Count > 0 && batch.Delay <= TimeSpan.Zero).OrderBy(batch => batch.ArrivedAt)];
+        PartitionBatch[] anonymous = [.. due.Where(batch => batch.NeedsIdentity)];
+        if (anonymous.Length > 0 && await IdentifyAsync(anonymous) is { } failures) return failures;
+        List<BatchResult>[] results = await Task.WhenAll(due.GroupBy(LeaderOf).Select(led => SendAsync(led.Key, led)));
+        return [.. results.SelectMany(one => one)];
+    }
+
+    private int? LeaderOf(PartitionBatch batch) => Topic.Leaders?.GetValueOrDefault(batch.Partition, -1);
+
+    // Returns null when the batches have a producer id.
+    private async Task<List<BatchResult>?> IdentifyAsync(PartitionBatch[] batches)
+    {
+        const string Problem = "The broker assigns no producer id.";
+        try
+        {
+            KafkaError error = await InitAsync();
+            if (error == KafkaError.None) return null;
+            if (error == KafkaError.ClusterAuthorizationFailed) return [.. batches.Select(batch => Refuse(batch, error, Problem))];
+            return [.. batches.Select(batch => Retry(batch, options.Backoff) with { Error = error, Message = Problem })];
+        }
+        catch (ConnectionLostException lost)
+        {
+            return RetryAfter(lost, batches);
+        }
+    }
+
+    private async Task<List<BatchResult>> SendAsync(int? leader, IEnumerable<PartitionBatch> due)
+    {
+        List<BatchResult> results = [];
+        List<PartitionBatch> sent = [];
+        long bytes = 0;
+        foreach (PartitionBatch batch in due)
+        {
+            if (bytes >= options.RequestBytes) break; // The next request takes the rest.
+            if (RefuseIfHopeless(batch) is { } refused)
+            {
+                results.Add(refused);
+                continue;
+            }
+
+            bytes += batch.Seal().Length;
+            sent.Add(batch);
+        }
+
+        if (sent.Count == 0) return results;
+        try
+        {
+            ClientConnection connection = await (leader is { } broker ? cluster.BrokerAsync(broker) : cluster.AnyAsync());
+            ProduceResponse response = await connection.AskAsync(RequestFor(sent), Version);
+            ILookup<int, ProduceResponse.PartitionProduceResponse> answers =
+                response.Responses.SelectMany(one => one.PartitionResponses).ToLookup(one => one.Index);
+            results.AddRange(sent.Select(batch => Settle(batch, answers[batch.Partition].FirstOrDefault())));
+        }
+        catch (ConnectionLostException lost)
+        {
+            results.AddRange(RetryAfter(lost, sent));
+        }
+
+        return results;
+    }
+
+    // The answers to such batches would look temporary: a broker closes the connection if a request is far too large.
+    private BatchResult? RefuseIfHopeless(PartitionBatch batch)
+    {
+        if (batch.Partition >= Topic.PartitionCount) return Refuse(batch, KafkaError.UnknownTopicOrPartition, message: null);
+        if (batch.IsSealed) return null;
+        int bytes = batch.Seal().Length;
+        if (Topic.MaxMessageBytes is not { } limit || bytes <= limit) return null;
+        return Refuse(batch, KafkaError.MessageTooLarge, $"The batch has {bytes} bytes, and max.message.bytes is {limit}.");
+    }
+
+    private ProduceRequest RequestFor(List<PartitionBatch> batches) => new()
+    {
+        Acks = -1,
+        TimeoutMs = options.RequestTimeoutMs,
+        TopicData =
+        [
+            new()
+            {
+                Name = Topic.Name,
+                PartitionData = [.. batches.Select(batch => new ProduceRequest.PartitionProduceData
+                {
+                    Index = batch.Partition,
+                    Records = new MemoryRecords(batch.Seal()),
+                })],
+            },
+        ],
+    };
+
+    private BatchResult Settle(PartitionBatch batch, ProduceResponse.PartitionProduceResponse? answer)
+    {
+        if (answer is null)
+            return Retry(batch, options.Backoff) with { Error = KafkaError.NetworkException, Message = "The answer omits the partition." };
+        KafkaError error = Refusal.OfLeader(answer.ErrorCode);
+        if (error.IsRetriable()) return Retry(batch, options.Backoff) with { Error = error, Message = answer.ErrorMessage };
+        if (error is not (KafkaError.None or KafkaError.DuplicateSequenceNumber)) return Refuse(batch, error, answer.ErrorMessage);
+        BatchResult written = new(batch.Partition, batch.Count, BatchOutcome.Written) { Offset = answer.BaseOffset, MayBeWritten = true };
+        batch.Complete();
+        return written;
+    }
+
+    private List<BatchResult> RetryAfter(ConnectionLostException lost, IEnumerable<PartitionBatch> batches)
+    {
+        cluster.Forget(lost);
+        List<BatchResult> results = [];
+        foreach (PartitionBatch batch in batches)
+        {
+            // Brokers close idle connections, so the first retry does not wait.
+            TimeSpan backoff = batch.Retries is null ? TimeSpan.Zero : options.Backoff;
+            results.Add(Retry(batch, backoff) with { IsConnectionLost = true, Message = lost.Message });
+        }
+
+        return results;
+    }
+
+    private BatchResult Retry(PartitionBatch batch, TimeSpan backoff)
+    {
+        batch.Retries ??= cluster.NewRetryTimeout(batch.ArrivedAt);
+        BatchOutcome outcome = batch.Retries.AllowsRetry() ? BatchOutcome.Retrying : BatchOutcome.TimedOut;
+        BatchResult result = new(batch.Partition, batch.Count, outcome) { MayBeWritten = batch.IsSealed };
+        if (outcome == BatchOutcome.Retrying) batch.BackOff(backoff);
+        else batch.Abandon();
+        return result;
+    }
+
+    private static BatchResult Refuse(PartitionBatch batch, KafkaError error, string? message)
+    {
+        BatchResult result = new(batch.Partition, batch.Count, BatchOutcome.Refused) { Error = error, Message = message };
+        batch.Abandon();
+        return result;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using Chronik.Protocol.Compression;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Clients;
+
+/// <summary>A producer id, and the Stopwatch timestamp at which the cluster assigned it.</summary>
+internal sealed record ProducerIdentity(long Id, short Epoch, long AssignedAt)
+{
+    // Brokers forget producers that are idle for long (chronik.producer-expiration), and would refuse their next batch.
+    private static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
+
+    public bool IsExpired => Stopwatch.GetElapsedTime(AssignedAt) > Lifetime;
+}
+
+/// <summary>
+/// The current batch of a producer for one partition. It takes records until it is sealed. From then on its bytes and sequence numbers stay
+/// the same, so that the broker recognises it when it comes again.
+/// </summary>
+/// <param name="identity">A producer id that has not written to this partition yet; null if there is none.</param>
+internal sealed class PartitionBatch(int partition, CompressionType compression, ProducerIdentity? identity)
+{
+    private const int RecordOverhead = 32; // For lengths and deltas.
+
+    private readonly RecordBatchBuilder _builder = new() { Compression = compression, BaseSequence = 0 };
+    private ProducerIdentity? _identity = identity;
+    private byte[]? _sealed;
+    private long _notBefore; // The end of a backoff.
+
+    public int Partition => partition;
+
+    public int Count => _builder.Count;
+
+    public bool IsSealed => _sealed is not null;
+
+    /// <summary>True if the batch needs a new producer id before it is sealed.</summary>
+    public bool NeedsIdentity => !IsSealed && (_identity is null || _identity.IsExpired);
+
+    /// <summary>The Stopwatch timestamp at which the first record arrived; null if the caller did not say.</summary>
+    public long? ArrivedAt { get; private set; }
+
+    /// <summary>Null until the batch has failed.</summary>
+    public RetryTimeout? Retries { get; set; }
+
+    /// <summary>The rest of the backoff; zero or less if the batch may be sent now.</summary>
+    public TimeSpan Delay => Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), _notBefore);
+
+    /// <summary>An upper bound of the size of a batch that has only this record.</summary>
+    public static int SizeOf(in NewRecord record)
+    {
+        int bytes = RecordBatchView.HeaderSize + RecordOverhead + (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+        foreach ((string name, byte[]? value) in record.Headers) bytes += RecordOverhead + 3 * name.Length + (value?.Length ?? 0);
+        return bytes;
+    }
+
+    /// <summary>Returns false if the batch is sealed or full. An empty batch takes a record of any size.</summary>
+    /// <param name="arrivedAt">The Stopwatch timestamp at which the record arrived.</param>
+    public bool TryAdd(in NewRecord record, int maxBytes, long? arrivedAt = null)
+    {
+        if (IsSealed) return false;
+        if (Count == 0) ArrivedAt = arrivedAt;
+        else if ((long)_builder.RecordBytes + SizeOf(record) > maxBytes) return false;
+        _builder.Add(record.Timestamp ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), record.Key, record.Value, record.Headers);
+        return true;
+    }
+
+    /// <summary>Takes a new producer id, or forgets the current one. A sealed batch keeps its bytes.</summary>
+    public void SetIdentity(ProducerIdentity? next)
+    {
+        _identity = next;
+        _builder.BaseSequence = 0;
+    }
+
+    /// <summary>Returns the bytes to send.</summary>
+    public byte[] Seal()
+    {
+        if (_sealed is not null) return _sealed;
+        _builder.ProducerId = _identity!.Id;
+        _builder.ProducerEpoch = _identity.Epoch;
+        return _sealed = _builder.Build();
+    }
+
+    public void BackOff(TimeSpan time) => _notBefore = Stopwatch.GetTimestamp() + (long)(time.TotalSeconds * Stopwatch.Frequency);
+
+    /// <summary>The batch was written. The next one continues its sequence numbers.</summary>
+    public void Complete()
+    {
+        _builder.BaseSequence = (int)(((long)_builder.BaseSequence + Count) & int.MaxValue);
+        Clear();
+    }
+
+    /// <summary>The batch was refused, or its result will never be known. So the next one needs a new producer id.</summary>
+    public void Abandon()
+    {
+        SetIdentity(null);
+        Clear();
+    }
+
+    private void Clear()
+    {
+        _builder.Clear();
+        _sealed = null;
+        Retries = null;
+    }
+}

@@ -1,0 +1,18 @@
+using Chronik.Protocol.Compression;
+
+namespace Chronik.Clients;
+
+/// <summary>The settings of an <see cref="IdempotentProducer"/>. The timeout of its cluster limits the retries.</summary>
+internal sealed record ProducerOptions
+{
+    public CompressionType Compression { get; init; }
+
+    /// <summary>How long a broker may work on a request, and so how long one partition may delay the others.</summary>
+    public required int RequestTimeoutMs { get; init; }
+
+    /// <summary>How long a partition sends nothing after a failure.</summary>
+    public TimeSpan Backoff { get; init; } = RetryTimeout.Backoff;
+
+    /// <summary>A request takes no further batch once it has this size. Half of Kafka's default for socket.request.max.bytes.</summary>
+    public int RequestBytes { get; init; } = 50 << 20;
+}

@@ -1,0 +1,16 @@
+using Chronik.Model;
+
+namespace Chronik.Clients;
+
+/// <summary>What a producer knows about its topic.</summary>
+internal sealed record TopicInfo(string Name, int PartitionCount)
+{
+    /// <summary>Changes when the topic is deleted and created again; none if it is unknown.</summary>
+    public TopicId Id { get; init; }
+
+    /// <summary>The topic's max.message.bytes; null if it is unknown.</summary>
+    public int? MaxMessageBytes { get; init; }
+
+    /// <summary>The leader of each partition, or -1. Null if the first broker forwards all requests (chronik.gateway.forward).</summary>
+    public IReadOnlyDictionary<int, int>? Leaders { get; init; }
+}
