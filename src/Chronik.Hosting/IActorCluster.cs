@@ -3,7 +3,7 @@ using Chronik.Clients;
 
 namespace Chronik.Hosting;
 
-/// <summary>The cluster that the producers and subscriptions of an actor system use. They know nothing else about it. Thread-safe.</summary>
+/// <summary>The cluster that the producers and subscriptions of an actor system use. Thread-safe.</summary>
 internal interface IActorCluster
 {
     /// <summary>Its first address takes the requests for all partitions.</summary>

@@ -76,7 +76,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             [.. _batches.Values.Where(batch => batch.Count > 0 && batch.Delay <= TimeSpan.Zero).OrderBy(batch => batch.ArrivedAt)];
         PartitionBatch[] anonymous = [.. due.Where(batch => batch.NeedsIdentity)];
         if (anonymous.Length > 0 && await IdentifyAsync(anonymous) is { } failures) return failures;
-        List<BatchResult>[] results = await Task.WhenAll(due.GroupBy(LeaderOf).Select(led => SendAsync(led.Key, led)));
+        List<BatchResult>[] results = await Task.WhenAll(due.GroupBy(LeaderOf).Select(led => SendToLeaderAsync(led.Key, led)));
         return [.. results.SelectMany(one => one)];
     }
 
@@ -99,7 +99,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         }
     }
 
-    private async Task<List<BatchResult>> SendAsync(int? leader, IEnumerable<PartitionBatch> due)
+    private async Task<List<BatchResult>> SendToLeaderAsync(int? leader, IEnumerable<PartitionBatch> due)
     {
         List<BatchResult> results = [];
         List<PartitionBatch> sent = [];
@@ -141,7 +141,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
         if (batch.IsSealed) return null;
         int bytes = batch.Seal().Length;
         if (Topic.MaxMessageBytes is not { } limit || bytes <= limit) return null;
-        return Refuse(batch, KafkaError.MessageTooLarge, $"The batch has {bytes} bytes, and max.message.bytes is {limit}.");
+        return Refuse(batch, KafkaError.MessageTooLarge, $"the batch has {bytes} bytes, {limit} are allowed (max.message.bytes)");
     }
 
     private ProduceRequest RequestFor(List<PartitionBatch> batches) => new()
