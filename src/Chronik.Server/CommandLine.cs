@@ -1,16 +1,14 @@
 using System.Net.Sockets;
-using Chronik.Model;
+using Chronik.Cli;
+using Chronik.Clients;
 using Chronik.Server.Configuration;
 using Chronik.Server.Entrances;
-using Chronik.Server.Local;
 using Chronik.Storage;
 
 namespace Chronik.Server;
 
-/// <summary>
-/// Reads the options of the broker. Each is a short form of a key of reference.conf. There are so few that no library is
-/// needed.
-/// </summary>
+/// <summary>Turns the options of the broker into its configuration. Each is a short form of a key of reference.conf.</summary>
+/// <remarks>The package Chronik.Akka does not contain Chronik.Cli, so no field or signature may name one of its types.</remarks>
 internal static class CommandLine
 {
     public const string Help = """
@@ -42,8 +40,6 @@ internal static class CommandLine
         So does OTEL_EXPORTER_OTLP_ENDPOINT, which is that of chronik.client-metrics.
         """;
 
-    private const string Check = "--check";
-
     private static readonly Dictionary<string, string> Keys = new(StringComparer.Ordinal)
     {
         ["--data"] = "chronik.data",
@@ -65,10 +61,6 @@ internal static class CommandLine
         (ClientMetricsReader.MetricsEndpointVariable, ClientMetricsReader.EndpointKey),
     ];
 
-    private static readonly string[] Commands = [.. DailyCommands.Names, LocalCommand.Name, TakeOverCommand.Name];
-
-    private static readonly string[] Others = ["--kafka", "--akka", "--seed", "--config", "--set"];
-
     /// <summary>Reads the options of a broker. Returns null if the command line only asks for a text, such as --help.</summary>
     /// <exception cref="ChronikStartException">An option or a value is wrong.</exception>
     public static ChronikOptions? Parse(string[] args, out string text) => Parse(args, Environment.GetEnvironmentVariable, out text);
@@ -88,56 +80,15 @@ internal static class CommandLine
             return null;
         }
 
-        List<(string Option, string Value)> given = Pairs(args.Where(arg => arg != Check)).ToList();
+        ILookup<string, string> given = ValuesOf([.. args.Where(arg => arg != BrokerCommand.Check)]);
         ConfigurationLayers layers = new(environment);
-        foreach ((_, string? file) in given.Where(g => g.Option == "--config"))
-        {
-            layers.AddFile(file);
-        }
-
+        foreach (string file in given["--config"]) layers.AddFile(file);
         AddEnvironment(layers, environment);
-        foreach ((_, string? pair) in given.Where(g => g.Option == "--set"))
-        {
-            int equals = pair.IndexOf('=', StringComparison.Ordinal);
-            if (equals <= 0)
-            {
-                throw new ChronikStartException($"--set {pair}: must be KEY=VALUE");
-            }
-
-            layers.AddOption("--set", pair[..equals].Trim(), pair[(equals + 1)..].Trim());
-        }
-
-        foreach ((string? option, string? value) in given.Where(g => Keys.ContainsKey(g.Option)))
-        {
-            layers.AddOption(option, Keys[option], value);
-        }
-
-        if (given.Where(g => g.Option == "--kafka").Select(g => g.Value).ToList() is { Count: > 0 } listeners)
-        {
-            layers.AddOption("--kafka", "chronik.kafka.listeners", listeners);
-        }
-
-        foreach ((string? option, string? address) in given.Where(g => g.Option == "--akka"))
-        {
-            int colon = address.LastIndexOf(':');
-            if (colon <= 0)
-            {
-                throw new ChronikStartException($"{option} {address}: must be HOST:PORT");
-            }
-
-            layers.AddOption(option, ClusterSettings.HostKey, address[..colon]);
-            layers.AddOption(option, ClusterSettings.PortKey, address[(colon + 1)..]);
-        }
-
-        if (given.Where(g => g.Option == "--seed").Select(g => g.Value).ToList() is { Count: > 0 } seeds)
-        {
-            layers.AddOption("--seed", ClusterSettings.SeedsKey, seeds.Select(ClusterSettings.AddressOf));
-        }
-
+        AddOptions(layers, given);
         ChronikOptions options = new OptionsReader(layers).Read();
         DataFolder.RefuseToLeaveBehind(options, AppContext.BaseDirectory);
-        if (!args.Contains(Check)) return options;
-        text = Summary(options, given.Where(g => g.Option == "--config").Select(g => UserPath.Full(g.Value)));
+        if (!args.Contains(BrokerCommand.Check)) return options;
+        text = Summary(options, given["--config"].Select(file => UserPath.Full(file)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";
         text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(one => $"warning: {one}")]);
         NodeEntrances entrances = new(options);
@@ -178,34 +129,42 @@ internal static class CommandLine
         }
     }
 
-    private static string NoOption(string option)
+    private static void AddOptions(ConfigurationLayers layers, ILookup<string, string> given)
     {
-        string question = option is "--port" or "--listen" or "--listeners"
-            ? "; did you mean --kafka HOST:PORT?"
-            : Nearest.Question(option, [.. Keys.Keys, .. Others, Check, "--help", "--version"]);
-        return $"there is no option {option}{(question.Length > 0 ? question : ".")} --help lists them";
+        foreach (string pair in given["--set"])
+        {
+            int equals = pair.IndexOf('=', StringComparison.Ordinal);
+            if (equals <= 0) throw new ChronikStartException($"--set {pair}: must be KEY=VALUE");
+            layers.AddOption("--set", pair[..equals].Trim(), pair[(equals + 1)..].Trim());
+        }
+
+        foreach ((string option, string key) in Keys)
+        {
+            foreach (string value in given[option]) layers.AddOption(option, key, value);
+        }
+
+        if (given.Contains("--kafka")) layers.AddOption("--kafka", "chronik.kafka.listeners", given["--kafka"]);
+        foreach (string address in given["--akka"])
+        {
+            int colon = address.LastIndexOf(':');
+            if (colon <= 0) throw new ChronikStartException($"--akka {address}: must be HOST:PORT");
+            layers.AddOption("--akka", ClusterSettings.HostKey, address[..colon]);
+            layers.AddOption("--akka", ClusterSettings.PortKey, address[(colon + 1)..]);
+        }
+
+        if (given.Contains("--seed"))
+            layers.AddOption("--seed", ClusterSettings.SeedsKey, given["--seed"].Select(ClusterSettings.AddressOf));
     }
 
-    private static string NoCommand(string word) => Nearest.To(word, Commands) is { } nearest
-        ? $"there is no command {word}; did you mean {nearest}? --help lists them"
-        : $"there is no command {word}. Without a command, chronik starts a broker. Commands: {string.Join(", ", Commands)}";
-
-    private static IEnumerable<(string Option, string Value)> Pairs(IEnumerable<string> given)
+    private static ILookup<string, string> ValuesOf(string[] args)
     {
-        string[] args = [.. given];
-        for (int i = 0; i < args.Length; i++)
+        try
         {
-            // Both --option value and --option=value are allowed.
-            int equals = args[i].StartsWith("--", StringComparison.Ordinal) ? args[i].IndexOf('=', StringComparison.Ordinal) : -1;
-            string option = equals > 0 ? args[i][..equals] : args[i];
-            if (!Keys.ContainsKey(option) && !Others.Contains(option))
-            {
-                if (option.StartsWith('-')) throw new ChronikStartException(NoOption(option));
-                throw new ChronikStartException(NoCommand(option)) { IsUnknownCommand = i == 0 };
-            }
-
-            string? value = equals > 0 ? args[i][(equals + 1)..] : ++i < args.Length ? args[i] : null;
-            yield return (option, value ?? throw new ChronikStartException($"{option} needs a value"));
+            return BrokerCommand.Parse(args, [.. DailyCommands.Names, BrokerCommand.TakeOver]);
+        }
+        catch (ClientException e)
+        {
+            throw new ChronikStartException(e.Message) { IsUnknownCommand = e.IsMisuse };
         }
     }
 }

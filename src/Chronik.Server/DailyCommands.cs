@@ -6,13 +6,14 @@ namespace Chronik.Server;
 /// <remarks>The package Chronik.Akka does not contain Chronik.Cli, so no field or signature may name one of its types.</remarks>
 internal static class DailyCommands
 {
-    public static readonly string[] Names = ["topic", "produce", "consume", "group", "cluster", "completion"];
+    public static readonly string[] Names = ["topic", "produce", "consume", "group", "cluster", "completion", LocalCommand.Name];
 
     public static bool Has(string word) => Names.Contains(word);
 
     /// <summary>Runs a command line. Returns the exit code.</summary>
     public static int Run(string[] args)
     {
+        if (args[0] == LocalCommand.Name) return new LocalCommand(Console.Out).RunAsync(args[1..], Console.Error).GetAwaiter().GetResult();
         using Terminal terminal = Terminal.OfProcess();
         return CommandTree.RunAsync(args, terminal).GetAwaiter().GetResult();
     }

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Chronik.Cli;
 using Chronik.Server;
 using Chronik.Server.Configuration;
-using Chronik.Server.Local;
 
 if (OperatingSystem.IsWindows()) RedirectedOutput.UseUtf8();
 if (args is [var command, ..] && DailyCommands.Has(command)) return DailyCommands.Run(args);
@@ -15,8 +14,7 @@ if (Environment.GetEnvironmentVariable(InlineCompletions) is null) Environment.S
 
 try
 {
-    if (args is [LocalCommand.Name, .. var local]) return await LocalCommand.RunAsync(local, Console.Out);
-    if (args is [TakeOverCommand.Name, .. var options]) return TakeOverCommand.Run(options, Console.Out);
+    if (args is [BrokerCommand.TakeOver, .. var options]) return TakeOverCommand.Run(options, Console.Out);
     using StartProfile? profile = StartProfile.Begin();
     AkkaWarmUp.Begin();
     if (CommandLine.Parse(args, out string? text) is not { } parsed)

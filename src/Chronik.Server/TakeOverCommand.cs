@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Cli;
 using Chronik.Server.Configuration;
 using Chronik.Storage;
 
@@ -7,9 +8,7 @@ namespace Chronik.Server;
 /// <summary><c>chronik take-over</c>: turns a standby into the first node of a new cluster when its cluster is lost.</summary>
 internal static class TakeOverCommand
 {
-    public const string Name = "take-over";
-
-    private const string Yes = "--yes";
+    private const string Yes = BrokerCommand.Yes;
 
     private const string Help = """
         chronik take-over: makes a standby the first node of a new cluster, with its copy of a lost cluster
@@ -25,7 +24,8 @@ internal static class TakeOverCommand
     /// <exception cref="ChronikStartException">The data folder is not available, or has no copy of a cluster.</exception>
     public static int Run(string[] args, TextWriter output)
     {
-        if (args.Length == 0 || args.Contains("--help") || CommandLine.Parse([.. args.Where(arg => arg != Yes)], out _) is not { } options)
+        ChronikOptions? options = args.Length == 0 ? null : CommandLine.Parse([.. args.Where(arg => arg != Yes)], out _);
+        if (options is null)
         {
             output.WriteLine(Help);
             return 0;

@@ -6,9 +6,6 @@ namespace Chronik.Cli;
 /// <summary><c>chronik completion</c>: prints a completion script for the shell, and answers that script's requests.</summary>
 internal static class CompletionCommand
 {
-    // These commands belong to the broker's program.
-    private static readonly string[] Others = ["local", "take-over"];
-
     public static Command Create(Terminal terminal)
     {
         Argument<string?> shell = new("SHELL") { Arity = ArgumentArity.ZeroOrOne };
@@ -40,7 +37,10 @@ internal static class CompletionCommand
         {
             int program = typed.IndexOf(' ', StringComparison.Ordinal) + 1; // The parser expects no program name.
             Command all = CommandTree.Create(terminal);
-            foreach (string other in Others) all.Add(new Command(other));
+            // The program runs these outside the tree, because they do not take its common options.
+            all.Add(new LocalCommand(terminal.Text).Create());
+            all.Add(BrokerCommand.CreateTakeOver());
+            foreach (Option option in BrokerCommand.Create().Options) all.Add(option);
             return all.Parse(typed[program..]).GetCompletions(Math.Clamp(at - program, 0, typed.Length - program));
         }
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Chronik.Server.Configuration;
 
-namespace Chronik.Server.Local;
+namespace Chronik.Cli;
 
 /// <summary>The folder of a local cluster. Holds the options of its nodes, and a folder for each node.</summary>
 internal sealed class LocalCluster(string folder)
@@ -48,9 +47,10 @@ internal sealed class LocalCluster(string folder)
 
     private static string Address(int first, int id) => $"127.0.0.1:{first + id - 1}";
 
-    private static int Port(string variable, int usual) => Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } told
-        ? usual
-        : int.TryParse(told, NumberStyles.None, CultureInfo.InvariantCulture, out int port)
-            ? port
-            : throw new ChronikStartException($"{variable} = {told}: is not a port");
+    private static int Port(string variable, int usual)
+    {
+        if (Environment.GetEnvironmentVariable(variable) is not { Length: > 0 } text) return usual;
+        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int port)) return port;
+        throw new CommandException($"{variable} = {text}: is not a port");
+    }
 }

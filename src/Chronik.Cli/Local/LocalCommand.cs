@@ -1,42 +1,52 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Globalization;
-using Chronik.Server.Configuration;
 
-namespace Chronik.Server.Local;
+namespace Chronik.Cli;
 
 /// <summary><c>chronik local ...</c>: runs a cluster of several processes on this machine, on the loopback interface.</summary>
-internal sealed class LocalCommand
+/// <param name="output">Gets the results at once, because a command may wait for long between them.</param>
+internal sealed class LocalCommand(TextWriter output)
 {
     public const string Name = "local";
 
     private const string DefaultFolder = "data/cluster";
+    private const int DefaultCount = 3;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    private readonly LocalCluster _cluster;
-    private readonly TextWriter _output;
-
-    private LocalCommand(LocalCluster cluster, TextWriter output)
-    {
-        _cluster = cluster;
-        _output = output;
-    }
+    private readonly Option<string> _folder = new("-d") { HelpName = "FOLDER" };
+    private readonly Argument<string> _node = new("N");
+    private readonly Option<bool> _follow = new("-f") { Arity = ArgumentArity.Zero };
 
     /// <summary>Runs a command line without its first word. Returns the exit code.</summary>
-    /// <exception cref="ChronikStartException">The command is wrong, or has failed.</exception>
-    public static async Task<int> RunAsync(string[] args, TextWriter output)
+    public async Task<int> RunAsync(string[] args, TextWriter errors)
     {
-        if (args is [LocalProcess.Verb, var log, var program, .. var itsArguments]) return LocalProcess.Become(log, program, itsArguments);
-        string folder = Environment.GetEnvironmentVariable("CHRONIK_CLUSTER") is { Length: > 0 } told ? told : DefaultFolder;
-        if (args is ["-d", var given, .. var rest]) (folder, args) = (given, rest);
-        if (args is [] or ["-h" or "--help" or "help"])
+        try
         {
-            await output.WriteLineAsync(Help(folder)).ConfigureAwait(false);
-            return 0;
+            if (args is [LocalProcess.Verb, var log, var program, .. var arguments]) return LocalProcess.Become(log, program, arguments);
+            await RunAsync(args);
+            return ExitCodes.Done;
         }
-
-        await new LocalCommand(new LocalCluster(folder), output).RunAsync(args[0], args[1..]).ConfigureAwait(false);
-        return 0;
+        catch (CommandException e)
+        {
+            await errors.WriteLineAsync($"chronik: {e.Message}");
+            return CommandException.ExitCodeOf(e);
+        }
     }
+
+    public Command Create() => new(Name)
+    {
+        _folder,
+        Verb("up", UpAsync, new Argument<string[]>("OPTIONS")),
+        Verb("down", (cluster, _) => DownAsync(cluster)),
+        Verb("status", (cluster, _) => StatusAsync(cluster)),
+        NodeVerb("kill", node => node.Running.Kill()),
+        NodeVerb("pause", node => node.Pause()),
+        NodeVerb("resume", node => node.Resume()),
+        Verb("restart", (cluster, parsed) => RestartAsync(NodeOf(cluster, parsed)), _node),
+        Verb("logs", (cluster, parsed) => CopyLogAsync(NodeOf(cluster, parsed), parsed.GetValue(_follow)), _node, _follow),
+    };
 
     private static string Help(string folder) => $"""
         usage: chronik local [-d FOLDER] COMMAND
@@ -55,69 +65,98 @@ internal sealed class LocalCommand
         CHRONIK_HTTP_PORT. CHRONIK names another executable for the nodes.
         """;
 
-    private async Task RunAsync(string command, string[] args)
+    private async Task RunAsync(string[] args)
     {
-        switch (command, args)
+        ParseResult parsed = LiteralParser.Parse(Create(), args);
+        string[] words = args is ["-d", _, .. var rest] ? rest : args;
+        // Also among the options for the nodes: with --help, a node would end at once.
+        if (words is [] or ["help"] || words.Any(word => word is "-h" or "--help"))
         {
-            case ("up", _):
-                await UpAsync(args).ConfigureAwait(false);
-                break;
-            case ("down", []):
-                foreach (LocalNode node in _cluster.Nodes) await node.StopAsync().ConfigureAwait(false);
-                break;
-            case ("status", []):
-                foreach (LocalNode node in _cluster.Nodes)
-                {
-                    string state = await node.StateAsync().ConfigureAwait(false);
-                    await SayAsync($"node {node.Id}: {node.Addresses}: {state}").ConfigureAwait(false);
-                }
-
-                break;
-            case ("kill", [var number]):
-                Find(number).Running.Kill();
-                break;
-            case ("pause", [var number]):
-                Find(number).Pause();
-                break;
-            case ("resume", [var number]):
-                Find(number).Resume();
-                break;
-            case ("restart", [var number]):
-                LocalNode again = Find(number);
-                await again.StopAsync().ConfigureAwait(false);
-                again.Start();
-                await AwaitAsync(again).ConfigureAwait(false);
-                break;
-            case ("logs", [var number]):
-                await CopyLogAsync(Find(number), follows: false).ConfigureAwait(false);
-                break;
-            case ("logs", [var number, "-f"]):
-                await CopyLogAsync(Find(number), follows: true).ConfigureAwait(false);
-                break;
-            default:
-                string line = string.Join(' ', [command, .. args]);
-                throw new ChronikStartException($"local {line}: see chronik local --help") { IsUnknownCommand = true };
+            await output.WriteLineAsync(Help(FolderOf(parsed)));
+            return;
         }
+
+        // The parser ignores a first word in brackets, and all but the last -d.
+        bool ignoresWords = parsed.Tokens.Any(token => token.Type == TokenType.Directive) || words[0] == "-d";
+        if (parsed.Errors.Count > 0 || ignoresWords)
+            throw new CommandException($"local {string.Join(' ', words)}: see chronik local --help", ExitCodes.Usage);
+        // Ctrl-C ends the process at once.
+        await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }
 
-    private async Task UpAsync(string[] args)
+    private Command Verb(string name, Func<LocalCluster, ParseResult, Task> action, Argument? argument = null, Option? option = null)
     {
-        int count = 3;
-        if (args is [var number, ..] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int told) && told > 0)
-            (count, args) = (told, args[1..]);
-        if (args is ["--", ..]) args = args[1..];
-        _cluster.Prepare(count, args);
-        LocalNode[] nodes = [.. Enumerable.Range(1, count).Select(_cluster.Node)];
+        Command command = new(name);
+        if (argument is not null) command.Add(argument);
+        if (option is not null) command.Add(option);
+        command.SetAction((parsed, _) => action(new LocalCluster(FolderOf(parsed)), parsed));
+        return command;
+    }
+
+    private Command NodeVerb(string name, Action<LocalNode> action) => Verb(name, (cluster, parsed) =>
+    {
+        action(NodeOf(cluster, parsed));
+        return Task.CompletedTask;
+    }, _node);
+
+    private string FolderOf(ParseResult parsed)
+    {
+        if (parsed.GetResult(_folder) is { Tokens: [var given, ..] }) return given.Value;
+        return Environment.GetEnvironmentVariable("CHRONIK_CLUSTER") is { Length: > 0 } variable ? variable : DefaultFolder;
+    }
+
+    private LocalNode NodeOf(LocalCluster cluster, ParseResult parsed)
+    {
+        string number = parsed.GetRequiredValue(_node);
+        if (NumberOf(number) is { } id && cluster.Node(id) is { Exists: true } node) return node;
+        throw new CommandException($"there is no node {number} in {cluster.Folder}");
+    }
+
+    private static int? NumberOf(string word) =>
+        int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : null;
+
+    // The nodes check their options themselves: CHRONIK may name another version.
+    private async Task UpAsync(LocalCluster cluster, ParseResult parsed)
+    {
+        string[] options = [.. parsed.Tokens.SkipWhile(token => token.Type != TokenType.Command).Skip(1).Select(token => token.Value)];
+        int count = DefaultCount;
+        if (options.Length > 0 && NumberOf(options[0]) is > 0 and int given)
+        {
+            count = given;
+            options = options[1..];
+        }
+
+        if (options is ["--", ..]) options = options[1..];
+        cluster.Prepare(count, options);
+        LocalNode[] nodes = [.. Enumerable.Range(1, count).Select(cluster.Node)];
         LocalNode[] started = [.. nodes.Where(node => node.Process is null)];
         foreach (LocalNode node in started) node.Start();
-        foreach (LocalNode node in started) await AwaitAsync(node).ConfigureAwait(false);
-        await SayAsync($"bootstrap: {string.Join(',', nodes.Select(node => node.Kafka))}").ConfigureAwait(false);
+        foreach (LocalNode node in started) await AwaitAsync(node);
+        await output.WriteLineAsync($"bootstrap: {string.Join(',', nodes.Select(node => node.Kafka))}");
+    }
+
+    private static async Task DownAsync(LocalCluster cluster)
+    {
+        foreach (LocalNode node in cluster.Nodes) await node.StopAsync();
+    }
+
+    private async Task StatusAsync(LocalCluster cluster)
+    {
+        foreach (LocalNode node in cluster.Nodes)
+            await output.WriteLineAsync($"node {node.Id}: {node.Addresses}: {await node.StateAsync()}");
+    }
+
+    private async Task RestartAsync(LocalNode node)
+    {
+        await node.StopAsync();
+        node.Start();
+        await AwaitAsync(node);
     }
 
     private async Task AwaitAsync(LocalNode node)
     {
-        await node.WaitAsync().ConfigureAwait(false);
-        await SayAsync($"node {node.Id} serves: {node.Addresses}").ConfigureAwait(false);
+        await node.WaitAsync();
+        await output.WriteLineAsync($"node {node.Id} serves: {node.Addresses}");
     }
 
     private async Task CopyLogAsync(LocalNode node, bool follows)
@@ -126,16 +165,9 @@ internal sealed class LocalCommand
         using StreamReader reader = new(log);
         do
         {
-            await _output.WriteAsync(await reader.ReadToEndAsync().ConfigureAwait(false)).ConfigureAwait(false);
-            if (follows) await Task.Delay(Pause).ConfigureAwait(false); // The loop ends with Ctrl-C.
+            await output.WriteAsync(await reader.ReadToEndAsync());
+            if (follows) await Task.Delay(Pause); // The loop ends with Ctrl-C.
         }
         while (follows);
     }
-
-    private LocalNode Find(string number) =>
-        int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int id) && _cluster.Node(id) is { Exists: true } node
-            ? node
-            : throw new ChronikStartException($"there is no node {number} in {_cluster.Folder}");
-
-    private Task SayAsync(string line) => _output.WriteLineAsync(line);
 }

@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
-using Chronik.Server.Configuration;
 using Chronik.Storage;
 
-namespace Chronik.Server.Local;
+namespace Chronik.Cli;
 
 internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, string http)
 {
@@ -36,8 +35,8 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
     /// <summary>Null if the node is not running.</summary>
     public LocalProcess? Process => LocalProcess.Read(PidFile);
 
-    /// <exception cref="ChronikStartException">The node is not running.</exception>
-    public LocalProcess Running => Process ?? throw new ChronikStartException($"node {id} does not run");
+    /// <exception cref="CommandException">The node is not running.</exception>
+    public LocalProcess Running => Process ?? throw new CommandException($"node {id} does not run");
 
     private string PidFile => Path.Combine(Folder, "pid");
 
@@ -53,17 +52,16 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
     }
 
     /// <summary>Waits until the node serves clients.</summary>
-    /// <exception cref="ChronikStartException">The node has ended, or does not serve clients in time.</exception>
+    /// <exception cref="CommandException">The node has ended, or does not serve clients in time.</exception>
     public async Task WaitAsync()
     {
         long start = Stopwatch.GetTimestamp();
         while (!await ServesAsync().ConfigureAwait(false))
         {
             if (Process is null)
-                throw new ChronikStartException($"node {id} has ended:\n{string.Join('\n', File.ReadLines(Log).TakeLast(LastLines))}");
+                throw new CommandException($"node {id} has ended:\n{string.Join('\n', File.ReadLines(Log).TakeLast(LastLines))}");
             if (Stopwatch.GetElapsedTime(start) > NodeTimeout)
-                throw new ChronikStartException(
-                    $"node {id} does not serve after {NodeTimeout.TotalSeconds} s; see: chronik local logs {id}");
+                throw new CommandException($"node {id} does not serve after {NodeTimeout.TotalSeconds} s; see: chronik local logs {id}");
             await Task.Delay(Interval).ConfigureAwait(false);
         }
     }
@@ -102,7 +100,8 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
     public async Task<string> StateAsync()
     {
         if (Process is not { } process) return "down";
-        string state = File.Exists(PausedFile) ? "paused" : await ServesAsync().ConfigureAwait(false) ? "serves" : "not ready";
+        if (File.Exists(PausedFile)) return $"paused, process {process.Id}";
+        string state = await ServesAsync().ConfigureAwait(false) ? "serves" : "not ready";
         return $"{state}, process {process.Id}";
     }
 

@@ -2,43 +2,43 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Chronik.Server.Configuration;
 
-namespace Chronik.Server.Local;
+namespace Chronik.Cli;
 
 /// <summary>
 /// A process that outlives the command that started it. Identified by its id and start time, because the system reuses process ids.
 /// </summary>
-internal sealed partial record LocalProcess(int Id, string Began)
+internal sealed partial record LocalProcess(int Id, string StartTime)
 {
     /// <summary>The hidden command that starts a node on Unix; see <see cref="Become"/>.</summary>
     public const string Verb = "become";
 
-    private const int BeganField = 19; // In /proc/ID/stat, counted from the state, which follows the program's name.
+    private const int StartTimeField = 19; // In /proc/ID/stat, counted from the state, which follows the program's name.
 
-    public bool IsRunning => BeganAt(Id) == Began;
+    public bool IsRunning => StartTimeOf(Id) == StartTime;
 
     /// <summary>Starts a node that writes its output to a file.</summary>
     public static LocalProcess Start(string log, string[] arguments)
     {
         string self = Environment.ProcessPath!;
-        string[] itself = Path.GetFileNameWithoutExtension(self) == "dotnet" ? [typeof(LocalProcess).Assembly.Location] : [];
+        string[] itself = Path.GetFileNameWithoutExtension(self) == "dotnet" ? [Environment.GetCommandLineArgs()[0]] : [];
         string? other = Environment.GetEnvironmentVariable("CHRONIK");
         string[] node = other is { Length: > 0 } ? [other, .. arguments] : [self, .. itself, .. arguments];
         ProcessStartInfo start = OperatingSystem.IsWindows()
             ? WindowsShell.StartInfo(node, log)
             : new ProcessStartInfo(self, [.. itself, LocalCommand.Name, Verb, log, .. node]);
         using Process process = Process.Start(start)!;
-        return new LocalProcess(process.Id, BeganAt(process.Id));
+        return new LocalProcess(process.Id, StartTimeOf(process.Id));
     }
 
     /// <summary>Reads the process from a file; null if the process has ended.</summary>
-    public static LocalProcess? Read(string file) =>
-        File.Exists(file) && File.ReadAllLines(file) is [var id, { Length: > 0 } began, ..]
-            && int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-            && new LocalProcess(number, began) is { IsRunning: true } process
-            ? process
-            : null;
+    public static LocalProcess? Read(string file)
+    {
+        if (!File.Exists(file) || File.ReadAllLines(file) is not [var id, { Length: > 0 } startTime, ..]) return null;
+        if (!int.TryParse(id, NumberStyles.None, CultureInfo.InvariantCulture, out int number)) return null;
+        LocalProcess process = new(number, startTime);
+        return process.IsRunning ? process : null;
+    }
 
     /// <summary>
     /// Replaces this process by another program that writes to a file. First leaves the terminal, so that Ctrl-C there does not end the
@@ -53,10 +53,10 @@ internal sealed partial record LocalProcess(int Id, string Began)
         _ = Duplicate(output.SafeFileHandle, 1);
         _ = Duplicate(output.SafeFileHandle, 2);
         _ = Execute(program, [program, .. arguments, null]);
-        throw new ChronikStartException($"{program} cannot be started: {Marshal.GetLastPInvokeErrorMessage()}");
+        throw new CommandException($"{program} cannot be started: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
-    public void Write(string file) => File.WriteAllText(file, $"{Id}\n{Began}\n");
+    public void Write(string file) => File.WriteAllText(file, $"{Id}\n{StartTime}\n");
 
     /// <summary>Ends the process without a warning, like a crash.</summary>
     public void Kill()
@@ -73,10 +73,10 @@ internal sealed partial record LocalProcess(int Id, string Began)
     }
 
     /// <summary>Suspends the process.</summary>
-    /// <exception cref="ChronikStartException">Windows cannot do this.</exception>
+    /// <exception cref="CommandException">Windows cannot do this.</exception>
     public void Pause()
     {
-        if (OperatingSystem.IsWindows()) throw new ChronikStartException("Windows cannot pause a process");
+        if (OperatingSystem.IsWindows()) throw new CommandException("Windows cannot pause a process");
         Signal("STOP");
     }
 
@@ -86,7 +86,7 @@ internal sealed partial record LocalProcess(int Id, string Began)
     }
 
     /// <summary>The start time of a process, in the system's own units; empty if the process has ended.</summary>
-    private static string BeganAt(int id)
+    private static string StartTimeOf(int id)
     {
         try
         {
@@ -94,7 +94,7 @@ internal sealed partial record LocalProcess(int Id, string Began)
             {
                 string status = File.ReadAllText($"/proc/{id}/stat");
                 string[] fields = status[(status.LastIndexOf(')') + 2)..].Split(' ');
-                return fields[0] == "Z" ? "" : fields[BeganField];
+                return fields[0] == "Z" ? "" : fields[StartTimeField];
             }
 
             using Process process = Process.GetProcessById(id);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 
-namespace Chronik.Server.Local;
+namespace Chronik.Cli;
 
 /// <summary>Starts a program on Windows through cmd.exe, which stays behind and sends the program's output to a file.</summary>
 internal static partial class WindowsShell

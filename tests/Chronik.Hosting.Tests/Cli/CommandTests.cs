@@ -280,6 +280,18 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
             Assert.Contains("chronik completion --line", await chronik.OutputAsync($"completion {shell}"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("chronik local re", "restart")]
+    [InlineData("chronik take-over --y", "--yes")]
+    [InlineData("chronik --node", "--node-id")]
+    public async Task The_shell_completes_the_commands_outside_the_tree(string line, string expected)
+    {
+        MemoryStream output = new();
+        using (Terminal terminal = new(Stream.Null, output, new StringWriter()))
+            await CommandTree.RunAsync(["completion", "--line", line, "--position", $"{line.Length}"], terminal);
+        Assert.Contains(expected, System.Text.Encoding.UTF8.GetString(output.ToArray()).Split('\n'));
+    }
+
     private sealed class BrokenStream(int error) : MemoryStream
     {
         public override void Write(ReadOnlySpan<byte> buffer) => throw new IOException("it is broken", error);

@@ -1,0 +1,54 @@
+using Chronik.Clients;
+
+namespace Chronik.Cli.Tests;
+
+/// <summary>The spellings of the broker's options and of `chronik local`.</summary>
+public sealed class CommandLineTests
+{
+    [Theory]
+    [InlineData("")]
+    [InlineData("-x")]
+    [InlineData("--")]
+    [InlineData("--data")]
+    [InlineData("--data=x")]
+    [InlineData("@file")]
+    [InlineData("\"two words\"")]
+    [InlineData("a=b:c=")]
+    public void Any_word_is_a_value_in_both_spellings(string value)
+    {
+        ILookup<string, string> given = BrokerCommand.Parse(["--rack", value, $"--rack={value}", "--node-id", "1"], commands: []);
+        Assert.Equal([value, value], given["--rack"]);
+        Assert.Equal(["--rack", "--node-id"], given.Select(option => option.Key));
+    }
+
+    [Theory]
+    [InlineData("--rack a --rack", "--rack needs a value")]
+    [InlineData("--rack a b", "there is no command b")]
+    [InlineData("--rak=a", "there is no option --rak; did you mean --rack?")]
+    [InlineData("-- --rack a", "there is no option --")]
+    [InlineData("--http:8080", "there is no option --http:8080")]
+    [InlineData("chronik", "there is no command chronik")]
+    [InlineData("[suggest]", "there is no command [suggest]")]
+    [InlineData("@file", "there is no command @file")]
+    public void No_word_is_ignored(string line, string message)
+    {
+        ClientException refused = Assert.Throws<ClientException>(() => BrokerCommand.Parse(line.Split(' '), commands: []));
+        Assert.StartsWith(message, refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("up --help", ExitCodes.Done)]
+    [InlineData("up 1 -- -h", ExitCodes.Done)]
+    [InlineData("down now", ExitCodes.Usage)]
+    [InlineData("-d other down", ExitCodes.Usage)]
+    [InlineData("kill", ExitCodes.Usage)]
+    [InlineData("kill 1", ExitCodes.Refused)]
+    public async Task Help_and_mistakes_change_no_local_cluster(string line, int exitCode)
+    {
+        string folder = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
+        StringWriter output = new();
+        Assert.Equal(exitCode, await new LocalCommand(output).RunAsync(["-d", folder, .. line.Split(' ')], TextWriter.Null));
+        Assert.Equal(exitCode == ExitCodes.Done, output.ToString().StartsWith("usage: chronik local", StringComparison.Ordinal));
+        Assert.False(Directory.Exists(folder));
+    }
+}
