@@ -7,20 +7,19 @@ namespace Chronik.Clients;
 /// <summary>A connection to a broker. Handles one request at a time.</summary>
 /// <param name="requests">Takes the requests. The connection closes both streams.</param>
 /// <param name="answers">Has the answers; may be the same stream.</param>
-/// <param name="patience">How long to wait for an answer.</param>
+/// <param name="timeout">How long to wait for an answer.</param>
 internal sealed class ClientConnection(
-    string address, string clientId, Stream requests, Stream answers, TimeSpan patience, CancellationToken stop)
-    : IKafkaConnection, IDisposable
+    string address, string clientId, Stream requests, Stream answers, TimeSpan timeout, CancellationToken stop)
+    : IDisposable
 {
     private const int LargestAnswer = 1 << 29;
 
-    private readonly KafkaWriter _writer = new();
     private byte[] _frame = new byte[4096];
 
     public string Address => address;
 
     /// <summary>The option that sets the time limit, for messages; null if the user cannot set it.</summary>
-    public string? PatienceOption { get; init; }
+    public string? TimeoutOption { get; init; }
 
     /// <summary>Sends a request, and returns the answer. Its bytes and records are valid until the next request.</summary>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
@@ -29,12 +28,12 @@ internal sealed class ClientConnection(
         where TResponse : IResponseMessage
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(patience);
+        limit.CancelAfter(timeout);
         try
         {
-            _writer.Clear();
-            RequestFrame.Write(_writer, request, version, 0, clientId);
-            foreach (ResponseChunk chunk in _writer.Chunks)
+            using KafkaWriter writer = new(); // Not a field: its pooled block must outlive a Dispose during the request.
+            RequestFrame.Write(writer, request, version, 0, clientId);
+            foreach (ResponseChunk chunk in writer.Chunks)
                 await requests.WriteAsync(chunk.Records is { } records ? ((MemoryRecords)records).Memory : chunk.Bytes, limit.Token);
             int size = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
             if (size is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {size} bytes");
@@ -43,9 +42,9 @@ internal sealed class ClientConnection(
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            string option = PatienceOption is null ? string.Empty : $" ({PatienceOption})";
+            string option = TimeoutOption is null ? string.Empty : $" ({TimeoutOption})";
             throw new ConnectionLostException(
-                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {patience.TotalSeconds} s{option}"));
+                this, string.Create(CultureInfo.InvariantCulture, $"{Address}: no answer within {timeout.TotalSeconds} s{option}"));
         }
         catch (IOException e)
         {
@@ -57,11 +56,11 @@ internal sealed class ClientConnection(
         }
     }
 
+    /// <summary>Closes the connection. A request that is still waiting fails.</summary>
     public void Dispose()
     {
         requests.Dispose();
         answers.Dispose();
-        _writer.Dispose();
     }
 
     private async Task<ReadOnlyMemory<byte>> ReceiveAsync(int count, CancellationToken limit)

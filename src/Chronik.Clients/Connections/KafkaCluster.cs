@@ -9,13 +9,12 @@ namespace Chronik.Clients;
 /// The cluster that a client works with. Connects to each broker when it is first needed. Until a broker has answered once, a failure ends
 /// the work. After that, failures are retried, also with other brokers.
 /// </summary>
-/// <param name="patience">How long to wait for an answer, and how long to retry.</param>
-internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, CancellationToken stop) : IDisposable
+/// <param name="timeout">How long to wait for an answer, and how long to retry.</param>
+internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, CancellationToken stop) : IDisposable
 {
     // The oldest versions that suffice, so that brokers from Kafka 2.7 on understand them.
     private const short MetadataVersion = 7;
     private const short CoordinatorVersion = 2;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     // A connection handles one request at a time, and a fetch may wait for records. So fetches have their own connections.
     private readonly ConcurrentDictionary<(string Address, bool IsForFetches), ClientConnection> _connections = new();
@@ -27,10 +26,11 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
     public CancellationToken Stop => stop;
 
     /// <summary>The time limit that requests name.</summary>
-    public int TimeoutMs => (int)patience.TotalMilliseconds;
+    public int TimeoutMs => (int)timeout.TotalMilliseconds;
 
     /// <summary>A time limit for retries.</summary>
-    public Patience NewPatience() => new(patience);
+    /// <param name="since">The Stopwatch timestamp at which the time starts; null to start it with the first failure.</param>
+    public RetryTimeout NewRetryTimeout(long? since = null) => new(timeout, since);
 
     /// <exception cref="ConnectionLostException">No broker is reachable.</exception>
     public async Task<ClientConnection> AnyAsync()
@@ -41,7 +41,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
         {
             try
             {
-                return _any = await dialer.OpenAsync(address, patience, stop);
+                return _any = await dialer.OpenAsync(address, timeout, stop);
             }
             catch (ConnectionLostException e)
             {
@@ -123,7 +123,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
     /// <exception cref="ClientException">The error is permanent, or lasts too long.</exception>
     public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt)
     {
-        Patience left = NewPatience();
+        RetryTimeout retries = NewRetryTimeout();
         while (true)
         {
             try
@@ -133,15 +133,15 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
                 if (error == KafkaError.None) return answer;
                 ClientException refusal = Refusal.Of(subject, error);
                 if (!error.IsRetriable()) throw refusal;
-                left.Fail(refusal.Message);
+                retries.Fail(refusal.Message);
             }
             catch (ConnectionLostException lost) when (_hasAnswered)
             {
                 Forget(lost);
-                left.Fail(lost.Message);
+                retries.Fail(lost.Message);
             }
 
-            await Task.Delay(Pause, stop);
+            await Task.Delay(RetryTimeout.Backoff, stop);
         }
     }
 
@@ -174,7 +174,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan patience, Cancellati
         if (_connections.TryGetValue((address, isForFetches), out ClientConnection? open)) return open;
         try
         {
-            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, patience, stop);
+            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, timeout, stop);
         }
         catch (ConnectionLostException e)
         {

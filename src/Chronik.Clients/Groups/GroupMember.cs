@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -20,7 +21,7 @@ internal sealed class GroupException(string group, KafkaError error) : Exception
 /// <param name="countPartitions">Returns the number of partitions of each topic, without topics that do not exist.</param>
 /// <param name="id">The member id that the coordinator assigned on an earlier connection; empty for a new member.</param>
 internal sealed class GroupMember(
-    IKafkaConnection coordinator, string group, string topic, string? instance,
+    ClientConnection coordinator, string group, string topic, string? instance,
     Func<IReadOnlyList<string>, Task<IReadOnlyDictionary<string, int>>> countPartitions, string id = "")
 {
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(3);
@@ -36,6 +37,7 @@ internal sealed class GroupMember(
 
     private string _id = id;
     private int _generation = -1;
+    private long _heartbeatAt = Stopwatch.GetTimestamp();
 
     /// <summary>The id that the coordinator has assigned; empty before the member has joined.</summary>
     public string Id => _id;
@@ -79,15 +81,21 @@ internal sealed class GroupMember(
 
     /// <summary>Sends a heartbeat. Returns false if the member must join again.</summary>
     /// <exception cref="GroupException">The coordinator refuses the member.</exception>
-    public async Task<bool> BeatAsync()
+    public async Task<bool> HeartbeatAsync()
     {
+        _heartbeatAt = Stopwatch.GetTimestamp();
         HeartbeatResponse answer = await coordinator.AskAsync(
             new HeartbeatRequest { GroupId = group, GenerationId = _generation, MemberId = _id, GroupInstanceId = instance },
             HeartbeatVersion).ConfigureAwait(false);
-        if (IsOver((KafkaError)answer.ErrorCode)) return false;
+        if (MustRejoin((KafkaError)answer.ErrorCode)) return false;
         Require(answer.ErrorCode);
         return true;
     }
+
+    /// <summary>Sends a heartbeat unless the last one is recent. Returns false if the member must join again.</summary>
+    /// <exception cref="GroupException">The coordinator refuses the member.</exception>
+    public Task<bool> HeartbeatIfDueAsync() =>
+        Stopwatch.GetElapsedTime(_heartbeatAt) < HeartbeatInterval ? Task.FromResult(true) : HeartbeatAsync();
 
     /// <summary>Returns the group's committed offsets; -1 for partitions without one.</summary>
     /// <exception cref="GroupException">The coordinator refuses the request.</exception>
@@ -135,7 +143,7 @@ internal sealed class GroupMember(
         }, CommitVersion).ConfigureAwait(false);
         foreach (OffsetCommitResponse.OffsetCommitResponsePartition partition in answer.Topics.SelectMany(one => one.Partitions))
         {
-            if (IsOver((KafkaError)partition.ErrorCode)) return false;
+            if (MustRejoin((KafkaError)partition.ErrorCode)) return false;
             Require(partition.ErrorCode);
         }
 
@@ -147,7 +155,7 @@ internal sealed class GroupMember(
         ? Task.CompletedTask
         : coordinator.AskAsync(new LeaveGroupRequest { GroupId = group, MemberId = _id }, LeaveVersion);
 
-    private static bool IsOver(KafkaError error) =>
+    private static bool MustRejoin(KafkaError error) =>
         error is KafkaError.RebalanceInProgress or KafkaError.IllegalGeneration or KafkaError.UnknownMemberId;
 
     private async Task<int[]?> SyncAsync(JoinGroupResponse joined)
@@ -161,7 +169,7 @@ internal sealed class GroupMember(
         }
 
         SyncGroupResponse synced = await coordinator.AskAsync(request, SyncVersion).ConfigureAwait(false);
-        if (IsOver((KafkaError)synced.ErrorCode)) return null;
+        if (MustRejoin((KafkaError)synced.ErrorCode)) return null;
         Require(synced.ErrorCode);
         return [.. RangeAssignor.PartitionsOf(synced.Assignment).Where(one => one.Topic == topic).Select(one => one.Partition)];
     }
