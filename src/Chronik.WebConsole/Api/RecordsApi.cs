@@ -144,7 +144,7 @@ internal static class RecordsApi
                 (await FetchedBatches.FetchAsync(cluster, leader, topic, [new(partition, offset)], offset < stable, 1)).First();
             return (data, data.ErrorCode == (short)KafkaError.OffsetOutOfRange ? KafkaError.None : Refusal.OfLeader(data.ErrorCode));
         });
-        for (FetchedBatches batches = new(answer); batches.MoveNext();)
+        for (BatchEnumerator batches = new(answer); batches.MoveNext();)
         {
             foreach (RecordView record in batches.Batch.Records())
             {

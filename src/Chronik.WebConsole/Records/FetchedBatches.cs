@@ -1,25 +1,13 @@
 using Chronik.Clients;
-using Chronik.Protocol;
 using Chronik.Protocol.Messages;
-using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Goes through the whole batches that a fetch has returned for one partition.</summary>
-internal ref struct FetchedBatches(FetchResponse.PartitionData answer)
+/// <summary>Fetches the batches that the console shows.</summary>
+internal static class FetchedBatches
 {
     private const short Version = 11;
     private const int AnswerBytes = 2 << 20;
-
-    private readonly AbortedTransactions _aborted = new(answer);
-    private ReadOnlySpan<byte> _rest = BytesOf(answer).Span;
-
-    public RecordBatchView Batch { get; private set; }
-
-    /// <summary>True for a marker, and for a batch of an aborted transaction.</summary>
-    public bool IsHidden { get; private set; }
-
-    public static ReadOnlyMemory<byte> BytesOf(FetchResponse.PartitionData answer) => (answer.Records as MemoryRecords)?.Memory ?? default;
 
     /// <summary>Fetches without waiting for new records.</summary>
     /// <param name="isStable">
@@ -35,16 +23,5 @@ internal ref struct FetchedBatches(FetchResponse.PartitionData answer)
         FetchResponse answer = await (await cluster.BrokerAsync(leader)).AskAsync(request, Version);
         Refusal.Require(topic, answer.ErrorCode);
         return answer.Responses.SelectMany(one => one.Partitions);
-    }
-
-    public bool MoveNext()
-    {
-        if (_rest.Length < RecordBatchView.HeaderSize) return false;
-        RecordBatchView batch = new(_rest);
-        if (batch.Size > _rest.Length) return false; // The answer was full: only a part of the batch fits.
-        _rest = _rest[(int)batch.Size..];
-        Batch = batch;
-        IsHidden = _aborted.Hides(batch);
-        return true;
     }
 }

@@ -1,3 +1,4 @@
+using Chronik.Clients;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
@@ -79,7 +80,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     public bool Take(FetchResponse.PartitionData answer, int fetchBytes)
     {
         bool hasBatch = false;
-        for (FetchedBatches batches = new(answer); _at < _high && batches.MoveNext();)
+        for (BatchEnumerator batches = new(answer); _at < _high && batches.MoveNext();)
         {
             hasBatch = true;
             RecordBatchView batch = batches.Batch;

@@ -163,7 +163,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
                 cluster, leader, request.Topic, scans.Select(scan => KeyValuePair.Create(scan.Partition, scan.At)), isStable, _fetchBytes))
             {
                 KafkaError error = Refusal.OfLeader(answer.ErrorCode);
-                _bytes += FetchedBatches.BytesOf(answer).Length;
+                _bytes += BatchEnumerator.BytesOf(answer).Length;
                 if (error == KafkaError.OffsetOutOfRange) deleted.Add(answer.PartitionIndex);
                 else if (error.IsRetriable()) Fail(answer.PartitionIndex);
                 else if (error != KafkaError.None) throw Refusal.Of($"{request.Topic}-{answer.PartitionIndex}", error);

@@ -29,15 +29,18 @@ public sealed partial class LayeringTests
             "Chronik.Transactions", "Chronik.Storage", "Chronik.ObjectStore", "Chronik.Replication", "Chronik.Persistence", "Akka",
             "Akka.Persistence", "Akka.Remote", "Akka.Cluster",
         ],
-        ["Chronik.Gateway"] = ["Chronik.Protocol", "Chronik.Security", "Chronik.Clients", "Chronik.Broker", "Akka"],
+        ["Chronik.Gateway"] =
+            ["Chronik.Protocol", "Chronik.Security", "Chronik.Clients", "Chronik.Broker", "Akka", "Microsoft.IdentityModel.JsonWebTokens"],
+        ["Chronik.Http"] = ["Chronik.Gateway"],
+        ["Chronik.WebConsole"] = ["Chronik.Http"],
         ["Chronik.Server"] =
         [
             "Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
             "Chronik.Storage", "Chronik.ObjectStore", "Chronik.Persistence", "Chronik.Broker", "Chronik.Gateway", "Akka",
-            "Akka.Hosting", "Akka.Persistence", "DnsClient", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
+            "Akka.Hosting", "Akka.Persistence", "DnsClient", "Chronik.Http", "Chronik.WebConsole", "OpenTelemetry",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore", "Chronik.Cli",
         ],
-        ["Chronik.Cli"] = ["Chronik.Security", "Chronik.Clients", "System.CommandLine"],
+        ["Chronik.Cli"] = ["Chronik.Security", "Chronik.Clients", "Chronik.Storage", "System.CommandLine"],
         ["Chronik.Aspire"] = ["Aspire.Hosting"],
         ["Chronik.Akka"] =
         [
@@ -59,6 +62,11 @@ public sealed partial class LayeringTests
         ["Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
             "Chronik.Transactions", "Chronik.Replication",
         ];
+
+    /// <summary>Pure, too, so that the simulator can step it.</summary>
+    private static readonly IEnumerable<string> FailureDetector =
+        from name in (string[])["FailureDetector", "LivenessOptions", "PeerContact", "SilenceLimit"]
+        select $"src/Chronik.Broker/Liveness/{name}.cs";
 
     /// <summary>The folders of Chronik.Broker: each may refer to those before it. The files outside all folders may refer to all.</summary>
     private static readonly string[] BrokerFolders =
@@ -99,6 +107,14 @@ public sealed partial class LayeringTests
 
     [Fact]
     public void Folders_of_the_gateway_reference_only_those_above() => AssertOrder("src/Chronik.Gateway/", GatewayFolders);
+
+    [Fact]
+    public void Folders_of_the_http_project_reference_only_those_above() =>
+        AssertOrder("src/Chronik.Http/", ["Access", "Routing", "Monitoring"]);
+
+    [Fact]
+    public void Folders_of_the_console_reference_only_those_above() =>
+        AssertOrder("src/Chronik.WebConsole/", ["Common", "Status", "Connections", "Records", "Api", "Routes"]);
 
     [Fact]
     public void The_folder_of_the_handlers_has_only_handlers_and_their_table()
@@ -143,7 +159,7 @@ public sealed partial class LayeringTests
     public void Pure_layers_know_no_files_sockets_clocks_tasks_or_actors()
     {
         List<string> wrong = new();
-        foreach (string file in Pure.SelectMany(p => Repository.Files("src/" + p, ".cs")))
+        foreach (string file in Pure.SelectMany(p => Repository.Files("src/" + p, ".cs")).Concat(FailureDetector))
         {
             string code = Comment().Replace(Repository.Read(file), match => new string('\n', match.Value.Count(c => c == '\n')));
             wrong.AddRange(Impure().Matches(code).Select(m => $"{file}:{1 + code.AsSpan(0, m.Index).Count('\n')}: {m.Value}"));

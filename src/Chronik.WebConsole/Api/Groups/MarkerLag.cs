@@ -56,7 +56,7 @@ internal static class MarkerLag
 
     private static bool IsHiddenUpTo(FetchResponse.PartitionData answer, long end)
     {
-        for (FetchedBatches batches = new(answer); batches.MoveNext();)
+        for (BatchEnumerator batches = new(answer); batches.MoveNext();)
         {
             if (!batches.IsHidden && batches.Batch.RecordCount > 0) return false;
             if (batches.Batch.NextOffset.Value >= end) return true;
