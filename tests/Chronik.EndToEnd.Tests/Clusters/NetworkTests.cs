@@ -9,11 +9,11 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 /// answers.
 /// </summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "2")]
 [Trait("Tier", "3")]
 public sealed class NetworkTests(ITestOutputHelper output)
 {
     [NetworkFact]
+    [Trait("Tier", "2")]
     public Task Nothing_is_lost_when_a_leader_is_cut_off_from_the_other_nodes() =>
         RunAsync(
             "leader cut off",

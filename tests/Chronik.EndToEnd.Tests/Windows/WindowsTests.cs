@@ -1,13 +1,13 @@
 namespace Chronik.EndToEnd.Tests.Windows;
 
 /// <summary>The self-contained build for Windows, under Wine. The tests share one prefix, and run one after another.</summary>
-[Trait("Tier", "2")]
 [Trait("Tier", "3")]
 public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
 {
     private const string Greeting = "Grüße aus Łódź, 世界";
 
     [WineFact]
+    [Trait("Tier", "2")]
     public async Task A_node_serves_kcat_and_has_all_records_after_a_kill()
     {
         string records = Lines(0, 5_000);
@@ -84,6 +84,7 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
     }
 
     [WineFact]
+    [Trait("Tier", "2")]
     public async Task A_console_shows_text_as_UTF8_and_gets_its_code_page_back()
     {
         await using WindowsNode node = new(wine, "console");
@@ -99,6 +100,7 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
     }
 
     [WineFact]
+    [Trait("Tier", "2")]
     public async Task Records_are_written_while_another_program_holds_a_checkpoint()
     {
         await using WindowsNode node = new(wine, "scanned", "--set", "chronik.snapshot.threshold=1MiB");
@@ -127,6 +129,7 @@ public sealed class WindowsTests(WinePrefix wine) : IClassFixture<WinePrefix>
     }
 
     [WineFact]
+    [Trait("Tier", "2")]
     public async Task A_program_with_Chronik_Testing_loses_a_broker_and_still_reads_its_record()
     {
         await using WineProcess probe = wine.Start(WinePrefix.Probe, ["lose-a-broker"]);
