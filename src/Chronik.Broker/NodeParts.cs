@@ -159,7 +159,7 @@ internal sealed class NodeParts : IDisposable
         Shares,
         _controller,
         Router,
-        new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { Patience = options.ElectionTimeout },
+        new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { ElectionTimeout = options.ElectionTimeout },
         Questions,
         options.Cluster is null ? null : Bootstrap(system, options.Cluster),
         actors => _actors.TrySetResult(actors),

@@ -58,7 +58,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     [Fact]
     public async Task Of_too_many_nodes_those_with_the_lowest_ids_create_the_cluster()
     {
-        _world.Patience = Eventually.Timeout; // Without seed nodes, only this prevents the others from creating their own cluster.
+        _world.SilenceTimeout = Eventually.Timeout; // Without seed nodes, only this prevents the others from creating their own cluster.
         BootstrapNode[] nodes = [.. Enumerable.Range(1, 6).Reverse().Select(id => _world.Start(id))];
         _world.Introduce(nodes);
         await BootstrapWorld.FormedAsync(nodes);
@@ -72,7 +72,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     public async Task A_later_node_joins_through_any_member()
     {
         BootstrapNode[] nodes = await ThreeAsync();
-        _world.Patience = Eventually.Timeout; // Without seed nodes, only this prevents it from creating its own cluster.
+        _world.SilenceTimeout = Eventually.Timeout; // Without seed nodes, only this prevents it from creating its own cluster.
         BootstrapNode fourth = _world.Start(4, expect: 1);
         _world.Introduce(nodes[2], fourth);
         await BootstrapWorld.FormedAsync(fourth);
@@ -198,7 +198,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     public async Task A_withdrawn_proposal_does_not_block_others_even_if_the_withdrawal_was_lost()
     {
         // Played by the test, so that the withdrawal is surely lost.
-        _world.Patience = Eventually.Timeout;
+        _world.SilenceTimeout = Eventually.Timeout;
         BootstrapNode second = _world.Start(2, expect: 2);
         BootstrapNode first = _world.Start(1, expect: 3);
         NodeFacts facts = new(
@@ -255,7 +255,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     [InlineData(5)]
     public async Task Lost_messages_never_lead_to_two_clusters(int seed)
     {
-        await using BootstrapWorld world = new(seed) { Loss = 0.5, Patience = Eventually.Timeout };
+        await using BootstrapWorld world = new(seed) { Loss = 0.5, SilenceTimeout = Eventually.Timeout };
         Random random = new(seed);
         List<BootstrapNode> nodes = [world.Start(10)];
         while (nodes.Count < 6)

@@ -27,7 +27,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
     public double Loss { get; init; }
 
     /// <summary>After this silence, a node counts as lost. For nodes started from now on.</summary>
-    public TimeSpan Patience { get; set; } = TimeSpan.FromMilliseconds(300);
+    public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromMilliseconds(300);
 
     public static Address AddressOf(int port) => new("akka.tcp", "chronik", "127.0.0.1", port);
 
@@ -50,7 +50,7 @@ internal sealed class BootstrapWorld : IAsyncDisposable
             Discovers = discovers,
             Protocol = protocol ?? ProtocolVersions.Current,
             GreetInterval = TimeSpan.FromMilliseconds(20),
-            Patience = Patience,
+            SilenceTimeout = SilenceTimeout,
         };
         IActorRef partitions = _system.ActorOf(Props.Create(() => new Sink(node)));
         node.Bootstrap = _system.ActorOf(Props.Create(() => new BootstrapActor(setup, partitions)), $"bootstrap-{++_actors}");

@@ -152,7 +152,7 @@ public sealed class FoundersTests : IAsyncDisposable
     [Fact]
     public async Task A_later_proposal_without_a_majority_does_not_prevent_joining_an_earlier_cluster()
     {
-        _world.Patience = Eventually.Timeout;
+        _world.SilenceTimeout = Eventually.Timeout;
         BootstrapNode third = _world.Start(3);
         (NodeFacts first, NodeFacts second, NodeFacts fourth) = (Stranger(1), Stranger(2), Stranger(4));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
@@ -184,7 +184,7 @@ public sealed class FoundersTests : IAsyncDisposable
     [Fact]
     public async Task A_participant_joins_no_other_cluster_while_the_proposer_is_present()
     {
-        _world.Patience = Eventually.Timeout;
+        _world.SilenceTimeout = Eventually.Timeout;
         BootstrapNode second = _world.Start(2);
         (NodeFacts first, NodeFacts third, NodeFacts fifth) = (Stranger(1), Stranger(3), Stranger(5));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];

@@ -18,7 +18,7 @@ public class GroupCoordinatorActorTests
     private static readonly RequestOrigin Origin = new("c", "/127.0.0.1");
 
     /// <summary>The first member waits for others for longer than any test takes.</summary>
-    private static readonly GroupLimits Patient = new() { InitialRebalanceDelayMs = 600_000 };
+    private static readonly GroupLimits LongTimeouts = new() { InitialRebalanceDelayMs = 600_000 };
 
     [Fact]
     public async Task A_request_waits_for_the_coordinator_while_the_offsets_topic_is_created()
@@ -147,7 +147,7 @@ public class GroupCoordinatorActorTests
     {
         await using NodeFixture node = await StartAsync();
         Partition partition = await node.CreateAsync("log");
-        IActorRef coordinator = await CoordinatorAsync(node, partition, "waiting", limits: Patient);
+        IActorRef coordinator = await CoordinatorAsync(node, partition, "waiting", limits: LongTimeouts);
         JoinGroupRequest join = new() { GroupId = "g", SessionTimeoutMs = 600_000, ProtocolType = "consumer", GroupInstanceId = "i" };
         join.Protocols.Add(new() { Name = "range" });
         Task<IResponseMessage> waiting = coordinator.Ask<IResponseMessage>(new GroupRequest(join, 9, Origin), Eventually.Timeout);

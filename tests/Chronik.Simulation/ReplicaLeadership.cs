@@ -9,7 +9,7 @@ namespace Chronik.Simulation;
 /// <summary>The state of a replica that leads: its in-sync replicas, the reports to the controller, and leadership transfers.</summary>
 internal sealed class ReplicaLeadership(ReplicaHost host)
 {
-    private const long PatienceMicros = 500_000; // Time limit of a transfer.
+    private const long TransferTimeoutMicros = 500_000; // Time limit of a transfer.
 
     private bool _claims; // True when the term must be recorded.
     private long _transfersUntil;
@@ -82,7 +82,7 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
         NodeId successor = NodeId.None;
         host.Input(() => error = host.Replica.TransferLeadership(NodeId.None, avoided, out successor));
         if (error != KafkaError.None) return;
-        _transfersUntil = host.Sim.Now + PatienceMicros;
+        _transfersUntil = host.Sim.Now + TransferTimeoutMicros;
         if (host.Sim.Trace.IsOn) host.Line($"transfers the leadership to {successor}");
     }
 

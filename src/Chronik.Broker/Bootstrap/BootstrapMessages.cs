@@ -178,5 +178,5 @@ internal sealed record ClusterBootstrapSetup(
     /// How long a node of another cluster waits for its own cluster before it exits. Also, how long a silent node that is known delays the
     /// creation of a cluster.
     /// </summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 }

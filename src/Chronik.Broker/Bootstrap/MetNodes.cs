@@ -68,7 +68,7 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
     public void Remove(Address address) => _nodes.Remove(address);
 
     /// <summary>True when a node was silent for so long that it is not waited for.</summary>
-    public bool HasTimedOut(MetNode node) => setup.Node.Time.GetElapsedTime(node.HeardAt) >= setup.Patience;
+    public bool HasTimedOut(MetNode node) => setup.Node.Time.GetElapsedTime(node.HeardAt) >= setup.SilenceTimeout;
 }
 
 internal sealed class MetNode

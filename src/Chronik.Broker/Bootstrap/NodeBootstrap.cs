@@ -61,7 +61,7 @@ internal sealed class NodeBootstrap : IFounder
     /// A member of the Akka cluster knows all members that joined before it. But without the first seed node, no node becomes a member, and
     /// that one may be lost for good. So after searching for a while, this node continues with the nodes that it knows.
     /// </summary>
-    public bool KnowsEarlierMembers => _isMember || AgeMs >= 3 * _setup.Patience.TotalMilliseconds;
+    public bool KnowsEarlierMembers => _isMember || AgeMs >= 3 * _setup.SilenceTimeout.TotalMilliseconds;
 
     private NodeIdentity Identity => _setup.Node.Storage.Identity;
 
@@ -321,7 +321,7 @@ internal sealed class NodeBootstrap : IFounder
     /// </summary>
     private void ExitIfWrongCluster()
     {
-        if (AgeMs < _setup.Patience.TotalMilliseconds || (Identity.MetadataVoters.Count > 1 && _setup.IsLed())) return;
+        if (AgeMs < _setup.SilenceTimeout.TotalMilliseconds || (Identity.MetadataVoters.Count > 1 && _setup.IsLed())) return;
         if (_compatibility.WrongClusterReason() is { } reason) Refuse(reason);
     }
 

@@ -77,14 +77,14 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
             NodeId leader = setup.Locator.LeaderOf(move.Group);
             bool isGone = !ReferenceEquals(setup.Partitions.Find(move.Group), move.Partition);
             bool hasOtherLeader = leader.IsSome && leader != setup.Node.Self;
-            if (!isGone && !hasOtherLeader && !HasWaited(setup.Patience * 4)) return;
+            if (!isGone && !hasOtherLeader && !HasWaited(setup.ElectionTimeout * 4)) return;
             _inFlight.Remove(move.Group);
             if (hasOtherLeader && (leader == move.To || !move.To.IsSome)) move.Ended(KafkaError.None, null);
             else move.Ended(KafkaError.NotLeaderOrFollower, $"node {setup.Node.Self} lost the leadership during the transfer");
             return;
         }
 
-        if (!HasWaited(setup.Patience * 3)) return; // Raft's own time limit between distant nodes, plus a margin.
+        if (!HasWaited(setup.ElectionTimeout * 3)) return; // Raft's own time limit between distant nodes, plus a margin.
         _inFlight.Remove(move.Group);
         string who = move.To.IsSome ? $"node {move.To}" : "its successor";
         move.Ended(KafkaError.PreferredLeaderNotAvailable, $"{who} did not take over in time");

@@ -198,7 +198,7 @@ internal sealed record LeadershipsSetup(
     public TimeSpan LongestSteadyTime { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The election timeout. It decides when a transfer has failed.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan ElectionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     public SlowDiskLimits SlowDisk { get; init; } = new();
 

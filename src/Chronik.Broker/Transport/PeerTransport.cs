@@ -28,7 +28,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private readonly Strangers _strangers;
     private readonly BrokenLinks _broken;
     private readonly BareFrames _bare;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _connectionTimeout;
     private readonly PeerTls? _tls;
     private TaskCompletionSource _greeted = new(); // Completes, and is replaced, when another node connects.
     private Address _self = null!;
@@ -40,7 +40,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         Config = config;
         SchemeIdentifier = "tcp";
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? 0;
-        _patience = config.GetTimeSpan("connection-timeout");
+        _connectionTimeout = config.GetTimeSpan("connection-timeout");
         _log = Logging.GetLogger(system, this);
         _strangers = new Strangers(_log);
         SideFrames.Enable(system);
@@ -91,11 +91,11 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     {
         string end = HostPort(remoteAddress);
         using CancellationTokenSource time = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        time.CancelAfter(_patience);
+        time.CancelAfter(_connectionTimeout);
         PeerSocket? socket = null;
         try
         {
-            socket = await ConnectPatientlyAsync(remoteAddress, time.Token).ConfigureAwait(false);
+            socket = await ConnectWithRetriesAsync(remoteAddress, time.Token).ConfigureAwait(false);
             if (_tls is not null) await _tls.SecureAsync(socket, remoteAddress.Host.Trim('[', ']'), time.Token).ConfigureAwait(false);
             await new Greeting(HostPort(_self), end).SendAsync(socket).ConfigureAwait(false);
             Greeting answer = await Greeting.ReceiveAsync(socket, time.Token).ConfigureAwait(false)
@@ -110,7 +110,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             socket?.Dispose();
             if (e is StrangerException stranger) _strangers.Report(end, stranger.Message);
             throw new InvalidAssociationException(e is OperationCanceledException
-                ? $"{end} does not answer within {_patience.TotalSeconds} s"
+                ? $"{end} does not answer within {_connectionTimeout.TotalSeconds} s"
                 : $"{end}: {e.Message}");
         }
     }
@@ -123,14 +123,14 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         List<PeerConnection> open;
         lock (_connections) open = [.. _connections.Select(opened => opened.Connection)];
         foreach (PeerConnection connection in open) connection.Disassociate("the system stops", _log);
-        await Task.WhenAll(open.Select(connection => connection.Sent)).WaitAsync(_patience).ConfigureAwait(false);
+        await Task.WhenAll(open.Select(connection => connection.Sent)).WaitAsync(_connectionTimeout).ConfigureAwait(false);
         return true;
     }
 
     private static string HostPort(Address address) => $"{address.Host}:{address.Port}";
 
     /// <summary>Tries seldom, because a node may be down for days. A node that starts connects here, which ends the wait.</summary>
-    private async Task<PeerSocket> ConnectPatientlyAsync(Address remote, CancellationToken cancellation)
+    private async Task<PeerSocket> ConnectWithRetriesAsync(Address remote, CancellationToken cancellation)
     {
         for (TimeSpan wait = FirstRetry; ; wait = LongestRetry)
         {
@@ -210,7 +210,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private async Task AskWhetherItEndedAsync(Address node)
     {
         using CancellationTokenSource time = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        time.CancelAfter(_patience);
+        time.CancelAfter(_connectionTimeout);
         try
         {
             using PeerSocket socket = await ConnectAsync(node, time.Token).ConfigureAwait(false);
@@ -261,7 +261,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private async Task GreetAsync(PeerSocket socket, IAssociationEventListener upstream)
     {
         using CancellationTokenSource time = CancellationTokenSource.CreateLinkedTokenSource(_ending.Token);
-        time.CancelAfter(_patience);
+        time.CancelAfter(_connectionTimeout);
         string end = socket.RemoteEnd;
         try
         {

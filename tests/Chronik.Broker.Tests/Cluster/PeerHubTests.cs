@@ -20,7 +20,7 @@ public sealed class PeerHubTests : ActorTest
     private static readonly PartitionId Group = new(new TopicId(Guid.NewGuid()), 3);
 
     // With this silence limit, a slow machine neither ends a contact nor opens a send window.
-    private static readonly PeerOptions Patient =
+    private static readonly PeerOptions LongTimeouts =
         new() { Liveness = LivenessOptions.Default with { SilenceTimeout = TimeSpan.FromHours(1) } };
 
     private readonly BufferPool _buffers = new();
@@ -406,7 +406,7 @@ public sealed class PeerHubTests : ActorTest
 
     private PeerHub Hub(NodeId id, PeerOptions? options = null)
     {
-        options = (options ?? Patient) with { HasPingThread = true, IsCrowded = () => _isCrowded };
+        options = (options ?? LongTimeouts) with { HasPingThread = true, IsCrowded = () => _isCrowded };
         PeerHub hub = new(id, Guid.NewGuid(), TimeProvider.System, _buffers, options);
         hub.Form("test");
         return hub;

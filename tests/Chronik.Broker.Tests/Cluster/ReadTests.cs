@@ -8,9 +8,9 @@ namespace Chronik.Broker.Tests.Cluster;
 /// <summary>Linearizable reads from every replica: each shows all records that were acknowledged before, or fails.</summary>
 public sealed class ReadTests
 {
-    private static readonly ClusterOptions Patient = new() { Limits = new PartitionLimits { ReadIndexTimeout = Eventually.Timeout } };
+    private static readonly ClusterOptions LongTimeouts = new() { Limits = new PartitionLimits { ReadIndexTimeout = Eventually.Timeout } };
 
-    private static readonly ClusterOptions Impatient = new()
+    private static readonly ClusterOptions ShortTimeouts = new()
     {
         Limits = new PartitionLimits { ReadIndexTimeout = TimeSpan.FromMilliseconds(500) },
     };
@@ -18,7 +18,7 @@ public sealed class ReadTests
     [Fact]
     public async Task Every_replica_shows_what_was_acknowledged_before_the_read_began()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Patient);
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: LongTimeouts);
         for (int i = 0; i < 50; i++)
         {
             Assert.Equal(KafkaError.None, (await cluster.ProduceAsync($"{i}")).Error);
@@ -29,7 +29,7 @@ public sealed class ReadTests
     [Fact]
     public async Task A_read_from_a_late_replica_waits_for_the_confirmed_records()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Patient);
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: LongTimeouts);
         Partition leader = await cluster.LeaderAsync();
         NodeId leads = cluster.NodeOf(leader);
         NodeId lags = cluster.Ids.First(id => id != leads);
@@ -47,7 +47,7 @@ public sealed class ReadTests
     [Fact]
     public async Task An_isolated_replica_confirms_no_read()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Impatient);
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: ShortTimeouts);
         await cluster.ProduceAsync("a");
         foreach (bool isLeader in new[] { false, true })
         {
@@ -67,7 +67,7 @@ public sealed class ReadTests
     [Fact]
     public async Task Waiting_reads_are_confirmed_by_the_next_leader()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Patient);
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: LongTimeouts);
         await cluster.ProduceAsync("a");
         NodeId dead = cluster.NodeOf(await cluster.LeaderAsync());
         NodeId alive = cluster.Ids.First(id => id != dead);
@@ -81,7 +81,7 @@ public sealed class ReadTests
     [Fact]
     public async Task A_quiet_partition_is_woken_by_a_read_and_sleeps_again()
     {
-        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Patient);
+        await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: LongTimeouts);
         await cluster.ProduceAsync("a");
         await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.AwakeGroups == 0));
         foreach (NodeId id in cluster.Ids) Assert.Equal(1, await ReadAsync(cluster.At(id)));

@@ -24,7 +24,7 @@ public sealed class ShutdownTransferTests
     [Fact]
     public async Task A_stopping_node_transfers_all_leaderships()
     {
-        await using World world = await World.StartAsync(Patient, options: Slow);
+        await using World world = await World.StartAsync(LongTimeouts, options: Slow);
         List<PartitionId> groups = [world.Cluster.Group];
         for (int i = 1; i <= 30; i++) groups.Add(await world.Cluster.AddPartitionAsync(i, world.Cluster.Ids[i % 3]));
         await world.LedAsync(groups);
@@ -197,7 +197,7 @@ public sealed class ShutdownTransferTests
     [Fact]
     public async Task A_successor_continues_the_snapshots_of_a_stopping_node()
     {
-        await using World world = await World.StartAsync(Patient, options: Slow);
+        await using World world = await World.StartAsync(LongTimeouts, options: Slow);
         ReplicaCluster cluster = world.Cluster;
         List<string> values = [];
         await cluster.ProduceAllAsync(values, 5);
@@ -294,9 +294,9 @@ public sealed class ShutdownTransferTests
     }
 
     /// <summary>Time limits for slow ticks on a busy machine.</summary>
-    private static LeadershipsSetup Patient(LeadershipsSetup setup) => setup with
+    private static LeadershipsSetup LongTimeouts(LeadershipsSetup setup) => setup with
     {
-        Patience = Slow.TickInterval * 10,
+        ElectionTimeout = Slow.TickInterval * 10,
         TransferTime = Eventually.Timeout / 2,
     };
 

@@ -79,7 +79,7 @@ public sealed class SlowDiskTransferTests
             PartitionLocator locator = new(node.Id, node.Replicas, node.Hub.Leaders);
             LeadershipsSetup setup = new(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerBook())
             {
-                Patience = TimeSpan.FromSeconds(5),
+                ElectionTimeout = TimeSpan.FromSeconds(5),
                 InSyncTime = TimeSpan.FromMilliseconds(50),
                 SteadyTime = TimeSpan.FromMilliseconds(50),
                 LookInterval = TimeSpan.FromMilliseconds(50),

@@ -184,7 +184,7 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
     {
         Seeds = run.Seeds,
         Discovers = run.Seeds.Count == 0,
-        Patience = TimeSpan.FromMicroseconds(run.Parameters.PatienceMicros),
+        SilenceTimeout = TimeSpan.FromMicroseconds(run.Parameters.SilenceTimeoutMicros),
         IsLed = () => run.IsLed(_storage!.Identity),
         NewClusterId = run.NewClusterId,
     };

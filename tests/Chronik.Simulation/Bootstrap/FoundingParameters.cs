@@ -24,7 +24,7 @@ internal sealed record FoundingParameters
     public double Duplication { get; init; }
 
     /// <summary>After this silence, a node counts as lost.</summary>
-    public long PatienceMicros { get; init; } = 1_000_000;
+    public long SilenceTimeoutMicros { get; init; } = 1_000_000;
 
     public long CrashEvery { get; init; }
 
@@ -67,7 +67,7 @@ internal sealed record FoundingParameters
             DelayMax = random.Logarithmic(500, 300_000),
             Loss = random.Chance(0.6) ? random.Unit() * 0.4 : 0,
             Duplication = random.Chance(0.5) ? random.Unit() * 0.1 : 0,
-            PatienceMicros = random.Logarithmic(300_000, 3_000_000),
+            SilenceTimeoutMicros = random.Logarithmic(300_000, 3_000_000),
             CrashEvery = random.Chance(0.8) ? random.Logarithmic(300_000, 8_000_000) : 0,
             TearEvery = random.Chance(0.5) ? random.Logarithmic(300_000, 8_000_000) : 0,
             WipeEvery = random.Chance(0.4) ? random.Logarithmic(1_000_000, 10_000_000) : 0,
