@@ -256,7 +256,7 @@ public sealed class ChronikNode : IBrokerNode
     public async Task<KafkaError> WriteMarkerAsync(
         TopicPartition partition, long producerId, short producerEpoch, bool isCommit, int coordinatorEpoch)
     {
-        MarkerOrder order = new(partition.Topic, partition.Partition, producerId, producerEpoch, isCommit, coordinatorEpoch);
+        MarkerRequest order = new(partition.Topic, partition.Partition, producerId, producerEpoch, isCommit, coordinatorEpoch);
         return (await _parts.Markers.WriteAsync(new WriteMarkers([order])).ConfigureAwait(false)).Errors[0];
     }
 
@@ -281,14 +281,14 @@ public sealed class ChronikNode : IBrokerNode
     /// </summary>
     public Func<JsonElement, Task<JsonElement>>? Answers
     {
-        get => _parts.Questions.Answers;
-        set => _parts.Questions.Answers = value;
+        get => _parts.Requests.Answers;
+        set => _parts.Requests.Answers = value;
     }
 
     /// <summary>Asks a node, also this one.</summary>
     /// <returns>The answer; or null and the reason: the node is unreachable, too old or too slow, or it refused.</returns>
     public Task<(JsonElement? Answer, string? Why)> AskAsync(NodeId node, JsonElement question, TimeSpan timeout) =>
-        _parts.Questions.AskAsync(node, question, timeout);
+        _parts.Requests.AskAsync(node, question, timeout);
 
     /// <summary>The first partitions in an order that this node leads.</summary>
     /// <param name="most">How many at most.</param>

@@ -55,7 +55,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(Props.Create(() => new IsrReporter(setup.Node, setup.Partitions, Submitter(setup.Router))), IsrReporter.Name);
         Context.ActorOf(
             Props.Create(() => new RpcActor(
-                controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Questions, setup.TransactionRouter, setup.Markers,
+                controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
                 setup.Shares)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
@@ -134,7 +134,7 @@ internal sealed record CoordinatorsSetup(LocalCoordinators Coordinators, Func<Pa
 /// <param name="Controller">The controller's setup.</param>
 /// <param name="Router">Sends commands to the controller.</param>
 /// <param name="Leaderships">The setup for leadership transfers.</param>
-/// <param name="Questions">Answers other nodes' questions.</param>
+/// <param name="Requests">Answers other nodes' requests.</param>
 /// <param name="Bootstrap">Null for a node that runs alone.</param>
 /// <param name="Started">Called with the actors as soon as they exist.</param>
 /// <param name="ReplicaSettled">Called on the actor's thread for each replica that becomes leader or ends.</param>
@@ -149,7 +149,7 @@ internal sealed record NodeSetup(
     ControllerSetup Controller,
     CommandRouter Router,
     LeadershipsSetup Leaderships,
-    NodeQuestions Questions,
+    NodeRequests Requests,
     ClusterBootstrapSetup? Bootstrap,
     Action<NodeActors> Started,
     Action<PartitionId> ReplicaSettled);

@@ -94,7 +94,7 @@ internal sealed class NodeParts : IDisposable
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
-        Questions = new NodeQuestions(identity.NodeId, peers, _others, Published);
+        Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
         Published.Changed += Readiness.Look;
         peers.Leaders.Changed += Readiness.Settle;
     }
@@ -133,7 +133,7 @@ internal sealed class NodeParts : IDisposable
 
     public CoordinatorRouter Coordinators { get; }
 
-    public NodeQuestions Questions { get; }
+    public NodeRequests Requests { get; }
 
     public Task<NodeActors> Actors => _actors.Task;
 
@@ -160,7 +160,7 @@ internal sealed class NodeParts : IDisposable
         _controller,
         Router,
         new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { ElectionTimeout = options.ElectionTimeout },
-        Questions,
+        Requests,
         options.Cluster is null ? null : Bootstrap(system, options.Cluster),
         actors => _actors.TrySetResult(actors),
         Readiness.Settle);

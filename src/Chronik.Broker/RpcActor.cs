@@ -20,7 +20,7 @@ namespace Chronik.Broker;
 ///   operators, balancers --- IOperatingMessage ---------> rpc -- the same --------> controller -- the same --> balancer, which answers
 ///   another node's gateway - JoinTransaction -----------> rpc -- TransactionRequest --> coordinator of the transaction, which answers
 ///   another node's coordinator - WriteMarkers ----------> rpc -- appended to partitions that are led here
-///   another node's coordinator - OrderPartitionShares --> rpc -- CoordinatorOrder -> replicas that lead here, which answer
+///   another node's coordinator - ShareStateRequest -----> rpc -- CoordinatorOrder -> replicas that lead here, which answer
 ///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
@@ -30,7 +30,7 @@ internal sealed class RpcActor : ReceiveActor
     public const string Name = "rpc";
 
     public RpcActor(
-        IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeQuestions questions,
+        IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
         TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares)
     {
         Receive<Submit>(controller.Forward);
@@ -40,9 +40,9 @@ internal sealed class RpcActor : ReceiveActor
         Receive<IOperatingMessage>(controller.Forward);
         if (transactions is not null) Receive<JoinTransaction>(join => transactions.JoinHereAsync(join).PipeTo(Sender));
         if (markers is not null) Receive<WriteMarkers>(order => markers.WriteAsync(order).PipeTo(Sender));
-        if (shares is not null) Receive<OrderPartitionShares>(order => shares.OrderHereAsync(order).PipeTo(Sender));
-        Receive<AwaitMetadata>(wait => questions.AnswerAsync(wait).PipeTo(Sender));
-        Receive<AskNode>(ask => questions.AnswerAsync(ask).PipeTo(Sender));
+        if (shares is not null) Receive<ShareStateRequest>(order => shares.ApplyHereAsync(order).PipeTo(Sender));
+        Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
+        Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>
         {
             if (partitions.Find(PartitionId.Metadata) is { View.IsLeader: true } log)

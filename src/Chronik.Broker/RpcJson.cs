@@ -71,8 +71,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(TransactionJoined))]
 [JsonSerializable(typeof(WriteMarkers))]
 [JsonSerializable(typeof(MarkersWritten))]
-[JsonSerializable(typeof(OrderPartitionShares))]
-[JsonSerializable(typeof(SharesOrdered))]
+[JsonSerializable(typeof(ShareStateRequest))]
+[JsonSerializable(typeof(ShareStateResponse))]
 [JsonSerializable(typeof(AwaitMetadata))]
 [JsonSerializable(typeof(MetadataShown))]
 internal sealed partial class RpcJson : JsonSerializerContext

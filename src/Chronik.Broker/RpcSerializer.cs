@@ -42,8 +42,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["transaction-joined-1"] = typeof(TransactionJoined),
         ["write-markers-1"] = typeof(WriteMarkers),
         ["markers-written-1"] = typeof(MarkersWritten),
-        ["order-shares-1"] = typeof(OrderPartitionShares),
-        ["shares-ordered-1"] = typeof(SharesOrdered),
+        ["order-shares-1"] = typeof(ShareStateRequest),
+        ["shares-ordered-1"] = typeof(ShareStateResponse),
         ["await-metadata-1"] = typeof(AwaitMetadata),
         ["metadata-shown-1"] = typeof(MetadataShown),
     };

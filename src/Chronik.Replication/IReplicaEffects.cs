@@ -60,7 +60,7 @@ internal interface IReplicaEffects
 
     void LeadershipEnded(LeaderEpoch epoch);
 
-    ISnapshotTransfer Send(SnapshotOrder request);
+    ISnapshotTransfer Send(SnapshotRequest request);
 
     ISnapshotTransfer Receive(SnapshotSource source);
 

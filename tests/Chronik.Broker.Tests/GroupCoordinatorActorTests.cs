@@ -205,7 +205,7 @@ public class GroupCoordinatorActorTests
         await coordinator.GracefulStop(Eventually.Timeout);
         IActorRef next = await CoordinatorAsync(node, partition, "next", cutBytes: 10_000);
         Assert.Equal(-1, await FetchFromAsync(next, "pending"));
-        MarkerOrder marker = new("log", 0, ProducerId: 5, ProducerEpoch: 0, IsCommit: true, CoordinatorEpoch: 1);
+        MarkerRequest marker = new("log", 0, ProducerId: 5, ProducerEpoch: 0, IsCommit: true, CoordinatorEpoch: 1);
         Assert.Equal(KafkaError.None, (await next.Ask<MarkerWritten>(new WriteMarker(marker), Eventually.Timeout)).Error);
         Assert.Equal(42, await FetchFromAsync(next, "pending"));
         Assert.Equal(0, partition.View.Transactions.OpenCount);

@@ -23,7 +23,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
     private readonly BootstrapNode _node = new(new MemoryDisk(), One, BootstrapWorld.AddressOf(7001), alone: true);
     private readonly PublishedMetadata _metadata = new();
     private readonly LocalPartitions _partitions = new();
-    private readonly Channel<Asked> _asked = Channel.CreateUnbounded<Asked>();
+    private readonly Channel<SubmittedChange> _asked = Channel.CreateUnbounded<SubmittedChange>();
     private IActorRef _reporter = ActorRefs.Nobody;
 
     protected override void AfterAll()
@@ -41,7 +41,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         HashSet<int> recorded = [];
         while (recorded.Count < 3_000)
         {
-            Asked asked = await NextAsync();
+            SubmittedChange asked = await NextAsync();
             commands++;
             foreach (PartitionIsr partition in asked.Command.Partitions) Assert.True(recorded.Add(partition.Partition));
             Record(asked);
@@ -57,7 +57,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         await StartAsync(partitions: 2);
         Find(0, 1, Three, Two, One); // All replicas, in a different order.
         Find(1, 1, One);
-        Asked asked = await NextAsync();
+        SubmittedChange asked = await NextAsync();
         Assert.Equal(1, Assert.Single(asked.Command.Partitions).Partition);
         Assert.Equal(One, asked.Command.Leader);
     }
@@ -67,11 +67,11 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
     {
         await StartAsync(partitions: 2);
         Find(0, 1, One, Two);
-        Asked first = await NextAsync();
+        SubmittedChange first = await NextAsync();
         Find(0, 1, One);
         Find(1, 1, One, Two);
         first.Answer.SetException(new TimeoutException("there was no controller"));
-        Asked again = await NextAsync();
+        SubmittedChange again = await NextAsync();
         Assert.Equal(2, again.Command.Partitions.Count);
         Assert.Equal([One], again.Command.Partitions.Single(one => one.Partition == 0).Isr);
     }
@@ -81,7 +81,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
     {
         await StartAsync(partitions: 2);
         Find(0, 1, One, Two);
-        Asked first = await NextAsync();
+        SubmittedChange first = await NextAsync();
         Find(0, 1, One, Two, Three);
         await _reporter.Ask<ActorIdentity>(new Identify(null), Eventually.Timeout); // The reporter has processed the event.
         Record(first);
@@ -94,7 +94,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
     {
         await StartAsync(partitions: 2);
         Find(0, 1, One, Two);
-        Asked first = await NextAsync();
+        SubmittedChange first = await NextAsync();
         Sys.EventStream.Publish(new IsrEnded(new PartitionId(Topic, 0), new LeaderEpoch(1)));
         Find(1, 3, One, Two);
         Sys.EventStream.Publish(new IsrEnded(new PartitionId(Topic, 1), new LeaderEpoch(2))); // From an earlier term of this leader.
@@ -168,7 +168,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         List<int> said = [];
         while (said.Count < 2)
         {
-            Asked asked = await NextAsync();
+            SubmittedChange asked = await NextAsync();
             said.AddRange(asked.Command.Partitions.Select(one => one.Partition));
             Record(asked);
         }
@@ -198,12 +198,12 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
 
     private Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout)
     {
-        Asked asked = new((ChangeIsr)command, new TaskCompletionSource<IReadOnlyList<ItemResult>>());
+        SubmittedChange asked = new((ChangeIsr)command, new TaskCompletionSource<IReadOnlyList<ItemResult>>());
         Assert.True(_asked.Writer.TryWrite(asked));
         return asked.Answer.Task;
     }
 
-    private Task<Asked> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
+    private Task<SubmittedChange> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private void Find(int partition, int epoch, params NodeId[] isr) =>
         Sys.EventStream.Publish(new IsrFound(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]));
@@ -211,7 +211,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
     private void Claim(int partition, int epoch, params NodeId[] isr) => Sys.EventStream.Publish(
         new IsrFound(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]) { IsClaim = true });
 
-    private void Record(Asked asked)
+    private void Record(SubmittedChange asked)
     {
         foreach (PartitionIsr said in asked.Command.Partitions)
             Apply(new IsrChanged(said.Topic, said.Partition, said.Epoch, [.. said.Isr]));
@@ -240,5 +240,5 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         _partitions.Add(new Partition(new TopicPartition("t", partition), group, ActorRefs.Nobody, view));
     }
 
-    private sealed record Asked(ChangeIsr Command, TaskCompletionSource<IReadOnlyList<ItemResult>> Answer);
+    private sealed record SubmittedChange(ChangeIsr Command, TaskCompletionSource<IReadOnlyList<ItemResult>> Answer);
 }

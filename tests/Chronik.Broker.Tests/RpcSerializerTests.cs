@@ -56,7 +56,7 @@ public sealed class RpcSerializerTests : IAsyncDisposable
             [new TransferStatus("t", 1, new NodeId(1), new NodeId(2), IsWaiting: true, 5, 6, 1.5)]) { Standby = new StandbyStatus(1.5, 7) },
         DescribeEnds.Instance,
         new LedEnds([new TopicEnds(Topic, [3, 4], [7, 8])]),
-        new BalancerRequest(BalancerOrder.Stop),
+        new BalancerRequest(BalancerCommand.Stop),
         new BalancerAnswer(
             new BalancerStatus(true, "moving", null, 3, 1.5),
             [new MoveStatus("t", 1, [new NodeId(1)], [new NodeId(2)], 0.5, 10, null)], "why"),
@@ -73,7 +73,7 @@ public sealed class RpcSerializerTests : IAsyncDisposable
         new NodeAnswered(null, "no"),
         new JoinTransaction("t", 7, 3, Adds: true, [new TopicPartition("a", 1)]),
         new TransactionJoined([KafkaError.None, KafkaError.ProducerFenced]),
-        new WriteMarkers([new MarkerOrder("a", 1, 7, 3, IsCommit: true, 4) { IsRaised = true, Decision = 17, LeaderEpoch = 5 }]),
+        new WriteMarkers([new MarkerRequest("a", 1, 7, 3, IsCommit: true, 4) { IsRaised = true, Decision = 17, LeaderEpoch = 5 }]),
         new MarkersWritten([KafkaError.NotLeaderOrFollower]),
     ];
 

@@ -244,7 +244,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         _sim.Trace.Note(Core.Term.Value, Core.LastIndex.Value + (Core.CommitIndex.Value << 32));
     }
 
-    ISnapshotTransfer IReplicaEffects.Send(SnapshotOrder order) =>
+    ISnapshotTransfer IReplicaEffects.Send(SnapshotRequest order) =>
         Snapshots.Begin(effects => new SnapshotSender(order, _node.Context!, effects));
 
     ISnapshotTransfer IReplicaEffects.Receive(SnapshotSource source) =>

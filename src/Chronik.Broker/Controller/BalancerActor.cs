@@ -97,14 +97,14 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _tracker.Follow(Image);
         switch (request.Order)
         {
-            case BalancerOrder.Start:
+            case BalancerCommand.Start:
                 _isStopped = false;
                 _isStarted = true;
                 _refusal = null;
                 _settledVersion = null;
                 RunChecks();
                 break;
-            case BalancerOrder.Stop:
+            case BalancerCommand.Stop:
                 _isStopped = true;
                 _isStarted = false;
                 if (_tracker.Count > 0 && Image.Level >= FeatureLevel.Operable)

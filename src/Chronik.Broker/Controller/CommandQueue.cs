@@ -29,7 +29,7 @@ internal sealed class CommandQueue(
 
     private LeaderEpoch _ledEpoch = LeaderEpoch.Unknown; // The last epoch in which this node was the controller.
     private long _longFrom = setup.LogRecords; // With more records than this, the log may be mostly outdated.
-    private Appending? _appending;
+    private PendingDecision? _appending;
     private bool _isBeginning; // True until the first records of a new controller are written.
 
     public bool IsAppending => _appending is not null;
@@ -86,7 +86,7 @@ internal sealed class CommandQueue(
         }
 
         setup.OperatorMoves.Note(submit.Command, metadata.Image);
-        Append(decision, new Asked(submitter, submit.Timeout));
+        Append(decision, new CommandSender(submitter, submit.Timeout));
     }
 
     /// <summary>
@@ -137,9 +137,9 @@ internal sealed class CommandQueue(
         return true;
     }
 
-    private void Append(Decision decision, Asked? asked)
+    private void Append(Decision decision, CommandSender? asked)
     {
-        _appending = new Appending(decision, asked);
+        _appending = new PendingDecision(decision, asked);
         BufferSlice batch = MetadataLog.ToBatch(decision.Records, setup.Node.NowMs, setup.Node.Buffers);
         metadata.Log!.Append(new AppendRequest(batch, RequiredAcks.All, new AppendedTo(controller, _appending), 0)
         {
@@ -149,27 +149,27 @@ internal sealed class CommandQueue(
     }
 
     /// <summary>False for a result that belongs to a queue from before this actor's restart.</summary>
-    public bool IsExpected(MetadataAppended appended) => ReferenceEquals(appended.Appending, _appending);
+    public bool IsExpected(MetadataAppended appended) => ReferenceEquals(appended.PendingDecision, _appending);
 
     /// <summary>Takes the result of an append. The image already contains the committed records.</summary>
     public void Settle(MetadataAppended appended)
     {
-        Appending appending = appended.Appending;
+        PendingDecision appending = appended.PendingDecision;
         _appending = null;
         if (appended.Result.Error == KafkaError.None) Answer(appending);
         else
         {
             string reason = appended.Result.Message ?? appended.Result.Error.ToString();
-            if (appending.Asked is { } asked) asked.Submitter.Tell(Refused(appended.Result.Error, reason));
+            if (appending.CommandSender is { } asked) asked.Submitter.Tell(Refused(appended.Result.Error, reason));
             else logger.Warning("a change of the metadata was refused: {0}", reason);
         }
 
         Decide();
     }
 
-    private void Answer(Appending appending)
+    private void Answer(PendingDecision appending)
     {
-        if (appending.Asked is not { } asked) return;
+        if (appending.CommandSender is not { } asked) return;
         CommandDone done = new(metadata.Next, appending.Decision.Results);
         if (answers.Add(asked.Submitter, done, appending.Decision.Records) is not { } waiting) return;
         scheduler.ScheduleTellOnce(asked.Timeout, controller, new GiveUp(waiting), controller);
@@ -198,7 +198,7 @@ internal sealed class CommandQueue(
         return length > _longFrom ? records : null;
     }
 
-    private sealed class AppendedTo(IActorRef controller, Appending appending) : IAppendSink
+    private sealed class AppendedTo(IActorRef controller, PendingDecision appending) : IAppendSink
     {
         public void Appended(int slot, in AppendResult result) =>
             controller.Tell(new MetadataAppended(appending, result), ActorRefs.NoSender);
@@ -206,13 +206,13 @@ internal sealed class CommandQueue(
 }
 
 /// <summary>Records that are being appended, with the command's sender if there is one.</summary>
-internal sealed record Appending(Decision Decision, Asked? Asked);
+internal sealed record PendingDecision(Decision Decision, CommandSender? CommandSender);
 
 /// <summary>The sender of a command, and how long its answer may be delayed after the commit.</summary>
-internal sealed record Asked(IActorRef Submitter, TimeSpan Timeout);
+internal sealed record CommandSender(IActorRef Submitter, TimeSpan Timeout);
 
 /// <summary>To the controller's actor: the result of an append.</summary>
-internal sealed record MetadataAppended(Appending Appending, AppendResult Result);
+internal sealed record MetadataAppended(PendingDecision PendingDecision, AppendResult Result);
 
 /// <summary>To the controller's actor, from itself: answer now, although partitions have no leader yet.</summary>
 internal sealed record GiveUp(PendingAnswer Answer);

@@ -32,7 +32,7 @@ internal sealed record NodeDescribed(
 /// <param name="Total">Records in the partition.</param>
 internal sealed record MoveProgress(TopicId Topic, int Partition, long Done, long Total);
 
-internal enum BalancerOrder
+internal enum BalancerCommand
 {
     Describe = 0,
 
@@ -44,7 +44,7 @@ internal enum BalancerOrder
 }
 
 /// <summary>To the controller's balancer. Answered with <see cref="BalancerAnswer"/> or <see cref="CommandRefused"/>.</summary>
-internal sealed record BalancerRequest(BalancerOrder Order) : IOperatingMessage;
+internal sealed record BalancerRequest(BalancerCommand Order) : IOperatingMessage;
 
 /// <param name="Status">The balancer's state.</param>
 /// <param name="Moves">The current moves.</param>

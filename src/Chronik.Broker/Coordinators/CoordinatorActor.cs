@@ -14,7 +14,7 @@ namespace Chronik.Broker.Coordinators;
 /// </remarks>
 internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 {
-    private readonly HashSet<Asked> _waiting = [];
+    private readonly HashSet<PendingRequest> _waiting = [];
 
     protected CoordinatorActor(NodeContext node, Partition partition, long cutBytes)
     {
@@ -52,23 +52,23 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
     /// </summary>
     protected override void PostStop()
     {
-        foreach (Asked asked in _waiting) asked.Answer(asked.Request.Refusal(KafkaError.NotCoordinator));
+        foreach (PendingRequest asked in _waiting) asked.Answer(asked.Request.Refusal(KafkaError.NotCoordinator));
     }
 
     protected override void OnReceive(object message)
     {
         if (message is ICoordinatorRequest request)
         {
-            Asked asked = new(Sender, request);
+            PendingRequest asked = new(Sender, request);
             _waiting.Add(asked);
             Log.WhenFree(() => Serve(asked));
         }
         else if (!Log.TryTake(message)) Unhandled(message);
     }
 
-    protected abstract void Serve(Asked asked);
+    protected abstract void Serve(PendingRequest asked);
 
-    protected void Answer(Asked asked, object response)
+    protected void Answer(PendingRequest asked, object response)
     {
         Invariant.Require(_waiting.Remove(asked));
         asked.Answer(response);
@@ -76,7 +76,7 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 
     protected virtual void CarryOut()
     {
-        foreach (CoordinatorReply reply in Core.Effects.Replies) Answer((Asked)reply.Token, reply.Response);
+        foreach (CoordinatorReply reply in Core.Effects.Replies) Answer((PendingRequest)reply.Token, reply.Response);
         foreach (CoordinatorWrite write in Core.Effects.Writes) Log.Write(write);
         Log.WakeAt(Core.Effects.WakeAtMs);
     }

@@ -97,7 +97,7 @@ internal sealed class CoordinatorLog(
     /// Appends the end of a transaction after all earlier writes. Reports the offset once the marker is applied; unknown for a late copy,
     /// when the producer's next transaction has already begun.
     /// </summary>
-    public void Write(MarkerOrder marker, Action<KafkaError, KafkaOffset> settled)
+    public void Write(MarkerRequest marker, Action<KafkaError, KafkaOffset> settled)
     {
         WriteGathered(isAll: true);
         byte[] bytes = marker.Build(Clock.NowMs);

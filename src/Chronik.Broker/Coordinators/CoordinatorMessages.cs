@@ -19,7 +19,7 @@ internal interface ICoordinatorRequest : IDeadLetterSuppression
 }
 
 /// <summary>A request that is not answered yet.</summary>
-internal sealed class Asked(IActorRef sender, ICoordinatorRequest request)
+internal sealed class PendingRequest(IActorRef sender, ICoordinatorRequest request)
 {
     public ICoordinatorRequest Request { get; } = request;
 
@@ -42,7 +42,7 @@ internal sealed record GroupRequest(IRequestMessage Request, short Version, Requ
 /// <summary>
 /// To a group coordinator: a transaction has ended. Answered with <see cref="MarkerWritten"/> when its offsets are valid.
 /// </summary>
-internal sealed record WriteMarker(MarkerOrder Marker) : ICoordinatorRequest
+internal sealed record WriteMarker(MarkerRequest Marker) : ICoordinatorRequest
 {
     public string Topic => TopicNames.ConsumerOffsets;
 

@@ -31,7 +31,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private static readonly TimeSpan MetadataRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly TopicSource _topics;
-    private readonly OrderShareLeaders _sendShareRequest;
+    private readonly ShareRequestSender _sendShareRequest;
     private readonly GroupCoordinator _core;
     private long _refusalLoggedAt;
     private MetadataImage _metadata = MetadataImage.Empty;
@@ -39,7 +39,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     public GroupCoordinatorActor(
         NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
-        Func<string, GroupConfig> configOf, OrderShareLeaders sendShareRequest, long cutBytes)
+        Func<string, GroupConfig> configOf, ShareRequestSender sendShareRequest, long cutBytes)
         : base(node, partition, cutBytes)
     {
         _topics = topics;
@@ -51,7 +51,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     public static Props Props(
         NodeContext node, Partition partition, TopicSource topics, GroupLimits limits,
-        Func<string, GroupConfig> configOf, OrderShareLeaders sendShareRequest, long cutBytes = CoordinatorLog.CutBytes) =>
+        Func<string, GroupConfig> configOf, ShareRequestSender sendShareRequest, long cutBytes = CoordinatorLog.CutBytes) =>
         Akka.Actor.Props.Create(() => new GroupCoordinatorActor(node, partition, topics, limits, configOf, sendShareRequest, cutBytes));
 
     protected override void PostStop()
@@ -97,7 +97,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             _core.Load(record.Key.ToArray(), record.IsValueNull ? null : record.Value.ToArray(), transaction);
     }
 
-    protected override void Serve(Asked asked)
+    protected override void Serve(PendingRequest asked)
     {
         if (asked.Request is GroupRequest request)
             Step(() => _core.Ask(asked, request.Request, request.Version, request.Origin, request.ConfirmedAt));
@@ -105,7 +105,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     }
 
     /// <summary>Applies the transaction's offsets, or drops them, before the transaction's coordinator gets its answer.</summary>
-    private void Write(MarkerOrder marker, Asked asked) => Log.Write(marker, (error, at) =>
+    private void Write(MarkerRequest marker, PendingRequest asked) => Log.Write(marker, (error, at) =>
     {
         // A marker with an offset is committed, even if too few replicas were in sync.
         if (at != KafkaOffset.Unknown) Step(() => _core.EndTransaction(marker.ProducerId, marker.IsCommit));
@@ -149,7 +149,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         foreach (CoordinatorReply reply in _core.Effects.Replies)
             if (reply.Refusal is not null)
-                LogRefusal((GroupRequest)((Asked)reply.Token).Request, reply.Refusal);
+                LogRefusal((GroupRequest)((PendingRequest)reply.Token).Request, reply.Refusal);
         foreach (ShareOrder request in _core.Effects.Orders)
             _sendShareRequest(request, Log.Epoch).PipeTo(Self, success: answers => new SharesAnswered(request.Id, answers));
         foreach (TopicSearch search in _core.Effects.Searches) Task.Run(search.Find).PipeTo(Self, failure: _ => search);
@@ -175,7 +175,7 @@ internal sealed record TopicSource(Func<Task<MetadataImage?>> Read, Func<Task> U
 internal sealed record TopicsShown(MetadataImage Metadata, bool IsCurrent) : IDeadLetterSuppression;
 
 /// <summary>Passes a request to the leaders of its partitions. Returns an answer for each, and never fails.</summary>
-internal delegate Task<IReadOnlyList<ShareAnswer>> OrderShareLeaders(ShareOrder request, LeaderEpoch coordinatorEpoch);
+internal delegate Task<IReadOnlyList<ShareAnswer>> ShareRequestSender(ShareOrder request, LeaderEpoch coordinatorEpoch);
 
 /// <summary>To a group coordinator, from itself: what the leaders have answered to a request.</summary>
 internal sealed record SharesAnswered(long Id, IReadOnlyList<ShareAnswer> Answers) : IDeadLetterSuppression;

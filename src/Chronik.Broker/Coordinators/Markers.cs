@@ -14,7 +14,7 @@ namespace Chronik.Broker.Coordinators;
 /// <param name="ProducerEpoch">The marker's producer epoch.</param>
 /// <param name="IsCommit">False aborts the transaction.</param>
 /// <param name="CoordinatorEpoch">The epoch of the coordinator that decided.</param>
-internal sealed record MarkerOrder(
+internal sealed record MarkerRequest(
     string Topic, int Partition, long ProducerId, short ProducerEpoch, bool IsCommit, int CoordinatorEpoch)
 {
     /// <summary>True when the marker's producer epoch is higher than the transaction's.</summary>
@@ -45,7 +45,7 @@ internal sealed record MarkerOrder(
 /// <summary>
 /// To /user/chronik/rpc: write markers into partitions that the receiver leads. Answered with <see cref="MarkersWritten"/>.
 /// </summary>
-internal sealed record WriteMarkers(IReadOnlyList<MarkerOrder> Markers) : IRpcMessage;
+internal sealed record WriteMarkers(IReadOnlyList<MarkerRequest> Markers) : IRpcMessage;
 
 /// <summary>One result for each marker, after its commit.</summary>
 internal sealed record MarkersWritten(IReadOnlyList<KafkaError> Errors) : IRpcMessage;
@@ -56,7 +56,7 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
     public async Task<MarkersWritten> WriteAsync(WriteMarkers request) =>
         new(await Task.WhenAll(request.Markers.Select(WriteAsync)).ConfigureAwait(false));
 
-    private Task<KafkaError> WriteAsync(MarkerOrder marker)
+    private Task<KafkaError> WriteAsync(MarkerRequest marker)
     {
         if (!node.Metadata.Image.Topics.TryGetValue(marker.Topic, out TopicImage? topic)
             || partitions.Find(new PartitionId(topic.Id, marker.Partition)) is not { View.IsLeader: true } partition)
@@ -64,7 +64,7 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
         return marker.Topic == TopicNames.ConsumerOffsets ? WriteOffsetsAsync(marker) : AppendAsync(marker, partition);
     }
 
-    private Task<KafkaError> AppendAsync(MarkerOrder marker, Partition partition)
+    private Task<KafkaError> AppendAsync(MarkerRequest marker, Partition partition)
     {
         Sink sink = new();
         BufferSlice batch = node.Buffers.Copy(marker.Build(node.NowMs));
@@ -74,7 +74,7 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
     }
 
     /// <summary>The group coordinator writes this marker in order with its own records.</summary>
-    private async Task<KafkaError> WriteOffsetsAsync(MarkerOrder marker)
+    private async Task<KafkaError> WriteOffsetsAsync(MarkerRequest marker)
     {
         if (groups.Find(marker.Partition) is not { } coordinator) return KafkaError.NotCoordinator;
         MarkerWritten written =

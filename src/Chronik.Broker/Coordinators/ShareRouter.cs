@@ -9,20 +9,20 @@ namespace Chronik.Broker.Coordinators;
 
 /// <summary>
 /// To /user/chronik/rpc: pass a request of a share group's coordinator to partitions that the receiver leads. Answered with
-/// <see cref="SharesOrdered"/>.
+/// <see cref="ShareStateResponse"/>.
 /// </summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
-internal sealed record OrderPartitionShares(string GroupId, ShareOrderKind Kind, int Epoch, IReadOnlyList<OrderedPartition> Partitions)
+internal sealed record ShareStateRequest(string GroupId, ShareOrderKind Kind, int Epoch, IReadOnlyList<ShareStatePartition> Partitions)
     : IRpcMessage;
 
 /// <summary>A partition in a request. The other fields are those of a <see cref="SharePlace"/>.</summary>
-internal sealed record OrderedPartition(Guid Topic, int Partition, long Offset, long SinceMs);
+internal sealed record ShareStatePartition(Guid Topic, int Partition, long Offset, long SinceMs);
 
 /// <summary>One result for each partition, after its commit.</summary>
-internal sealed record SharesOrdered(IReadOnlyList<OrderResult> Results) : IRpcMessage;
+internal sealed record ShareStateResponse(IReadOnlyList<ShareStateResult> Results) : IRpcMessage;
 
 /// <summary>The fields of a <see cref="ShareAnswer"/>.</summary>
-internal sealed record OrderResult(KafkaError Error, long Start, int Epoch, long Open);
+internal sealed record ShareStateResult(KafkaError Error, long Start, int Epoch, long Open);
 
 /// <summary>Passes requests of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
 internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeCalls calls)
@@ -32,7 +32,7 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         ShareRetries.SendAsync(request, rest => SendOnceAsync(rest, coordinatorEpoch), node.Time);
 
     /// <summary>Applies a request in partitions that this node leads.</summary>
-    public async Task<SharesOrdered> OrderHereAsync(OrderPartitionShares request) =>
+    public async Task<ShareStateResponse> ApplyHereAsync(ShareStateRequest request) =>
         new(await Task.WhenAll(request.Partitions.Select(one => ApplyAsync(request, one))).ConfigureAwait(false));
 
     private async Task<IReadOnlyList<ShareAnswer>> SendOnceAsync(ShareOrder request, LeaderEpoch coordinatorEpoch)
@@ -43,14 +43,14 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         await Task.WhenAll(byLeader.Select(async leader =>
         {
             int[] places = [.. leader];
-            IReadOnlyList<OrderedPartition> requested = [.. places.Select(i => Write(request.Partitions[i]))];
-            OrderPartitionShares message = new(request.GroupId, request.Kind, coordinatorEpoch.Value, requested);
-            SharesOrdered? answer = leader.Key == node.Self
-                ? await OrderHereAsync(message).ConfigureAwait(false)
-                : await calls.AskAsync(leader.Key, message).ConfigureAwait(false) as SharesOrdered;
+            IReadOnlyList<ShareStatePartition> requested = [.. places.Select(i => Write(request.Partitions[i]))];
+            ShareStateRequest message = new(request.GroupId, request.Kind, coordinatorEpoch.Value, requested);
+            ShareStateResponse? answer = leader.Key == node.Self
+                ? await ApplyHereAsync(message).ConfigureAwait(false)
+                : await calls.AskAsync(leader.Key, message).ConfigureAwait(false) as ShareStateResponse;
             for (int i = 0; i < places.Length; i++)
             {
-                OrderResult? result = answer?.Results.ElementAtOrDefault(i);
+                ShareStateResult? result = answer?.Results.ElementAtOrDefault(i);
                 answers[places[i]] = result is null
                     ? new ShareAnswer(ErrorWithoutAnswer(request.Partitions[places[i]]))
                     : new ShareAnswer(result.Error, result.Start, result.Epoch, result.Open);
@@ -59,17 +59,17 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         return answers;
     }
 
-    private static OrderedPartition Write(SharePlace place) =>
+    private static ShareStatePartition Write(SharePlace place) =>
         new(place.Partition.Topic.Value, place.Partition.Partition, place.Offset, place.SinceMs);
 
     private KafkaError ErrorWithoutAnswer(SharePlace place) => node.Metadata.Image.TopicsById.ContainsKey(place.Partition.Topic)
         ? KafkaError.LeaderNotAvailable
         : KafkaError.UnknownTopicOrPartition;
 
-    private async Task<OrderResult> ApplyAsync(OrderPartitionShares request, OrderedPartition one)
+    private async Task<ShareStateResult> ApplyAsync(ShareStateRequest request, ShareStatePartition one)
     {
         if (partitions.Find(new PartitionId(new TopicId(one.Topic), one.Partition)) is not { View.IsLeader: true } partition)
-            return new OrderResult(KafkaError.NotLeaderOrFollower, -1, 0, -1);
+            return new ShareStateResult(KafkaError.NotLeaderOrFollower, -1, 0, -1);
         KafkaError error = KafkaError.None;
         if (request.Kind != ShareOrderKind.Describe)
         {
@@ -80,13 +80,13 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         }
 
         PartitionView view = partition.View;
-        if (view.Shares.Find(request.GroupId) is not { } state) return new OrderResult(error, -1, view.Epoch.Value, -1);
+        if (view.Shares.Find(request.GroupId) is not { } state) return new ShareStateResult(error, -1, view.Epoch.Value, -1);
         KafkaOffset start = state.Start > view.LogStartOffset ? state.Start : view.LogStartOffset;
-        return new OrderResult(error, start.Value, view.Epoch.Value, state.CountOpen(view.LogStartOffset, view.HighWatermark));
+        return new ShareStateResult(error, start.Value, view.Epoch.Value, state.CountOpen(view.LogStartOffset, view.HighWatermark));
     }
 
     /// <summary>Records that are only in the object store are found by object: some may be older than wanted.</summary>
-    private static KafkaOffset StartOf(OrderedPartition one, PartitionView view)
+    private static KafkaOffset StartOf(ShareStatePartition one, PartitionView view)
     {
         if (one.Offset >= 0) return new KafkaOffset(one.Offset);
         if (one.SinceMs == SharePlace.Latest) return KafkaOffset.Unknown;

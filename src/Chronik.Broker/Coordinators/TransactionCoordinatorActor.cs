@@ -13,7 +13,7 @@ namespace Chronik.Broker.Coordinators;
 /// <code>
 ///   gateway - TransactionRequest -->|             |-- batches ---> replica of the partition, through CoordinatorLog
 ///   itself -- Wake ---------------->| coordinator |-- response message --> the sender
-///   markers - MarkersAnswered ----->|             |-- MarkerOrder -------> the leaders of a transaction's partitions
+///   markers - MarkersAnswered ----->|             |-- MarkerRequest -----> the leaders of a transaction's partitions
 /// </code>
 /// </remarks>
 internal sealed class TransactionCoordinatorActor : CoordinatorActor
@@ -76,7 +76,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             _core.Load(record.Key.ToArray(), record.IsValueNull ? null : record.Value.ToArray(), record.Offset);
     }
 
-    protected override void Serve(Asked asked)
+    protected override void Serve(PendingRequest asked)
     {
         TransactionRequest request = (TransactionRequest)asked.Request;
         Step(() => _core.Ask(asked, request.Request, request.Version, request.Withdrawn));

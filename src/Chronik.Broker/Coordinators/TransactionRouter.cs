@@ -88,7 +88,7 @@ internal sealed class TransactionRouter(
     private async Task<IReadOnlyList<KafkaError>> WriteMarkersAsync(TransactionMarker marker, LeaderEpoch coordinatorEpoch)
     {
         KafkaError[] errors = new KafkaError[marker.Partitions.Count];
-        Dictionary<NodeId, List<(int Slot, MarkerOrder Marker)>> byLeader = [];
+        Dictionary<NodeId, List<(int Slot, MarkerRequest Marker)>> byLeader = [];
         bool isFresh = false;
         for (int i = 0; i < errors.Length; i++)
         {
@@ -107,9 +107,9 @@ internal sealed class TransactionRouter(
                 continue;
             }
 
-            if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerOrder)>? requests))
+            if (!byLeader.TryGetValue(location.Leader, out List<(int, MarkerRequest)>? requests))
                 byLeader.Add(location.Leader, requests = []);
-            requests.Add((i, new MarkerOrder(
+            requests.Add((i, new MarkerRequest(
                 at.Topic, at.Partition, marker.ProducerId, marker.ProducerEpoch, marker.IsCommit, coordinatorEpoch.Value)
             {
                 IsRaised = marker.IsRaised,

@@ -23,7 +23,7 @@ internal sealed record NodeAnswered(JsonElement? Answer, string? Refusal) : IRpc
 
 /// <summary>Asks other nodes about themselves, and answers their requests. Thread-safe.</summary>
 /// <remarks>Answers are limited to 1 MiB. A node that does not answer in time is reported as such; that is not an error.</remarks>
-internal sealed class NodeQuestions(NodeId self, PeerHub peers, PeerBook others, PublishedMetadata published)
+internal sealed class NodeRequests(NodeId self, PeerHub peers, PeerBook others, PublishedMetadata published)
 {
     private const int AnswerBytesMax = 1 << 20;
 

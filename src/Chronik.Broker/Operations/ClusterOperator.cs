@@ -43,7 +43,7 @@ public sealed class ClusterOperator
     public async Task<ClusterStatus> DescribeAsync()
     {
         MetadataImage image = Image;
-        Task<BalancerAnswer?> balancer = AskBalancerAsync(BalancerOrder.Describe);
+        Task<BalancerAnswer?> balancer = AskBalancerAsync(BalancerCommand.Describe);
         Task<QuorumStatus?> quorum = DescribeQuorumAsync();
         Dictionary<NodeId, Task<NodeDescribed?>> asked = image.Brokers.Keys.ToDictionary(node => node, FactsOfAsync);
         Dictionary<NodeId, NodeDescribed?> facts = [];
@@ -127,19 +127,19 @@ public sealed class ClusterOperator
     public async Task<PlannedBalance> PlanAsync()
     {
         BalancerPlan plan = Balancer.Plan(Image, LocalInput());
-        BalancerAnswer? balance = await AskBalancerAsync(BalancerOrder.Describe).ConfigureAwait(false);
+        BalancerAnswer? balance = await AskBalancerAsync(BalancerCommand.Describe).ConfigureAwait(false);
         return new PlannedBalance(plan, balance?.Status.Reason);
     }
 
     /// <summary>Balances the cluster, even if the balancer is off or was stopped.</summary>
-    public Task<ItemResult> BalanceAsync() => CommandBalancerAsync(BalancerOrder.Start);
+    public Task<ItemResult> BalanceAsync() => CommandBalancerAsync(BalancerCommand.Start);
 
     /// <summary>
     /// Cancels all moves. The balancer then rests until it is asked to start, or until another node becomes the controller.
     /// </summary>
-    public Task<ItemResult> CancelMovesAsync() => CommandBalancerAsync(BalancerOrder.Stop);
+    public Task<ItemResult> CancelMovesAsync() => CommandBalancerAsync(BalancerCommand.Stop);
 
-    private async Task<ItemResult> CommandBalancerAsync(BalancerOrder command)
+    private async Task<ItemResult> CommandBalancerAsync(BalancerCommand command)
     {
         if (Image.Level < FeatureLevel.Operable)
         {
@@ -254,14 +254,14 @@ public sealed class ClusterOperator
         }
     }
 
-    private async Task<BalancerAnswer?> AskBalancerAsync(BalancerOrder command)
+    private async Task<BalancerAnswer?> AskBalancerAsync(BalancerCommand command)
     {
         try
         {
             BalancerRequest request = new(command);
 
             // A status does without the balancer's part, but Start and Stop wait for a controller like other commands.
-            object? answer = command == BalancerOrder.Describe
+            object? answer = command == BalancerCommand.Describe
                 ? await _router.AskControllerAsync(request, AnswerTimeout).ConfigureAwait(false)
                 : await _router.AskUntilAnsweredAsync(_ => request, CommandTimeout).ConfigureAwait(false);
             return answer as BalancerAnswer;

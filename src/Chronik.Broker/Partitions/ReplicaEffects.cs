@@ -117,7 +117,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
         context.System.EventStream.Publish(new LeadershipChanged(Partition!, false, epoch));
     }
 
-    ISnapshotTransfer IReplicaEffects.Send(SnapshotOrder order) =>
+    ISnapshotTransfer IReplicaEffects.Send(SnapshotRequest order) =>
         StartSnapshot(() => node.Throttle.Sending(node.Metadata.Image, node.Self, spec.Name),
             effects => new SnapshotSender(order, node.Replicas, effects));
 

@@ -29,7 +29,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     // A limit may be raised or lifted while a chunk waits for it.
     private static readonly TimeSpan MaxThrottleDelay = TimeSpan.FromSeconds(1);
 
-    private readonly SnapshotOrder _request;
+    private readonly SnapshotRequest _request;
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
     private readonly SnapshotPacker _packer;
@@ -48,7 +48,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private bool _isEndSent;
     private int _timeouts;
 
-    public SnapshotSender(SnapshotOrder request, ReplicaServices node, ISnapshotEffects effects)
+    public SnapshotSender(SnapshotRequest request, ReplicaServices node, ISnapshotEffects effects)
     {
         _request = request;
         _node = node;
@@ -372,7 +372,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
 
 /// <summary>The member to fill, and the state to send.</summary>
 /// <param name="Point">The replica's position when the transfer begins.</param>
-internal sealed record SnapshotOrder(
+internal sealed record SnapshotRequest(
     TopicPartition Name, NodeId To, PartitionId Group, long Number, PartitionLog Log, SnapshotPoint Point, int Level)
 {
     public bool HasVote { get; init; }

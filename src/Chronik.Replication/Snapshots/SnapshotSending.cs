@@ -28,7 +28,7 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
                 continue;
             }
 
-            SnapshotOrder request = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point(), level)
+            SnapshotRequest request = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point(), level)
             {
                 HasVote = group.Core.Membership.IsVoter(peer),
                 Remote = machine.Remote,

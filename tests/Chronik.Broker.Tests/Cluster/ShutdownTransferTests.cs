@@ -369,9 +369,9 @@ public sealed class ShutdownTransferTests
             LeadershipsSetup setup = configure(
                 new LeadershipsSetup(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerBook()));
             IActorRef leaderships = node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
-            NodeQuestions questions = new(id, node.Hub, new PeerBook(), new PublishedMetadata());
+            NodeRequests requests = new(id, node.Hub, new PeerBook(), new PublishedMetadata());
             IActorRef rpc = node.ActorOf(
-                Props.Create(() => new RpcActor(ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, questions, null, null, null)));
+                Props.Create(() => new RpcActor(ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null)));
             _nodes[id] = (leaderships, rpc, setup);
         }
     }

@@ -102,7 +102,7 @@ public sealed class DeletionInTransferTests : IDisposable
             SnapshotChunkBytes = 1000,
         };
         SnapshotPoint point = new(new LogIndex(2), new Term(1), _log.NextOffset, _log.LogStartOffset);
-        SnapshotOrder request = new(new TopicPartition("t", 0), Other, Make.GroupA, 1, _log, point, FeatureLevel.Newest);
+        SnapshotRequest request = new(new TopicPartition("t", 0), Other, Make.GroupA, 1, _log, point, FeatureLevel.Newest);
         SnapshotSender sender = new(request, node, receiver);
         sender.Start();
         sender.TaskDue(SnapshotTask.Begin);

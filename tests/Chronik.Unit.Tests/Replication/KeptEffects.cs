@@ -52,7 +52,7 @@ internal sealed class KeptEffects : IReplicaEffects, ISnapshotTransfer
     {
     }
 
-    public ISnapshotTransfer Send(SnapshotOrder request) => this;
+    public ISnapshotTransfer Send(SnapshotRequest request) => this;
 
     public ISnapshotTransfer Receive(SnapshotSource source) => this;
 
