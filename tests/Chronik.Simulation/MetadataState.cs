@@ -80,7 +80,7 @@ internal sealed class MetadataState
         if (record is IsrChanged changed) Require(changed, Image.Find(new PartitionId(changed.Id, changed.Partition))!);
         Image = Image.Apply(record, at);
         _sim.Placement.Says(Image, at);
-        _sim.Rights?.Books.Says(record, at);
+        _sim.Acls?.Books.Says(record, at);
         if (record is ReassignmentChanged moved) _sim.Placement.Require(new PartitionId(moved.Id, moved.Partition));
     }
 

@@ -130,7 +130,7 @@ internal sealed record Parameters
     public bool HasCoordinator => HasTransactions || HasMembers;
 
     /// <summary>True when ACLs, users and quotas change.</summary>
-    public bool HasRights { get; init; }
+    public bool HasAcls { get; init; }
 
     /// <summary>Null without an object store.</summary>
     public StoreParameters? Store { get; init; }

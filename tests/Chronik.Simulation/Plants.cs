@@ -68,7 +68,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Replica is ReplicaFault.TrustAllVoters or ReplicaFault.KeepContact ? RunKind.Idle
         : Storage == StorageFault.RemoveEmptySegment ? RunKind.Full
         : Storage != StorageFault.None ? RunKind.Direct
-        : Shell == ShellFault.RememberDecisions ? RunKind.Rights
+        : Shell == ShellFault.RememberDecisions ? RunKind.Acls
         : RunKind.Usual;
 
     public static Plant? Find(string name) => All.FirstOrDefault(plant => plant.Name.Equals(name, StringComparison.OrdinalIgnoreCase));

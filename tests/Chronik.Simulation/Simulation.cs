@@ -92,7 +92,7 @@ internal sealed class Simulation
         if (parameters.HasStandby) Standby = new Standby(this, new SimRandom(parameters.Seed ^ 0x5B));
         if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
         if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
-        if (parameters.HasRights) Rights = new RightsClient(this, new SimRandom(parameters.Seed ^ 0x5D));
+        if (parameters.HasAcls) Acls = new AclClient(this, new SimRandom(parameters.Seed ^ 0x5D));
         if (parameters.HasTransactions) Transactions = new TransactionClient(this, new SimRandom(parameters.Seed ^ 0x7A));
     }
 
@@ -157,7 +157,7 @@ internal sealed class Simulation
     public GroupClients? Members { get; }
 
     /// <summary>Those who change ACLs, users and quotas, or null.</summary>
-    public RightsClient? Rights { get; }
+    public AclClient? Acls { get; }
 
     public RecordBatchBuilder Builder { get; } = new();
 
@@ -203,7 +203,7 @@ internal sealed class Simulation
         Transactions?.Begin();
         Shares?.Begin();
         Members?.Begin();
-        Rights?.Begin();
+        Acls?.Begin();
         Standby?.Begin();
         RunFor(Parameters.Duration);
         if (Parameters.Store is { LosesAllAtOnce: true } store)
@@ -220,7 +220,7 @@ internal sealed class Simulation
         Transactions?.Stop();
         Shares?.Stop();
         Members?.Stop();
-        Rights?.Stop();
+        Acls?.Stop();
         Heal();
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");

@@ -75,7 +75,7 @@ internal sealed class RecoveryCheck(Simulation sim)
         sim.Transactions?.Check();
         sim.Members?.Check();
         sim.Shares?.Check();
-        sim.Rights?.Books.Finish();
+        sim.Acls?.Books.Finish();
         byte[]? image = null;
         for (int group = 0; group < sim.Groups.Count; group++)
         {

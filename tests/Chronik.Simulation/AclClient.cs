@@ -5,13 +5,13 @@ using Chronik.Simulation.Checks;
 namespace Chronik.Simulation;
 
 /// <summary>Administrators who change ACLs, users and quotas at random.</summary>
-internal sealed class RightsClient(Simulation sim, SimRandom random)
+internal sealed class AclClient(Simulation sim, SimRandom random)
 {
     private static readonly string[] Hosts = ["*", "10.0.0.1"];
 
     private bool _stopped;
 
-    public RightsBooks Books { get; } = new(sim);
+    public AclChecker Books { get; } = new(sim);
 
     public void Begin() => sim.After(random.Exponential(200_000), () =>
     {
@@ -25,11 +25,11 @@ internal sealed class RightsClient(Simulation sim, SimRandom random)
 
     private MetadataCommand Next()
     {
-        Client client = random.Pick(RightsBooks.Clients);
+        Client client = random.Pick(AclChecker.Clients);
         AclPatternType pattern = random.Chance(0.5) ? AclPatternType.Literal : AclPatternType.Prefixed;
         AclRule rule = new(
-            AclResourceType.Topic, random.Pick(RightsBooks.Topics), pattern, client.Principal.Text, random.Pick(Hosts),
-            random.Pick(RightsBooks.Operations), random.Chance(0.3) ? AclPermission.Deny : AclPermission.Allow);
+            AclResourceType.Topic, random.Pick(AclChecker.Topics), pattern, client.Principal.Text, random.Pick(Hosts),
+            random.Pick(AclChecker.Operations), random.Chance(0.3) ? AclPermission.Deny : AclPermission.Allow);
         return random.Next(6) switch
         {
             0 or 1 => new CreateAcls([rule]),

@@ -9,7 +9,7 @@ namespace Chronik.Simulation.Checks;
 /// A plain model of ACLs, users and quotas after each record of the metadata. Every node must decide by the rules that it has applied, and
 /// at the end have the newest ones.
 /// </summary>
-internal sealed class RightsBooks(Simulation sim)
+internal sealed class AclChecker(Simulation sim)
 {
     public static readonly Client[] Clients =
     [
