@@ -11,7 +11,7 @@ internal sealed class AclClient(Simulation sim, SimRandom random)
 
     private bool _stopped;
 
-    public AclChecker Books { get; } = new(sim);
+    public AclChecker Checker { get; } = new(sim);
 
     public void Begin() => sim.After(random.Exponential(200_000), () =>
     {

@@ -7,7 +7,7 @@ namespace Chronik.Simulation;
 /// <param name="Id">The partition.</param>
 /// <param name="Check">Its checks.</param>
 /// <param name="First">The first members.</param>
-internal sealed record Group(PartitionId Id, GroupCheck Check, Membership First)
+internal sealed record Group(PartitionId Id, RaftGroupChecker Check, Membership First)
 {
     public bool IsMetadata => Id == PartitionId.Metadata;
 }

@@ -79,15 +79,15 @@ internal sealed class MetadataState
         _node.Processors?.Work(_sim.Parameters.Speed!.Record);
         if (record is IsrChanged changed) Require(changed, Image.Find(new PartitionId(changed.Id, changed.Partition))!);
         Image = Image.Apply(record, at);
-        _sim.Placement.Says(Image, at);
-        _sim.Acls?.Books.Says(record, at);
+        _sim.Placement.Observe(Image, at);
+        _sim.Acls?.Checker.Observe(record, at);
         if (record is ReassignmentChanged moved) _sim.Placement.Require(new PartitionId(moved.Id, moved.Partition));
     }
 
     /// <summary>An ISR change must not come from an earlier leader than the previous one, and its leader must be a replica.</summary>
     private void Require(IsrChanged changed, PartitionImage before)
     {
-        Checks.GroupCheck check = _sim.Groups[_sim.IndexOf(new PartitionId(changed.Id, changed.Partition))].Check;
+        Checks.RaftGroupChecker check = _sim.Groups[_sim.IndexOf(new PartitionId(changed.Id, changed.Partition))].Check;
         bool isRight = changed.Epoch.Value >= before.IsrEpoch.Value && !changed.Isr.IsEmpty && changed.Isr.All(before.Replicas.Contains)
             && check.Elections.LeaderOf(changed.Epoch.Value) is { } leader
             && (changed.Isr.Contains(new NodeId(leader)) || !before.Replicas.Contains(new NodeId(leader)));

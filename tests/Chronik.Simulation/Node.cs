@@ -111,7 +111,7 @@ internal sealed class Node
         try
         {
             Storage = Open();
-            if (_sim.Parameters.DirectBytes > 0 && !Disk.IsSuspect) RecoveredBytes = ReferenceCheck.ReadAll(Storage);
+            if (_sim.Parameters.DirectBytes > 0 && !Disk.IsSuspect) RecoveredBytes = ReferenceChecker.ReadAll(Storage);
             if (Storage.Identity.IsTakingOver)
             {
                 Standby.KeepFilled(Storage);

@@ -106,7 +106,7 @@ internal sealed class NodeMetadata(Simulation sim, Node node)
     {
         Followed = image;
         KnownTo = next;
-        sim.Acls?.Books.Require(node, image.Security, next);
+        sim.Acls?.Checker.Require(node, image.Security, next);
         _isRegistered |= image.Brokers.GetValueOrDefault(node.Self)?.Incarnation == Process;
         _isLoaded |= isLeading || _isRegistered;
         if (!_isLoaded || !sim.Parameters.IsPlaced) return;

@@ -17,7 +17,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     private readonly Node _node;
     private readonly int _group;
     private readonly PartitionId _id;
-    private readonly GroupCheck _check;
+    private readonly RaftGroupChecker _check;
     private readonly Replica _replica;
     private readonly ReplicaObserver _observer;
     private readonly int[] _scheduled = new int[Enum.GetValues<ReplicaTask>().Length];
@@ -76,7 +76,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     public PartitionId Id => _id;
 
-    public GroupCheck Check => _check;
+    public RaftGroupChecker Check => _check;
 
     public Replica Replica => _replica;
 
@@ -314,7 +314,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
         void Ended(Exception? shortage)
         {
-            ReferenceCheck.RequireFiles(this);
+            ReferenceChecker.RequireFiles(this);
             if (shortage is null) _node.Writes.Stores(_group, checkpoint.LogEndOffset);
             Input(() => _replica.CheckpointEnded(shortage));
         }

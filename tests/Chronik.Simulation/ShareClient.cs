@@ -19,12 +19,12 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
     private readonly SimRandom _random = random;
 
     private readonly ShareTerms _terms = new() { LockMs = 2_000, MaxInFlight = 100, ReadsCommitted = random.Chance(0.5) };
-    private readonly ShareBooks[] _books = [.. sim.Groups.Select(group => new ShareBooks(group.Check.Name))];
+    private readonly ShareChecker[] _checkers = [.. sim.Groups.Select(group => new ShareChecker(group.Check.Name))];
     private long _connections;
     private bool _stopped;
 
     /// <summary>Accepted records, in all partitions.</summary>
-    public int Accepted => _books.Sum(books => books.Accepted);
+    public int Accepted => _checkers.Sum(checker => checker.Accepted);
 
     public void Begin()
     {
@@ -66,7 +66,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
     private sealed class Fetch(ShareClient client, ReplicaHost host, ShareMember member) : IShareReader
     {
         private readonly SimRandom _random = client._random;
-        private readonly ShareBooks _books = client._books[host.Index];
+        private readonly ShareChecker _checker = client._checkers[host.Index];
         private IReadOnlyList<ShareRange> _taken = [];
 
         public void Begin()
@@ -101,9 +101,9 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
                 host.Node.Plan(0, () => host.Suspect(damage.Message));
             }
 
-            _books.Saw(found);
+            _checker.Saw(found);
             Send(new AcquireShares(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), taken => _taken = taken ?? []));
-            _books.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
+            _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
             if (_taken.Count > 0) Later(_random.Between(0, client._stopped ? 10_000 : 3_000_000), Finish);
         }
 
@@ -111,25 +111,25 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
         {
             if (!client._stopped && _random.Chance(0.2))
             {
-                _books.GivesBack(host, member);
+                _checker.GivesBack(host, member);
                 Send(new ReleaseShares(GroupId, member));
                 return;
             }
 
             AcknowledgeType type = client._stopped ? AcknowledgeType.Accept : (AcknowledgeType)(1 + _random.Next(3));
             List<Acknowledgement> all = [.. _taken.Select(range => new Acknowledgement(range.First, range.Next, type))];
-            if (type != AcknowledgeType.Release) _books.Tries(all);
-            _books.GivesBack(host, member);
+            if (type != AcknowledgeType.Release) _checker.Tries(all);
+            _checker.GivesBack(host, member);
             Send(new AcknowledgeShares(GroupId, member, all, error =>
             {
-                if (error == KafkaError.None && type != AcknowledgeType.Release && !host.HasEnded) _books.Finishes(all);
+                if (error == KafkaError.None && type != AcknowledgeType.Release && !host.HasEnded) _checker.Finishes(all);
             }));
         }
 
         private void Send(ShareInput input) => host.Input(() =>
         {
             host.Replica.Share(input);
-            _books.Look(host);
+            _checker.Verify(host);
         });
 
         private void Later(long delay, Action action) => host.Node.Plan(delay, () =>

@@ -8,7 +8,7 @@ namespace Chronik.Simulation;
 /// An idempotent producer with several batches in flight. It repeats unanswered batches in order. The log must contain each record once, in
 /// the order of sending.
 /// </summary>
-internal sealed class SimProducer(GroupCheck check, SimRandom random, int id)
+internal sealed class SimProducer(RaftGroupChecker check, SimRandom random, int id)
 {
     private const int InFlight = 5;
     private const long RetryMicros = 400_000;

@@ -86,9 +86,9 @@ internal sealed class Simulation
         Nodes = [.. Enumerable.Range(0, parameters.Nodes).Select(id => new Node(this, id, Random.Fork(), shared))];
         Clients = new Clients(this, Random.Fork());
         Faults = new Faults(this, Random.Fork());
-        Placement = new PlacementCheck(this);
-        Recovery = new RecoveryCheck(this);
-        Leases = new LeaseCheck(this);
+        Placement = new PlacementChecker(this);
+        Recovery = new RecoveryChecker(this);
+        Leases = new LeaseChecker(this);
         if (parameters.HasStandby) Standby = new Standby(this, new SimRandom(parameters.Seed ^ 0x5B));
         if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
         if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
@@ -141,11 +141,11 @@ internal sealed class Simulation
 
     public Faults Faults { get; }
 
-    public PlacementCheck Placement { get; }
+    public PlacementChecker Placement { get; }
 
-    public RecoveryCheck Recovery { get; }
+    public RecoveryChecker Recovery { get; }
 
-    public LeaseCheck Leases { get; }
+    public LeaseChecker Leases { get; }
 
     /// <summary>The transactional producer, or null.</summary>
     public TransactionClient? Transactions { get; }
@@ -360,6 +360,6 @@ internal sealed class Simulation
         NodeId[] first = [.. Enumerable.Range(0, voters).Select(i => new NodeId((i + shift) % Parameters.VotingNodes))];
         FormerRecords? records = id == PartitionId.Metadata || Former is null
             ? null : new FormerRecords(Former.Checks[shift], Former.Plan.Epoch, Former.Plan.Find(id).End, Former.StartOf(shift));
-        Groups.Add(new Group(id, new GroupCheck(name, Parameters.Nodes, records), new Membership([.. first])));
+        Groups.Add(new Group(id, new RaftGroupChecker(name, Parameters.Nodes, records), new Membership([.. first])));
     }
 }

@@ -107,7 +107,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
             for (int group = 0; group < sim.Groups.Count; group++)
             {
                 RecoveredGroup? found = storage.Recovered.GetValueOrDefault(sim.Groups[group].Id);
-                GroupCheck check = sim.Groups[group].Check;
+                RaftGroupChecker check = sim.Groups[group].Check;
                 LogIndex first = found?.Checkpoint?.Index ?? LogIndex.Zero;
                 long end = check.CommittedEnd;
                 if (filled.TryGetValue(sim.Groups[group].Id, out Checkpoint? covering))

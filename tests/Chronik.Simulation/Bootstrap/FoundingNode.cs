@@ -116,7 +116,7 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
         }
 
         Crash();
-        run.Check.Look(Identity);
+        run.Check.Verify(Identity);
     }
 
     public void Receive(object message, FoundingNode? from) => Do(() =>
@@ -164,17 +164,17 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
             return;
         }
 
-        Look();
+        Verify();
         if (Refusal is null) return;
         run.Log(this, $"goes: {Refusal}");
         run.StartLater(this); // A supervisor restarts the process.
     }
 
-    private void Look()
+    private void Verify()
     {
         NodeIdentity identity = _storage!.Identity;
         if (ReferenceEquals(identity, Identity)) return;
-        run.Check.Look(Identity = identity);
+        run.Check.Verify(Identity = identity);
         run.Disturb(this);
     }
 

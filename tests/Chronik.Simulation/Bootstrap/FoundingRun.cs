@@ -34,7 +34,7 @@ internal sealed class FoundingRun
 
     public TimeProvider Time { get; }
 
-    public FoundingCheck Check { get; } = new();
+    public FoundingChecker Check { get; } = new();
 
     public IReadOnlyList<Address> Seeds { get; }
 
@@ -102,7 +102,7 @@ internal sealed class FoundingRun
 
     /// <summary>True when enough nodes run to elect a leader of the cluster.</summary>
     public bool IsLed(NodeIdentity cluster) =>
-        FoundingCheck.HasMajority(cluster, Nodes.Where(node => node is { IsUp: true, Refusal: null }).Select(node => node.Identity!));
+        FoundingChecker.HasMajority(cluster, Nodes.Where(node => node is { IsUp: true, Refusal: null }).Select(node => node.Identity!));
 
     public void Log(FoundingNode node, string what)
     {

@@ -28,7 +28,7 @@ internal sealed class AclChecker(Simulation sim)
     private KafkaOffset _next;
 
     /// <summary>Records a change when the first node applies it.</summary>
-    public void Says(MetadataRecord record, KafkaOffset at)
+    public void Observe(MetadataRecord record, KafkaOffset at)
     {
         if (at < _next) return;
         _next = at + 1;

@@ -15,7 +15,7 @@ internal sealed class FormerRecords
     /// <param name="start">
     /// The final start of the lost log. The old cluster may have run on, and deleted records that were to be restored.
     /// </param>
-    public FormerRecords(GroupCheck lost, int epoch, KafkaOffset end, KafkaOffset start)
+    public FormerRecords(RaftGroupChecker lost, int epoch, KafkaOffset end, KafkaOffset start)
     {
         _start = start.Value;
         Epoch = epoch;

@@ -42,7 +42,7 @@ internal sealed class GroupClients
         _sim = sim;
         Random = random;
         IsMixed = random.Chance(0.5);
-        Books = new GroupBooks(this);
+        Checker = new GroupChecker(this);
         for (int i = 0; i < 4; i++)
         {
             string? instance = i == 0 && !IsMixed ? "instance" : null;
@@ -57,7 +57,7 @@ internal sealed class GroupClients
 
     public SimRandom Random { get; }
 
-    public GroupBooks Books { get; }
+    public GroupChecker Checker { get; }
 
     public bool IsMixed { get; }
 
@@ -90,7 +90,7 @@ internal sealed class GroupClients
         foreach (SimMember member in _members) After(Random.Between(0, 2_000_000), member.Turn);
         Repeat(250_000, Administer);
         Repeat(Random.Logarithmic(300_000, 1_500_000), () => Replace(Random.Next(_members.Count)));
-        Repeat(4_000_000, () => OnCoordinator(Books.Replay));
+        Repeat(4_000_000, () => OnCoordinator(Checker.Replay));
     }
 
     public void Stop() => IsCalm = true;
@@ -104,7 +104,7 @@ internal sealed class GroupClients
         bool hasOffsets = false;
         Repeat(500_000, () =>
         {
-            if (!hasOffsets) Send(GroupBooks.FetchAll(), 9, answer => hasOffsets |= Books.HasOffsets(answer));
+            if (!hasOffsets) Send(GroupChecker.FetchAll(), 9, answer => hasOffsets |= Checker.HasOffsets(answer));
         });
         if (!_sim.RunUntil(() => hasOffsets, StableWithin)) throw new SimulationFailure("the consumer group's offsets cannot be read");
     }
@@ -117,7 +117,7 @@ internal sealed class GroupClients
         if (IsLost()) return;
         OnCoordinator(host =>
         {
-            Action<IResponseMessage> check = Books.Asks(host, request, version);
+            Action<IResponseMessage> check = Checker.Asks(host, request, version);
             host.Ask(request, version, answer =>
             {
                 check(answer);
@@ -141,11 +141,11 @@ internal sealed class GroupClients
         if (Topics.FindTopic(Orders) is not { } orders) return;
         int[] partitions = [.. member.Owned.Keys.Where(work => work.Topic == orders.Id.Value).Select(work => work.Partition)];
         if (partitions.Length == 0) return;
-        OffsetCommitRequest request = GroupBooks.CommitOf(member.Id, member.Epoch, Random.Pick(partitions));
+        OffsetCommitRequest request = GroupChecker.CommitOf(member.Id, member.Epoch, Random.Pick(partitions));
         After(Random.Between(0, 2_000_000), () => OnCoordinator(host =>
         {
             request.Topics[0].Partitions[0].CommittedOffset = ++_offsets;
-            host.Ask(request, 9, Books.Asks(host, request, 9));
+            host.Ask(request, 9, Checker.Asks(host, request, 9));
         }));
     }
 

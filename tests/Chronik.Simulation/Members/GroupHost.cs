@@ -24,7 +24,7 @@ internal sealed class GroupHost : CoordinatorHost
         _clients = clients;
         _core = Load();
         Step(_core.Loaded);
-        clients.Books.Look(this);
+        clients.Checker.Verify(this);
         Later(0, FollowTopics);
     }
 
@@ -74,7 +74,7 @@ internal sealed class GroupHost : CoordinatorHost
         Changes++;
         HasFailedWrites |= result.Error != KafkaError.None;
         Step(() => _core.Settle(write, result.Error, result.BaseOffset));
-        _clients.Books.Look(this);
+        _clients.Checker.Verify(this);
     }
 
     /// <summary>A write is committed as a whole, so it becomes one record of the simulation.</summary>
@@ -113,7 +113,7 @@ internal sealed class GroupHost : CoordinatorHost
         _clients.TopicsKnownTo = metadata.KnownTo;
         Changes++;
         Step(() => _core.SetTopics(Topics));
-        _clients.Books.Look(this);
+        _clients.Checker.Verify(this);
     }
 
     private void Step(Action input)
@@ -125,7 +125,7 @@ internal sealed class GroupHost : CoordinatorHost
         {
             Writes = write.Id;
             Changes++;
-            GroupBooks.Writes(write.Records, Topics);
+            GroupChecker.Writes(write.Records, Topics);
             Append(write.Id, Pack(write.Records));
         }
 

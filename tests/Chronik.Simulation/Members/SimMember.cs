@@ -61,7 +61,7 @@ internal abstract class SimMember(GroupClients clients, string groupId)
     {
         foreach (Work work in assigned)
             if (Owned.TryAdd(work, Epoch))
-                clients.Books.Takes(this, work);
+                clients.Checker.Takes(this, work);
     }
 
     protected SimulationFailure Unexpected(KafkaError error) => new($"{this} gets {error}, which ends a client");

@@ -17,6 +17,7 @@ public sealed class MemberTests
         GroupClients members = scenario.Sim.Members!;
         members.Begin();
         scenario.Sim.RunFor(30_000_000);
-        Assert.All([SimConsumer.Group, SimStreamsThread.Group, ShareClient.GroupId], group => Assert.True(members.Books.Moves[group] > 3));
+        Assert.All(
+            [SimConsumer.Group, SimStreamsThread.Group, ShareClient.GroupId], group => Assert.True(members.Checker.Moves[group] > 3));
     }
 }

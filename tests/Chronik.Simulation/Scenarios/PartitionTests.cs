@@ -16,7 +16,7 @@ public sealed class PartitionTests
         scenario.Produce(3);
         scenario.Isolate(old);
         scenario.Sim.RunFor(10_000); // Earlier messages have arrived.
-        Checks.GroupCheck check = scenario.Sim.Groups[Scenario.Partition].Check;
+        Checks.RaftGroupChecker check = scenario.Sim.Groups[Scenario.Partition].Check;
         long acknowledged = check.Acknowledged;
         long reads = check.Reads;
         scenario.ProduceAt(old, 3);

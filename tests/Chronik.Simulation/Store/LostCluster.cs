@@ -34,7 +34,7 @@ internal sealed class LostCluster
     public Bucket Bucket { get; }
 
     /// <summary>The checks of each group.</summary>
-    public IReadOnlyList<GroupCheck> Checks { get; }
+    public IReadOnlyList<RaftGroupChecker> Checks { get; }
 
     /// <summary>The number of clusters so far.</summary>
     public int Number { get; }
@@ -74,7 +74,7 @@ internal sealed class LostCluster
     {
         for (int group = 1; group < lost.Groups.Count; group++)
         {
-            PartitionRanges named = lost.Store!.Check.Of(group);
+            RemoteRangeChecker named = lost.Store!.Check.Of(group);
             if (named.Ranges.Count == 0) continue; // All records were deleted, so the partition starts empty.
             RestoredPartition restored = Plan.Find(lost.Groups[group].Id);
             if (restored.End < named.End)

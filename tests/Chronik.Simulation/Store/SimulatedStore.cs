@@ -7,7 +7,7 @@ internal sealed class SimulatedStore(Simulation sim, Bucket bucket, RestorePlan?
 {
     public Bucket Bucket => bucket;
 
-    public StoreCheck Check { get; } = new(sim, bucket, plan);
+    public StoreChecker Check { get; } = new(sim, bucket, plan);
 
     /// <summary>True while no request is answered.</summary>
     public bool IsAway { get; set; }

@@ -5,13 +5,13 @@ using Chronik.Raft;
 namespace Chronik.Simulation.Checks;
 
 /// <summary>Checks that a partition's voters are the replicas in the metadata.</summary>
-internal sealed class PlacementCheck(Simulation sim)
+internal sealed class PlacementChecker(Simulation sim)
 {
     private MetadataImage _said = MetadataImage.Empty;
     private KafkaOffset _saidTo;
 
     /// <summary>Records the metadata after an offset, when the first node applies it.</summary>
-    public void Says(MetadataImage image, KafkaOffset at)
+    public void Observe(MetadataImage image, KafkaOffset at)
     {
         if (at < _saidTo) return;
         _saidTo = at + 1;

@@ -7,7 +7,7 @@ namespace Chronik.Simulation.Checks;
 /// Checks the cluster after all faults have ended: every group makes progress, every acknowledged record is there, and all members are
 /// equal.
 /// </summary>
-internal sealed class RecoveryCheck(Simulation sim)
+internal sealed class RecoveryChecker(Simulation sim)
 {
     private long _nextProbe;
 
@@ -75,7 +75,7 @@ internal sealed class RecoveryCheck(Simulation sim)
         sim.Transactions?.Check();
         sim.Members?.Check();
         sim.Shares?.Check();
-        sim.Acls?.Books.Finish();
+        sim.Acls?.Checker.Finish();
         byte[]? image = null;
         for (int group = 0; group < sim.Groups.Count; group++)
         {

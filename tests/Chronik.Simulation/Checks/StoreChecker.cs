@@ -4,19 +4,19 @@ using Chronik.Simulation.Store;
 namespace Chronik.Simulation.Checks;
 
 /// <summary>The rules that the object store must always keep.</summary>
-internal sealed class StoreCheck
+internal sealed class StoreChecker
 {
     private readonly Simulation _sim;
     private readonly Bucket _bucket;
-    private readonly PartitionRanges?[] _partitions;
+    private readonly RemoteRangeChecker?[] _partitions;
 
-    public StoreCheck(Simulation sim, Bucket bucket, RestorePlan? plan)
+    public StoreChecker(Simulation sim, Bucket bucket, RestorePlan? plan)
     {
         _sim = sim;
         _bucket = bucket;
         int keys = sim.Parameters.CompactEvery > 0 ? sim.Parameters.Keys : 0;
         _partitions = [.. sim.Groups.Select(group => group.IsMetadata
-            ? null : new PartitionRanges(group.Id, group.Check, bucket, plan?.Find(group.Id) ?? RestoredPartition.Empty, keys))];
+            ? null : new RemoteRangeChecker(group.Id, group.Check, bucket, plan?.Find(group.Id) ?? RestoredPartition.Empty, keys))];
         for (int group = 1; group < sim.Groups.Count; group++) sim.Groups[group].Check.Commits = _partitions[group]!.Apply;
         bucket.Deletes = key =>
         {
@@ -28,7 +28,7 @@ internal sealed class StoreCheck
     /// <summary>True when no partition is still being restored, so clients can write to all of them.</summary>
     public bool IsWhole => _sim.Former is null || Partitions.All(group => Of(group).IsRestored);
 
-    public PartitionRanges Of(int group) => _partitions[group]!;
+    public RemoteRangeChecker Of(int group) => _partitions[group]!;
 
     /// <summary>
     /// At the end: all committed records must reach the store, and objects that the logs do not name must be deleted once there are new
@@ -68,8 +68,8 @@ internal sealed class StoreCheck
 
     private void RequireWhole(int group)
     {
-        GroupCheck check = _sim.Groups[group].Check;
-        PartitionRanges ranges = Of(group);
+        RaftGroupChecker check = _sim.Groups[group].Check;
+        RemoteRangeChecker ranges = Of(group);
         int keys = _sim.Parameters.Keys;
         (long Record, long Offset)[] records =
             [.. ranges.ReadAll().Where(record => record.Offset >= ranges.LogStart.Value && record.Record >= 0)];

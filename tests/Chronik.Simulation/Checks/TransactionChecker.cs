@@ -1,7 +1,7 @@
 namespace Chronik.Simulation.Checks;
 
 /// <summary>The transactions in a group's committed entries.</summary>
-internal sealed class TransactionBooks
+internal sealed class TransactionChecker
 {
     private readonly Dictionary<long, List<long>> _open = []; // The offsets of each producer's open transaction.
     private readonly List<(long First, long Marker)> _ended = [];

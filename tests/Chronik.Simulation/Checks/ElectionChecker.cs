@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Simulation.Checks;
 
 /// <summary>The leaders and votes in each term of a group, as far as they became visible.</summary>
-internal sealed class ElectionBooks(string name)
+internal sealed class ElectionChecker(string name)
 {
     private readonly Dictionary<long, int> _leaders = []; // By term.
     private readonly Dictionary<long, int> _before = []; // Of the history before a standby took over.

@@ -7,7 +7,7 @@ namespace Chronik.Simulation.Checks;
 /// The rules that one group must always keep. It records messages, roles, applied entries and answers to clients by itself. It asks the
 /// code under test for nothing that it can know itself.
 /// </summary>
-internal sealed class GroupCheck
+internal sealed class RaftGroupChecker
 {
     private readonly List<long> _committedIn = []; // For each entry, the term of the first node that knew of its commit.
     private readonly List<Committed> _committed = []; // From index 1: every entry that a node knows as committed.
@@ -21,11 +21,11 @@ internal sealed class GroupCheck
     /// <param name="name">The group's name.</param>
     /// <param name="nodes">Number of nodes.</param>
     /// <param name="former">The records of a lost cluster that this one restores, or null.</param>
-    public GroupCheck(string name, int nodes, FormerRecords? former = null)
+    public RaftGroupChecker(string name, int nodes, FormerRecords? former = null)
     {
         Name = name;
-        Elections = new ElectionBooks(name);
-        Records = new RecordBooks(name, former);
+        Elections = new ElectionChecker(name);
+        Records = new RecordChecker(name, former);
         _applied = new long[nodes];
         _watermark = new long[nodes];
         _damagedAt = [.. Enumerable.Repeat(-1L, nodes)];
@@ -39,7 +39,7 @@ internal sealed class GroupCheck
     public int? Standby { get; set; }
 
     /// <summary>The offset of each record.</summary>
-    public RecordBooks Records { get; }
+    public RecordChecker Records { get; }
 
     /// <summary>Called once with each entry, when the first node knows that it is committed.</summary>
     public EntryReader? Commits { get; set; }
@@ -54,7 +54,7 @@ internal sealed class GroupCheck
 
     public long Reads { get; private set; }
 
-    public ElectionBooks Elections { get; }
+    public ElectionChecker Elections { get; }
 
     /// <summary>The members after the last committed membership entry; null before the first.</summary>
     public Membership? Members { get; private set; }

@@ -6,7 +6,7 @@ namespace Chronik.Simulation.Members;
 
 /// <summary>Compares what members do and hear with the committed groups, as the newest coordinator describes them.</summary>
 /// <remarks>A process that its group has given up may work until it hears that. So only members count as owners.</remarks>
-internal sealed class GroupBooks(GroupClients clients)
+internal sealed class GroupChecker(GroupClients clients)
 {
     private const short TargetTasksType = 21; // Kafka's record with the tasks that a member is to have.
 
@@ -51,7 +51,7 @@ internal sealed class GroupBooks(GroupClients clients)
     }
 
     /// <summary>Notes the groups. Member epoch, assignment epoch and group epoch are in this order, and never fall.</summary>
-    public void Look(GroupHost host)
+    public void Verify(GroupHost host)
     {
         if (host.Epoch.Value < _newest?.Epoch.Value || (host == _newest && host.Changes == _changes)) return;
         if (host != _newest && clients.IsMixed) _groups.Remove(SimConsumer.Group); // A change of its kind may not be in the log.
@@ -101,7 +101,7 @@ internal sealed class GroupBooks(GroupClients clients)
         long number = _requests[asked] = _requests.GetValueOrDefault(asked) + 1;
         return answer =>
         {
-            Look(host);
+            Verify(host);
             if (host != _newest || Accepted(answer) is not var (groupId, memberId, epoch)) return;
             if (host.Replica.Sim.Trace.IsOn)
                 host.Replica.Line($"{groupId}: {memberId} gets epoch {epoch}; {_groups.GetValueOrDefault(groupId)}");
@@ -229,7 +229,7 @@ internal sealed class GroupBooks(GroupClients clients)
     /// <summary>A repeated request changes nothing more. Checked while nothing else would change the group.</summary>
     private void Repeat(GroupHost host, IRequestMessage request, short version, string groupId, int epoch, ITopicCatalogue? topics)
     {
-        Look(host);
+        Verify(host);
         if (host != _newest || host.IsWriting || host.Topics != topics || _groups.GetValueOrDefault(groupId)?.Epoch != epoch) return;
         long writes = host.Writes;
         IResponseMessage? again = null;
@@ -241,7 +241,7 @@ internal sealed class GroupBooks(GroupClients clients)
     /// <summary>An older epoch passes for a partition that the member has had since then, and never for another member's.</summary>
     private Action<IResponseMessage> Commits(GroupHost host, OffsetCommitRequest commit)
     {
-        Look(host);
+        Verify(host);
         OffsetCommitRequest.OffsetCommitRequestPartition partition = commit.Topics[0].Partitions[0];
         int epoch = commit.GenerationIdOrMemberEpoch;
         bool mustPass = false;

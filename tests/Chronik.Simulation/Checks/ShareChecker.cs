@@ -7,7 +7,7 @@ namespace Chronik.Simulation.Checks;
 /// What a share group was told about one partition. A leader gives a record to one member at a time. A record whose acceptance was answered
 /// is delivered by no leader again. The start passes only records that are finished, and never falls.
 /// </summary>
-internal sealed class ShareBooks(string name)
+internal sealed class ShareChecker(string name)
 {
     private readonly Dictionary<(ReplicaHost Leader, Term Term, long Offset), (ShareMember Member, long Until)> _held = [];
     private readonly HashSet<long> _finished = []; // The member had an answer.
@@ -62,7 +62,7 @@ internal sealed class ShareBooks(string name)
     }
 
     /// <summary>Checks the start that a leader shows.</summary>
-    public void Look(ReplicaHost leader)
+    public void Verify(ReplicaHost leader)
     {
         if (!leader.IsLeading || !leader.Replica.Lease.IsValid || leader.Sim.Leases.IsVoid(leader.Node)) return;
         if (leader.View.Shares.Find(ShareClient.GroupId) is not { } state) return;

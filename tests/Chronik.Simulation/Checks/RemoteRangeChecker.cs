@@ -11,7 +11,7 @@ namespace Chronik.Simulation.Checks;
 /// Checks a partition's objects in the bucket against its committed entries: the ranges have no gap or overlap, and each has an object with
 /// the committed records.
 /// </summary>
-internal sealed class PartitionRanges(PartitionId id, GroupCheck check, Bucket bucket, RestoredPartition restores, int keys)
+internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check, Bucket bucket, RestoredPartition restores, int keys)
 {
     private readonly List<RemoteRange> _ranges = [];
 

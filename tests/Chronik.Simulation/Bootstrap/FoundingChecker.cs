@@ -5,7 +5,7 @@ namespace Chronik.Simulation.Bootstrap;
 /// <summary>
 /// At most one cluster can ever have a leader, and a folder stays with its cluster. A folder's earlier content counts, too.
 /// </summary>
-internal sealed class FoundingCheck
+internal sealed class FoundingChecker
 {
     private readonly Dictionary<Guid, NodeIdentity> _folders = [];
 
@@ -17,7 +17,7 @@ internal sealed class FoundingCheck
     ];
 
     /// <summary>Checks the current content of a folder.</summary>
-    public void Look(NodeIdentity identity)
+    public void Verify(NodeIdentity identity)
     {
         if (!identity.IsFormed) return;
         bool isKnown = _folders.TryGetValue(identity.DirectoryId, out NodeIdentity? known);

@@ -4,7 +4,7 @@ using Chronik.Storage;
 namespace Chronik.Simulation.Checks;
 
 /// <summary>Checks that the files are there which the WAL and the logs refer to.</summary>
-internal static class ReferenceCheck
+internal static class ReferenceChecker
 {
     /// <summary>Records in a file without a name would be lost at the next start.</summary>
     public static void RequireFiles(ReplicaHost host)

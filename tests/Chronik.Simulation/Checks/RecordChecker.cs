@@ -3,20 +3,20 @@ using Chronik.Model;
 namespace Chronik.Simulation.Checks;
 
 /// <summary>The offset of each record of a group, by the first node that applied it.</summary>
-internal sealed class RecordBooks
+internal sealed class RecordChecker
 {
     private readonly string _name;
     private readonly List<long> _offsetOf = []; // By the record's key; -1 before it is applied, -2 when it must never be.
     private readonly List<(long Record, long Offset)> _records = [];
     private readonly Dictionary<long, ulong> _markers = []; // By offset.
-    private readonly TransactionBooks _transactions = new();
+    private readonly TransactionChecker _transactions = new();
     private long _nextKey;
     private long _lostEnd; // The end of the old cluster's log when a standby took over.
     private LogIndex _takenAt = new(long.MaxValue); // The last entry of that standby.
     private readonly List<int> _lostBehind = []; // Records after the part that the last node was restored with.
     private long _filledTo; // The end of that part.
 
-    public RecordBooks(string name, FormerRecords? former)
+    public RecordChecker(string name, FormerRecords? former)
     {
         _name = name;
         Former = former;

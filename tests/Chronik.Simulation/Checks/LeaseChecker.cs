@@ -1,7 +1,7 @@
 namespace Chronik.Simulation.Checks;
 
 /// <summary>Checks that no lease outlasts the next election, and that a sleeping leader which reaches a majority has one.</summary>
-internal sealed class LeaseCheck(Simulation sim)
+internal sealed class LeaseChecker(Simulation sim)
 {
     private const long LongestWithout = 2_000_000;
 
