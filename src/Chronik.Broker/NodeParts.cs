@@ -66,7 +66,7 @@ internal sealed class NodeParts : IDisposable
             Protocol = new ProtocolVersions(FeatureLevel.Oldest, options.NewestLevel),
             DataCenter = options.DataCenter,
         };
-        Watch = new ControllerWatch(time, ElectionsMissed * options.ElectionTimeout);
+        Watch = new ControllerMonitor(time, ElectionsMissed * options.ElectionTimeout);
         _controller = new ControllerSetup(
             Node, Partitions, _registration, options.Settings, options.MetadataLogRecords, _others, Published, Readiness.Fail)
         {
@@ -95,7 +95,7 @@ internal sealed class NodeParts : IDisposable
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
         Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
-        Published.Changed += Readiness.Look;
+        Published.Changed += Readiness.Check;
         peers.Leaders.Changed += Readiness.Settle;
     }
 
@@ -115,7 +115,7 @@ internal sealed class NodeParts : IDisposable
 
     public PartitionLocator Locator { get; }
 
-    public ControllerWatch Watch { get; }
+    public ControllerMonitor Watch { get; }
 
     public CommandRouter Router { get; }
 

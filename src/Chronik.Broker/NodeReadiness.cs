@@ -39,7 +39,7 @@ internal sealed class NodeReadiness(
     }
 
     /// <summary>Call when the metadata has changed.</summary>
-    public void Look(MetadataImage image)
+    public void Check(MetadataImage image)
     {
         lock (_readyLock)
         {
@@ -84,7 +84,7 @@ internal sealed class NodeReadiness(
             _ =>
             {
                 lock (_readyLock) _awaitsFounders = false;
-                Look(published.Image);
+                Check(published.Image);
             },
             TaskScheduler.Default);
         return true;

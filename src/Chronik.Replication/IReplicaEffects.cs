@@ -12,7 +12,7 @@ internal enum ReplicaTask
     RetryWrites, // Write again after disk space or file handles had run out.
     ChangeMembers,
     RefuseSnapshots, // Tell the core which snapshots could not be sent.
-    LookAtFollowers, // Update the in-sync replicas of a sleeping group that has lost a follower.
+    CheckFollowers, // Update the in-sync replicas of a sleeping group that has lost a follower.
     ReportDamage,
     ProposeShares,
     ExpireShares, // Take records back from members of share groups whose time is over.

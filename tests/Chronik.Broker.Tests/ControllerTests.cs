@@ -129,7 +129,7 @@ public sealed class ControllerTests : IAsyncDisposable
             context, _partitions, new RegisterBroker(new NodeId(1), [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null),
             new BrokerSettings(), 10_000, _node.Others, published, _failures.Enqueue)
         {
-            LookInterval = lookInterval,
+            CheckInterval = lookInterval,
         };
         CommandRouter router = new(
             new NodeId(1), _node.Hub, _partitions, new PartitionLocator(NodeId.None, new LocalPartitions(), _node.Hub.Leaders),

@@ -55,7 +55,7 @@ public sealed class SlowDiskDetectorTests
         Sync(2, 1_000, 2, 2);
         Sync(60, 2, 2, 2);
         for (int seconds = 1; seconds < 60; seconds += 2)
-            Look(_ => (null, TimeSpan.FromSeconds(seconds)));
+            Check(_ => (null, TimeSpan.FromSeconds(seconds)));
         Assert.Equal(0, _changes);
     }
 
@@ -65,7 +65,7 @@ public sealed class SlowDiskDetectorTests
         Sync(2, 2, 2, 2);
         for (int seconds = 1; seconds < 600; seconds += 2)
         {
-            Look(node => (null, TimeSpan.FromSeconds(node == 0 ? seconds : 0)));
+            Check(node => (null, TimeSpan.FromSeconds(node == 0 ? seconds : 0)));
             Assert.Equal(seconds < 7 ? "" : "1", Slow);
         }
     }
@@ -121,7 +121,7 @@ public sealed class SlowDiskDetectorTests
     public void A_running_write_counts_instead_of_fast_syncs_only_when_it_is_stuck(string expected, int milliseconds)
     {
         Sync(2, 2, 2, 2);
-        for (int i = 0; i < 10; i++) Look(node => (TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(node == 0 ? milliseconds : 0)));
+        for (int i = 0; i < 10; i++) Check(node => (TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(node == 0 ? milliseconds : 0)));
         Assert.Equal(expected, Slow);
     }
 
@@ -164,10 +164,10 @@ public sealed class SlowDiskDetectorTests
     {
         while (_nodes.Count < milliseconds.Length) _nodes.Add(new SlowDiskDetector(new SlowDiskLimits(), _clock));
         for (int i = 0; i < seconds / Interval.TotalSeconds; i++)
-            Look(node => (milliseconds[node] is { } time ? TimeSpan.FromMilliseconds(time) : null, TimeSpan.Zero));
+            Check(node => (milliseconds[node] is { } time ? TimeSpan.FromMilliseconds(time) : null, TimeSpan.Zero));
     }
 
-    private void Look(Func<int, (TimeSpan? Synced, TimeSpan Running)> measure)
+    private void Check(Func<int, (TimeSpan? Synced, TimeSpan Running)> measure)
     {
         _clock.Advance(Interval);
         for (int i = 0; i < _nodes.Count; i++)
@@ -177,7 +177,7 @@ public sealed class SlowDiskDetectorTests
             if (_hasOldNode) peers.Add(null);
             bool wasSlow = node.Report.IsSlow;
             (TimeSpan? synced, TimeSpan running) = measure(i);
-            node.Look(synced, running, peers);
+            node.Check(synced, running, peers);
             if (node.Report.IsSlow != wasSlow) _changes++;
         }
     }

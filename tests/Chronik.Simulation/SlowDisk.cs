@@ -8,13 +8,13 @@ namespace Chronik.Simulation;
 /// <summary>Slows a node's disk down. The production detector judges the disk, and the node transfers its leaderships.</summary>
 internal sealed class SlowDisk(Simulation sim, Node node)
 {
-    private const long LookMicros = 200_000;
+    private const long CheckMicros = 200_000;
 
     // A tenth of the production's waits, because a run lasts only some seconds.
     private static readonly SlowDiskLimits Limits = new()
     {
         SlowAfter = TimeSpan.FromMilliseconds(500),
-        WellAfter = TimeSpan.FromSeconds(1),
+        HealthyAfter = TimeSpan.FromSeconds(1),
     };
 
     private readonly List<long> _syncMicros = []; // Since the last look.
@@ -31,7 +31,7 @@ internal sealed class SlowDisk(Simulation sim, Node node)
         _detector = new SlowDiskDetector(Limits, sim.Time);
         _syncMicros.Clear();
         _writeBeganAt = null;
-        if (sim.Parameters.SlowDiskEvery > 0) node.Plan(LookMicros, Look);
+        if (sim.Parameters.SlowDiskEvery > 0) node.Plan(CheckMicros, Check);
     }
 
     public void WriteBegins() => _writeBeganAt = sim.Now;
@@ -42,9 +42,9 @@ internal sealed class SlowDisk(Simulation sim, Node node)
         _writeBeganAt = null;
     }
 
-    private void Look()
+    private void Check()
     {
-        node.Plan(LookMicros, Look);
+        node.Plan(CheckMicros, Check);
         Judge();
         if (_detector.NeedsProbe)
         {
@@ -68,7 +68,7 @@ internal sealed class SlowDisk(Simulation sim, Node node)
         TimeSpan running = TimeSpan.FromMicroseconds(sim.Now - (_writeBeganAt ?? sim.Now));
         IEnumerable<Node> peers = sim.Nodes.Where(other => other != node && node.Contacts.IsAlive(other.Self));
         bool wasSlow = Report.IsSlow;
-        _detector.Look(median, running, [.. peers.Select(other => (DiskReport?)other.SlowDisk.Report)]);
+        _detector.Check(median, running, [.. peers.Select(other => (DiskReport?)other.SlowDisk.Report)]);
         if (sim.Trace.IsOn && Report.IsSlow != wasSlow) node.Log(Report.Problem ?? "the disk is no longer slow");
     }
 }

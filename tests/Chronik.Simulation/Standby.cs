@@ -12,7 +12,7 @@ namespace Chronik.Simulation;
 /// </summary>
 internal sealed class Standby(Simulation sim, SimRandom random)
 {
-    private const long LookMicros = 1_000_000;
+    private const long CheckMicros = 1_000_000;
     private const long GoesWrongFor = 5_000_000;
 
     public Node Node => sim.Nodes[^1];
@@ -23,7 +23,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
     public void Begin()
     {
         foreach (Group group in sim.Groups) group.Check.Standby = Node.Id;
-        sim.After(LookMicros, Look);
+        sim.After(CheckMicros, Look);
     }
 
     /// <summary>True when it has everything that was committed.</summary>
@@ -85,7 +85,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
     private void Look()
     {
         if (IsAlone) return;
-        sim.After(LookMicros, Look);
+        sim.After(CheckMicros, Look);
         for (int group = 0; group < sim.Groups.Count; group++)
         {
             if (sim.Leader(group) is not { } leader || leader.Core.Membership is not { IsJoint: false } members) continue;

@@ -14,7 +14,7 @@ namespace Chronik.Broker.Controller;
 ///   operators, by way of controller -- BalancerRequest ->|          |-- AlterReassignments, ChangeLiveness, UnregisterBroker --> router
 ///   any node's operator -- DescribeNode ---------------->| balancer |-- DescribeNode --> leaders of moving partitions
 ///   the controller's balancer -- LeaveCluster ---------->|          |-- LeaveCluster --> an empty broker that leaves
-///   own timer -- Look ---------------------------------->|
+///   own timer -- Check --------------------------------->|
 /// </code>
 /// The balancer waits for each command before it plans again, so the image of this node contains the result. Nothing is kept on disk. The
 /// metadata records which brokers drain and leave, and which partitions move. A new controller does not know that an operator has stopped
@@ -64,7 +64,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         _describer = new NodeDescriber(setup);
         _tracker = new MoveTracker(setup.Node.Time);
         _rest = new RemainingMoves(setup.Node.Time);
-        Receive<Look>(_ => RunChecks());
+        Receive<Check>(_ => RunChecks());
         Receive<DescribeNode>(_ => _describer.DescribeAsync().PipeTo(Sender));
         Receive<LeaveCluster>(_ => Leave());
         Receive<BalancerRequest>(Take);
@@ -78,7 +78,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _setup.LookInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _setup.CheckInterval);
 
     private MetadataImage Image => _setup.Published.Image;
 
@@ -342,12 +342,12 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (refusal is not null && refusal != _refusal) _logger.Warning("a move of the balancer was refused: {0}", refusal);
         _refusal = refusal;
         _refusedAt = _setup.Node.Time.GetTimestamp();
-        if (refusal is null) _self.Tell(Look.Instance, ActorRefs.NoSender);
+        if (refusal is null) _self.Tell(Check.Instance, ActorRefs.NoSender);
     }
 
-    private sealed class Look
+    private sealed class Check
     {
-        public static readonly Look Instance = new();
+        public static readonly Check Instance = new();
     }
 
     private sealed record Done(string? Refusal);

@@ -36,7 +36,7 @@ internal sealed class BrokerRegistration(ControllerSetup setup, CommandRouter ro
     {
         if (_isInProgress || router.Controller is not { IsSome: true }) return;
         _isInProgress = true;
-        router.SubmitAsync(setup.Registration, setup.LookInterval * 3).ContinueWith(
+        router.SubmitAsync(setup.Registration, setup.CheckInterval * 3).ContinueWith(
             ended => answer.Tell(new RegistrationEnded(Refusal(ended)), ActorRefs.NoSender), TaskScheduler.Default);
     }
 

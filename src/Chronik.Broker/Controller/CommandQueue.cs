@@ -13,7 +13,7 @@ namespace Chronik.Broker.Controller;
 /// refused, so each decision sees all earlier changes.
 /// </summary>
 internal sealed class CommandQueue(
-    ControllerSetup setup, MetadataFollower metadata, BrokerRegistration registration, BrokerWatch brokers, PendingAnswers answers,
+    ControllerSetup setup, MetadataFollower metadata, BrokerRegistration registration, BrokerMonitor brokers, PendingAnswers answers,
     IScheduler scheduler, ILoggingAdapter logger, IActorRef controller)
 {
     private const int WaitingMax = 10_000; // More waiting commands are refused.

@@ -17,7 +17,7 @@ namespace Chronik.Broker.Controller;
 ///   its log -- LogMoved ----------->|            |-- AssignReplicas, UnassignReplicas, ConfigureTopic --> /partitions
 ///   replicas, leader table - Led -->|            |-- CommandDone --> the sender, once new partitions have leaders
 ///   rpc, operators - IOperatingMessage >|        |-- the same --> /balancer, which answers
-///   own timer - Look -------------->|            |-- Submit(RegisterBroker) --> the controller, on any node
+///   own timer - Check ------------->|            |-- Submit(RegisterBroker) --> the controller, on any node
 ///   replicas -- MembersReached ---->|            |-- Submit(CompleteReassignment) --> likewise
 ///                                                |-- WantMembers ----> replica of __cluster_metadata
 /// </code>
@@ -31,10 +31,10 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     private readonly CommandRouter _router;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
-    private readonly ClockWatch _clock;
+    private readonly ClockJumpDetector _clock;
     private readonly MetadataFollower _metadata;
     private readonly BrokerRegistration _registration;
-    private readonly BrokerWatch _brokers;
+    private readonly BrokerMonitor _brokers;
     private readonly CommandQueue _commands;
     private readonly PendingAnswers _answers;
 
@@ -42,12 +42,12 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     {
         _setup = setup;
         _router = router;
-        _clock = new ClockWatch(setup.Node.Time);
+        _clock = new ClockJumpDetector(setup.Node.Time);
         _registration = new BrokerRegistration(setup, router, _logger);
         _metadata = new MetadataFollower(
             setup, new LocalReplicas(setup, partitions, groups, _logger), _registration, partitions, Context.System.EventStream, _logger,
             _self);
-        _brokers = new BrokerWatch(setup, _logger);
+        _brokers = new BrokerMonitor(setup, _logger);
         _answers = new PendingAnswers(setup);
         _commands = new CommandQueue(setup, _metadata, _registration, _brokers, _answers, Context.System.Scheduler, _logger, _self);
         CompletedMoves moves = new(router, _logger);
@@ -67,7 +67,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         Receive<Led>(led => _answers.Led(led.Group));
         Receive<LeadershipChanged>(changed => _answers.Led(changed.Partition.Id));
         Receive<GiveUp>(giveUp => _answers.Expire(giveUp.Answer));
-        Receive<Look>(_ => RunChecks());
+        Receive<Check>(_ => RunChecks());
         Receive<MembersReached>(reached => moves.Submit(reached, _self));
         Receive<MoveRecorded>(moves.End);
         IActorRef balancer = Context.ActorOf(Props.Create(() => new BalancerActor(setup, router)), "balancer");
@@ -83,7 +83,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     {
         _setup.Partitions.Added += Found;
         _setup.Node.Peers.Leaders.Changed += LeaderFound;
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _setup.LookInterval);
+        Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _setup.CheckInterval);
         if (_setup.Partitions.Find(PartitionId.Metadata) is { } log) _self.Tell(new LogFound(log));
     }
 
@@ -101,7 +101,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private void LeaderFound(PartitionId group)
     {
-        if (group == PartitionId.Metadata) _self.Tell(Look.Instance, ActorRefs.NoSender);
+        if (group == PartitionId.Metadata) _self.Tell(Check.Instance, ActorRefs.NoSender);
         else if (_answers.Any) _self.Tell(new Led(group), ActorRefs.NoSender);
     }
 
@@ -132,7 +132,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private void RunChecks()
     {
-        if (_clock.Look() is { } jump)
+        if (_clock.Check() is { } jump)
             _logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
         if (_metadata.Log is not { } log) return;
         WatchController(log);
@@ -152,7 +152,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private void WatchController(Partition log)
     {
-        if (!_setup.Watch.Look(_router.Controller.IsSome, log.View.Replicas, _setup.Node.Peers.IsAlive)) return;
+        if (!_setup.Watch.Check(_router.Controller.IsSome, log.View.Replicas, _setup.Node.Peers.IsAlive)) return;
         if (_setup.Watch.Problem is { } problem) _logger.Warning("{0}", problem);
         else _logger.Warning("There is a controller again, node {0}.", _router.Controller);
     }
@@ -161,8 +161,8 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private sealed record Led(PartitionId Group);
 
-    private sealed class Look
+    private sealed class Check
     {
-        public static readonly Look Instance = new();
+        public static readonly Check Instance = new();
     }
 }

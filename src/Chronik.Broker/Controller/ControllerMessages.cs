@@ -58,7 +58,7 @@ internal sealed record ControllerSetup(
     /// <summary>Called when this node cannot be in this cluster, with the reason.</summary>
     public Action<string> Refused { get; init; } = _ => { };
 
-    public ControllerWatch Watch { get; init; } = new(Node.Time, TimeSpan.FromSeconds(3));
+    public ControllerMonitor Watch { get; init; } = new(Node.Time, TimeSpan.FromSeconds(3));
 
     /// <summary>True when the balancer works by itself while this node is the controller.</summary>
     public bool Balances { get; init; }
@@ -75,7 +75,7 @@ internal sealed record ControllerSetup(
     public Func<IReadOnlyList<ScramChanged>> FirstUsers { get; init; } = () => [];
 
     /// <summary>How often the controller checks brokers and moves.</summary>
-    public TimeSpan LookInterval { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 }
 
 /// <summary>A change of the metadata was refused, or its result is unknown.</summary>

@@ -17,7 +17,7 @@ namespace Chronik.Broker.Leadership;
 ///   a mover, rpc ------ MoveLeaders -------->| leaderships |-- NodeStopping --------> rpc of every other node
 ///   replicas ---------- TransferAnswer ----->|             |-- TransferReport, LeadersMoved --> the asker
 ///   hub --------------- PeerSeen ----------->|
-///   own timers -------- Look, Poll --------->|
+///   own timers -------- Check, Poll -------->|
 /// </code>
 /// A transfer ends when the new leader is known here, so that this node can send clients to it. Nothing is kept on disk.
 /// </remarks>
@@ -49,7 +49,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         Receive<MoveLeaders>(Begin);
         Receive<TransferAnswer>(_moves.Answered);
         Receive<PeerSeen>(seen => _preferred.Seen(seen.Node, seen.IsAlive));
-        Receive<Look>(_ => RunChecks());
+        Receive<Check>(_ => RunChecks());
         Receive<Poll>(_ => GoOn());
     }
 
@@ -58,7 +58,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         _node.Peers.LivenessChanged += Noticed;
-        Timers.StartPeriodicTimer(nameof(Look), Look.Instance, _setup.LookInterval);
+        Timers.StartPeriodicTimer(nameof(Check), Check.Instance, _setup.CheckInterval);
     }
 
     protected override void PostStop()
@@ -72,8 +72,8 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
     private void RunChecks()
     {
         if (_stop.HasBegun) return;
-        bool leavesDisk = _slowDisk.Look();
-        bool returns = _preferred.Look();
+        bool leavesDisk = _slowDisk.Check();
+        bool returns = _preferred.Check();
         if (!leavesDisk && !returns) return;
         Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
         GoOn();
@@ -158,9 +158,9 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
 
     private sealed record PeerSeen(NodeId Node, bool IsAlive);
 
-    private sealed class Look
+    private sealed class Check
     {
-        public static readonly Look Instance = new();
+        public static readonly Check Instance = new();
     }
 
     private sealed class Poll
@@ -203,7 +203,7 @@ internal sealed record LeadershipsSetup(
     public SlowDiskLimits SlowDisk { get; init; } = new();
 
     /// <summary>How often this node checks its disk, and for preferred leaders.</summary>
-    public TimeSpan LookInterval { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How often this node checks transfers.</summary>
     public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(10);

@@ -32,7 +32,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     public void Stop() => _toReturn.Clear();
 
     /// <summary>Finds partitions that should return to their preferred leader; true if there are any.</summary>
-    public bool Look()
+    public bool Check()
     {
         _toReturn.Clear();
         NoteSlowDisks();

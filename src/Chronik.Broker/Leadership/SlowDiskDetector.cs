@@ -21,7 +21,7 @@ internal sealed record SlowDiskLimits
     public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>A slow disk must be healthy for this long.</summary>
-    public TimeSpan WellAfter { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan HealthyAfter { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// A node without syncs forgets its time after this long. More than <see cref="SlowAfter"/>, because the last write of the other nodes
@@ -46,7 +46,7 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
     /// <param name="synced">The median of the syncs since the last call; null without any.</param>
     /// <param name="running">How long the present write has taken so far; zero without one.</param>
     /// <param name="peers">The reports of the reachable nodes; null for an older version.</param>
-    public void Look(TimeSpan? synced, TimeSpan running, IReadOnlyList<DiskReport?> peers)
+    public void Check(TimeSpan? synced, TimeSpan running, IReadOnlyList<DiskReport?> peers)
     {
         long now = time.GetTimestamp();
         // A write that has just begun says nothing yet. One that hangs is the only measurement there is.
@@ -65,7 +65,7 @@ internal sealed class SlowDiskDetector(SlowDiskLimits limits, TimeProvider time)
         bool seemsSlow = !peers.Contains(null) && IsFarSlower(own, others);
         _differing = seemsSlow == Report.IsSlow ? 0 : _differing + 1;
         if (_differing == 1) _differsSince = now;
-        TimeSpan minDuration = Report.IsSlow ? limits.WellAfter : limits.SlowAfter;
+        TimeSpan minDuration = Report.IsSlow ? limits.HealthyAfter : limits.SlowAfter;
         bool changes = _differing >= limits.Measurements && time.GetElapsedTime(_differsSince, now) >= minDuration;
         if (changes) _differing = 0;
         bool isSlow = changes ? seemsSlow : Report.IsSlow;

@@ -17,14 +17,14 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
     private readonly SlowDiskDetector _detector = new(setup.SlowDisk, setup.Node.Time);
     private readonly NodeStorage _storage = setup.Node.Storage;
     private readonly PeerHub _peers = setup.Node.Peers;
-    private readonly TransferQueue _toTransfer = new(setup.Node.Time, setup.LookInterval, LongestBackoff);
+    private readonly TransferQueue _toTransfer = new(setup.Node.Time, setup.CheckInterval, LongestBackoff);
     private long[] _syncs = setup.Node.Storage.SyncTimes.Picture();
 
     /// <summary>Ends the transfers, because the node stops.</summary>
     public void Stop() => _toTransfer.Clear();
 
     /// <summary>Judges the disk, and finds the partitions that another node should lead; true if there are any.</summary>
-    public bool Look()
+    public bool Check()
     {
         if (setup.Node.StandsAlone) return false;
         MeasureDisk();
@@ -34,7 +34,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
         return !_toTransfer.IsEmpty;
     }
 
-    /// <summary>Starts the next transfers. A later <see cref="Look"/> repeats those that fail.</summary>
+    /// <summary>Starts the next transfers. A later <see cref="Check"/> repeats those that fail.</summary>
     public void GoOn()
     {
         while (moves.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
@@ -62,7 +62,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
         long[] before = _syncs;
         _syncs = _storage.SyncTimes.Picture();
         bool wasSlow = _detector.Report.IsSlow;
-        _detector.Look(
+        _detector.Check(
             DurationCounts.Percentile(before, _syncs, Median), _storage.Wal.RunningWrite,
             [.. setup.Others.All.Where(peer => _peers.IsAlive(peer.Id)).Select(peer => setup.Node.Disks[peer.Id])]);
         DiskReport report = _detector.Report;

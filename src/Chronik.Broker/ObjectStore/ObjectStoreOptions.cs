@@ -26,5 +26,5 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     /// <summary>The longest time that a request can be under way. A deleted object's name is not used again within it.</summary>
     internal TimeSpan LateRequests { get; init; } = TimeSpan.FromMinutes(1);
 
-    internal TimeSpan LookInterval { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -15,7 +15,7 @@ namespace Chronik.Broker.Operations;
 /// </summary>
 /// <remarks>
 /// <code>
-///   own timer -- Look --> standby -- DescribeEnds --> rpc of every other node, which answers
+///   own timer -- Check -> standby -- DescribeEnds --> rpc of every other node, which answers
 ///                                 |-- StandbyCopy --> the node's context, its data directory, its metrics
 /// </code>
 /// </remarks>
@@ -46,13 +46,13 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         _meter.CreateObservableGauge(
             "chronik.standby.lag", () => Measured(node.Copy?.MissingRecords), "{record}",
             "On a standby: records that it lacked when leaders last said how far they are.");
-        Receive<Look>(_ => RunChecks());
+        Receive<Check>(_ => RunChecks());
         Receive<Answers>(Take);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Look), Look.Instance, Interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Check), Check.Instance, Interval);
 
     protected override void PostStop() => _meter.Dispose();
 
@@ -131,8 +131,8 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
 
     private sealed record Answers(DateTimeOffset AskedAt, IReadOnlyList<object?> Given);
 
-    private sealed class Look
+    private sealed class Check
     {
-        public static readonly Look Instance = new();
+        public static readonly Check Instance = new();
     }
 }

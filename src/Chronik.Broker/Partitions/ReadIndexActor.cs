@@ -37,7 +37,7 @@ internal sealed class ReadIndexActor : UntypedActor, IWithTimers, IReadEffects
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(LookIfIdle.Instance, LookIfIdle.Instance, _idleTime);
+    protected override void PreStart() => Timers.StartPeriodicTimer(IdleCheck.Instance, IdleCheck.Instance, _idleTime);
 
     protected override void PostStop() => _rounds.End();
 
@@ -58,7 +58,7 @@ internal sealed class ReadIndexActor : UntypedActor, IWithTimers, IReadEffects
             case TaskDue due:
                 _rounds.TaskDue(due.Task);
                 break;
-            case LookIfIdle:
+            case IdleCheck:
                 if (!_wasUsed && !_isEnding && _rounds.IsIdle)
                 {
                     _isEnding = true;
@@ -84,9 +84,9 @@ internal sealed class ReadIndexActor : UntypedActor, IWithTimers, IReadEffects
 
     private sealed record TaskDue(ReadTask Task);
 
-    private sealed class LookIfIdle
+    private sealed class IdleCheck
     {
-        public static readonly LookIfIdle Instance = new();
+        public static readonly IdleCheck Instance = new();
     }
 }
 

@@ -72,7 +72,7 @@ internal sealed class ObjectStoreRounds : IDisposable
         {
             bool mayBeMore = RunOnce(cancellation);
             _failures = 0;
-            return mayBeMore ? TimeSpan.Zero : _options.LookInterval;
+            return mayBeMore ? TimeSpan.Zero : _options.CheckInterval;
         }
         catch (Exception) when (cancellation.IsCancellationRequested)
         {
@@ -83,7 +83,7 @@ internal sealed class ObjectStoreRounds : IDisposable
             _failures++;
             if (failure is ObjectStoreException) Report($"the object store cannot be used, retrying: {failure.Message}");
             else _logger.Error(failure, "object store: {0}", failure.Message);
-            double longest = Math.Min(LongestPause.TotalSeconds, _options.LookInterval.TotalSeconds * Math.Pow(2, _failures));
+            double longest = Math.Min(LongestPause.TotalSeconds, _options.CheckInterval.TotalSeconds * Math.Pow(2, _failures));
             return TimeSpan.FromSeconds(longest * (0.5 + (_random.NextDouble() / 2)));
         }
     }

@@ -20,7 +20,7 @@ internal sealed class ObjectStoreWorker : IDisposable
 
     public ObjectStoreWorker(NodeContext node, LocalPartitions partitions, NodeObjectStore store, ActorSystem system)
     {
-        _firstPause = store.Options.LookInterval;
+        _firstPause = store.Options.CheckInterval;
         _rounds = new ObjectStoreRounds(
             node, partitions, store.Options, new ReplicaCalls(node.Time), Logging.GetLogger(system, typeof(ObjectStoreWorker)),
             Random.Shared, store.Status);

@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 
 /// <summary>Decides whether the leader takes an append. Accepted batches get their offset; refused ones get the reason.</summary>
 internal sealed class AppendValidator(
-    GroupContext group, Leadership leadership, LeaderLease lease, FollowerWatch followers, StateMachine machine, HeldPayloads held,
+    GroupContext group, Leadership leadership, LeaderLease lease, FollowerMonitor followers, StateMachine machine, HeldPayloads held,
     Purgatory purgatory)
 {
     private readonly RaftCore _core = group.Core;

@@ -4,7 +4,7 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Requests that wait until their entry is durable or committed; Kafka calls this a purgatory. Each is answered once.</summary>
-internal sealed class Purgatory(GroupContext group, StateMachine machine, FollowerWatch followers)
+internal sealed class Purgatory(GroupContext group, StateMachine machine, FollowerMonitor followers)
 {
     private readonly RaftCore _core = group.Core;
     private readonly Queue<PendingAppend> _committing = new();

@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 /// <summary>
 /// Which voters are in sync, by Kafka's rule. A follower joins when it holds everything that the leader's log had a moment ago. It leaves
 /// when it has not held the whole log for replica.lag.time.max.ms, whether its node is slow, unreachable or dead. A member that lost its
-/// disk must recover first. An object serves one leader, and learns the time only from <see cref="Look"/>.
+/// disk must recover first. An object serves one leader, and learns the time only from <see cref="Check"/>.
 /// </summary>
 /// <param name="maxLag">How long a replica may lag (replica.lag.time.max.ms).</param>
 /// <param name="interval">The usual time between two looks.</param>
@@ -42,7 +42,7 @@ internal sealed class InSyncReplicas(NodeId self, TimeProvider time, TimeSpan ma
     }
 
     /// <summary>Updates the set; true if it has changed.</summary>
-    public bool Look(long at, LogIndex end, ImmutableArray<NodeId> voters, IReadOnlyList<FollowerMatch> matches)
+    public bool Check(long at, LogIndex end, ImmutableArray<NodeId> voters, IReadOnlyList<FollowerMatch> matches)
     {
         Excuse(at);
         for (int i = 0; i < matches.Count; i++) Update(matches[i], at, end);

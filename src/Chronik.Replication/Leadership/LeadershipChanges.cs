@@ -5,7 +5,7 @@ namespace Chronik.Replication;
 
 /// <summary>Acts when this member begins to lead, when its in-sync replicas change, and when it stops leading.</summary>
 internal sealed class LeadershipChanges(
-    GroupContext group, Leadership leadership, FollowerWatch followers, StateMachine machine, ViewPublisher view, Purgatory purgatory,
+    GroupContext group, Leadership leadership, FollowerMonitor followers, StateMachine machine, ViewPublisher view, Purgatory purgatory,
     ReplicaStatistics statistics, ReplicationLag lag, SnapshotSending sending, MembershipChange membershipChange)
 {
     private readonly RaftCore _core = group.Core;
@@ -27,7 +27,7 @@ internal sealed class LeadershipChanges(
         bool serves = _core.HasCommittedInTerm && group.IsConfigured && !machine.IsRestoring && (served || !machine.IsShort);
         bool begins = serves && !served;
         if (begins) followers.Begin();
-        else if (serves && effects.MembershipChanged) LookAtFollowers();
+        else if (serves && effects.MembershipChanged) CheckFollowers();
         if (!effects.RoleChanged && !effects.MembershipChanged && serves == served) return;
         leadership.IsServing = serves;
         view.Publish();
@@ -37,9 +37,9 @@ internal sealed class LeadershipChanges(
         membershipChange.Begin();
     }
 
-    public void LookAtFollowers()
+    public void CheckFollowers()
     {
-        if (!leadership.IsServing || !followers.Look()) return;
+        if (!leadership.IsServing || !followers.Check()) return;
         view.Publish();
         group.Outside.InSyncChanged(_core.Term.ToLeaderEpoch(), followers.InSync);
         purgatory.AnswerCommitted();

@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 
 /// <summary>Transfers leadership to an in-sync replica that is undamaged and able to write its log.</summary>
 internal sealed class LeadershipTransfer(
-    GroupContext group, Leadership leadership, FollowerWatch followers, ReplicaStatistics statistics, AppendQueue appends,
+    GroupContext group, Leadership leadership, FollowerMonitor followers, ReplicaStatistics statistics, AppendQueue appends,
     IStepper raft)
 {
     private readonly RaftCore _core = group.Core;

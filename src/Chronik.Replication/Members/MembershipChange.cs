@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// Gives the group the wanted members, step by step (<see cref="MemberSteps"/>). Before a leader changes or reports anything, it has its
 /// term recorded in the metadata, so that it knows everything that earlier leaders knew.
 /// </summary>
-internal sealed class MembershipChange(GroupContext group, Leadership leadership, FollowerWatch followers, IStepper raft)
+internal sealed class MembershipChange(GroupContext group, Leadership leadership, FollowerMonitor followers, IStepper raft)
 {
     private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(1);

@@ -4,7 +4,7 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Publishes a <see cref="PartitionView"/> after each change of a replica.</summary>
-internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Leadership leadership, FollowerWatch followers)
+internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Leadership leadership, FollowerMonitor followers)
 {
     private PartitionView? _current;
 

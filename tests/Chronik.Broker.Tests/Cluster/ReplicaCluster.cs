@@ -203,7 +203,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     /// </summary>
     public async Task CheckpointAsync(NodeId id)
     {
-        using CheckpointWatch durable = WatchCheckpoints(id);
+        using CheckpointMonitor durable = WatchCheckpoints(id);
         long shown = At(id).View.HighWatermark.Value;
         At(id).Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
         await Eventually.TrueAsync(() => durable.Next >= shown);
@@ -218,7 +218,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     }
 
     /// <summary>Reads the checkpoints that a running node writes.</summary>
-    public CheckpointWatch WatchCheckpoints(NodeId id) => new(_nodes[id].Disk, Group);
+    public CheckpointMonitor WatchCheckpoints(NodeId id) => new(_nodes[id].Disk, Group);
 
     public async Task AllShowAsync(IReadOnlyList<string> values)
     {

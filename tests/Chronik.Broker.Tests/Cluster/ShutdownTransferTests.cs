@@ -304,7 +304,7 @@ public sealed class ShutdownTransferTests
     {
         InSyncTime = TimeSpan.FromMilliseconds(50),
         SteadyTime = TimeSpan.FromMilliseconds(50),
-        LookInterval = TimeSpan.FromMilliseconds(20),
+        CheckInterval = TimeSpan.FromMilliseconds(20),
     };
 
     /// <summary>Nodes with one /leaderships actor each.</summary>

@@ -82,8 +82,8 @@ public sealed class SlowDiskTransferTests
                 ElectionTimeout = TimeSpan.FromSeconds(5),
                 InSyncTime = TimeSpan.FromMilliseconds(50),
                 SteadyTime = TimeSpan.FromMilliseconds(50),
-                LookInterval = TimeSpan.FromMilliseconds(50),
-                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, WellAfter = SyncTime },
+                CheckInterval = TimeSpan.FromMilliseconds(50),
+                SlowDisk = new SlowDiskLimits { SlowAfter = SyncTime, HealthyAfter = SyncTime },
             };
             setup.Published.Set(ReplicaCluster.Saying(cluster.Group, new PartitionImage([.. cluster.Ids])), new KafkaOffset(1));
             foreach (ClusterNode other in cluster.Nodes.Where(other => other != node))

@@ -34,7 +34,7 @@ public sealed class SnapshotTransferTests
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: Throttled(time));
         List<string> values = await FallBehindAsync(cluster);
         Partition third = await cluster.RestartAsync(Third);
-        using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
+        using CheckpointMonitor durable = cluster.WatchCheckpoints(Third);
         await PassUntilAsync(time, () => third.View.HighWatermark.Value > 20 && durable.LogEnd > 15);
 
         long kept = durable.LogEnd;
@@ -78,7 +78,7 @@ public sealed class SnapshotTransferTests
         };
         Partition third = await cluster.RestartAsync(Third);
         await Eventually.TrueAsync(() => third.View.HighWatermark.Value > 20);
-        using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
+        using CheckpointMonitor durable = cluster.WatchCheckpoints(Third);
         third.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
         await Eventually.TrueAsync(() => durable.LogEnd > 20);
         await cluster.KillAsync(Third);
@@ -318,7 +318,7 @@ public sealed class SnapshotTransferTests
         Steps next = new(cluster, Third, new NodeId(2), second, 902);
         next.Tell(SnapshotPart.Offer, 0, []);
         next.Tell(SnapshotPart.Manifest, 20, new SnapshotManifest(ReplicaCluster.ClusterId, new KafkaOffset(20), []).Write());
-        using CheckpointWatch durable = cluster.WatchCheckpoints(Third);
+        using CheckpointMonitor durable = cluster.WatchCheckpoints(Third);
         next.Tell(SnapshotPart.State, 20, state);
         await Eventually.TrueAsync(() => durable.LogEnd == 20);
 

@@ -91,7 +91,7 @@ public sealed class StoreFillingTests
         {
             Config = config => config with { IsRemote = true, LocalRetentionMs = localRetentionMs },
             SnapshotTime = time ?? TimeProvider.System,
-            ObjectStore = new ObjectStoreOptions(_store) { RangeBytes = 1 << 20, LookInterval = TimeSpan.FromMilliseconds(10) },
+            ObjectStore = new ObjectStoreOptions(_store) { RangeBytes = 1 << 20, CheckInterval = TimeSpan.FromMilliseconds(10) },
         };
         return ReplicaCluster.StartAsync(options: options);
     }

@@ -13,7 +13,7 @@ internal sealed record StoreParameters
     public long LocalBytes { get; init; } = -1;
 
     /// <summary>How often nodes check for work.</summary>
-    public long LookMicros { get; init; } = 200_000;
+    public long CheckMicros { get; init; } = 200_000;
 
     /// <summary>The longest delay of a request.</summary>
     public long DelayMicros { get; init; } = 20_000;
@@ -48,7 +48,7 @@ internal sealed record StoreParameters
         {
             UploadMicros = random.Logarithmic(50_000, 3_000_000),
             RangeBytes = (int)random.Logarithmic(500, 30_000),
-            LookMicros = random.Logarithmic(50_000, 500_000),
+            CheckMicros = random.Logarithmic(50_000, 500_000),
             DelayMicros = random.Logarithmic(2_000, 200_000),
             DeadlineMicros = random.Logarithmic(200_000, 2_000_000),
             Refusals = random.Chance(0.5) ? random.Unit() * 0.2 : 0,

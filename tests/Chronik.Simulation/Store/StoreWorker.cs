@@ -10,7 +10,7 @@ namespace Chronik.Simulation.Store;
 /// <summary>Runs a node's production rounds with the object store, on their own thread.</summary>
 internal sealed class StoreWorker : IReplicaCalls
 {
-    private const long LookMicros = 20_000;
+    private const long CheckMicros = 20_000;
     private const long MailboxMicros = 1_000;
 
     private readonly Simulation _sim;
@@ -57,7 +57,7 @@ internal sealed class StoreWorker : IReplicaCalls
         if (!condition(partition.Published)) _thread.Await(Look);
         return condition(partition.Published);
 
-        void Look(Action goOn) => _node.Plan(LookMicros, () =>
+        void Look(Action goOn) => _node.Plan(CheckMicros, () =>
         {
             if (condition(partition.Published) || _sim.Now >= end) goOn();
             else Look(goOn);
@@ -91,7 +91,7 @@ internal sealed class StoreWorker : IReplicaCalls
 
         void Look(TimeSpan delay, Action goOn) => _node.Plan((long)delay.TotalMicroseconds, () =>
         {
-            if (rounds.IsIdle) Look(TimeSpan.FromMicroseconds(_sim.Parameters.Store!.LookMicros), goOn);
+            if (rounds.IsIdle) Look(TimeSpan.FromMicroseconds(_sim.Parameters.Store!.CheckMicros), goOn);
             else goOn();
         });
     }
@@ -104,8 +104,8 @@ internal sealed class StoreWorker : IReplicaCalls
         {
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
             RangeBytes = p.RangeBytes,
-            PauseAfterFailure = TimeSpan.FromMicroseconds(p.LookMicros),
-            LookInterval = TimeSpan.FromMicroseconds(p.LookMicros),
+            PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
+            CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),
         };
 
         // The rounds use neither the ticker, nor the partitions' meters, nor other nodes.
@@ -116,7 +116,7 @@ internal sealed class StoreWorker : IReplicaCalls
         {
             using ObjectStoreRounds rounds = new(
                 context, _partitions, options, this, NoLogger.Instance, new Random(_random.Next(int.MaxValue)));
-            for (TimeSpan pause = options.LookInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, pause);
+            for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, pause);
         }
         finally
         {

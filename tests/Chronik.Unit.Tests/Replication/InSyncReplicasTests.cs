@@ -20,33 +20,33 @@ public sealed class InSyncReplicasTests
     [Fact]
     public void A_dead_follower_stays_in_the_ISR_only_for_the_maximum_lag()
     {
-        Look(100, 100);
+        Check(100, 100);
         _end = 200;
         for (int i = 0; i < 20; i++)
         {
             Pass(0.5);
-            Look(200, 100);
+            Check(200, 100);
             Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
         }
 
         Pass(0.5);
-        Look(200, 100);
+        Check(200, 100);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
     }
 
     [Fact]
     public void A_dead_follower_leaves_the_ISR_of_an_idle_partition()
     {
-        Look(100, 100);
+        Check(100, 100);
         for (int i = 0; i < 20; i++)
         {
             Pass(0.5);
-            Look(100, 100, threeLostSince: At);
+            Check(100, 100, threeLostSince: At);
         }
 
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
         Pass(0.5);
-        Look(100, 100, threeLostSince: At);
+        Check(100, 100, threeLostSince: At);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
         Step(100, 100);
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
@@ -55,7 +55,7 @@ public sealed class InSyncReplicasTests
     [Fact]
     public void A_follower_that_is_dead_when_the_term_begins_leaves_after_the_maximum_lag()
     {
-        Look(0, 0);
+        Check(0, 0);
         for (int i = 0; i < 20; i++) Step(100, 0);
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
         Step(100, 0);
@@ -67,17 +67,17 @@ public sealed class InSyncReplicasTests
     {
         long lostSince = At;
         Pass(8);
-        Look(100, 100, threeLostSince: lostSince);
+        Check(100, 100, threeLostSince: lostSince);
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
         Pass(2.5);
-        Look(100, 100, threeLostSince: lostSince);
+        Check(100, 100, threeLostSince: lostSince);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
     }
 
     [Fact]
     public void A_follower_that_is_always_a_little_behind_a_growing_log_is_in_sync()
     {
-        Look(100, 100);
+        Check(100, 100);
         for (int i = 0; i < 100; i++)
         {
             long before = _end;
@@ -91,7 +91,7 @@ public sealed class InSyncReplicasTests
     [Fact]
     public void A_follower_that_falls_further_behind_leaves_the_ISR()
     {
-        Look(100, 100);
+        Check(100, 100);
         for (int i = 0; i < 100; i++)
         {
             _end += 1_000;
@@ -127,12 +127,12 @@ public sealed class InSyncReplicasTests
     [Fact]
     public void A_member_that_lost_its_disk_leaves_at_once_and_is_back_only_when_it_votes()
     {
-        Look(100, 100);
+        Check(100, 100);
         Pass(0.5);
-        Look(100, 100, isThreeRecovering: true);
+        Check(100, 100, isThreeRecovering: true);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
         Pass(0.5);
-        Look(100, 100, isThreeRecovering: true);
+        Check(100, 100, isThreeRecovering: true);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
         Step(100, 100);
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
@@ -141,10 +141,10 @@ public sealed class InSyncReplicasTests
     [Fact]
     public void Sleep_and_suspension_do_not_count_as_lag()
     {
-        Look(100, 100);
+        Check(100, 100);
         Pass(3_600);
         _end = 101; // An append wakes the group.
-        Look(100, 100);
+        Check(100, 100);
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
         for (int i = 0; i < 20; i++) Step(101, 100);
         Assert.Equal(Voters.AsEnumerable(), _isr.Current.AsEnumerable());
@@ -156,7 +156,7 @@ public sealed class InSyncReplicasTests
     public void A_follower_out_of_sync_at_the_start_of_the_term_must_catch_up()
     {
         _isr.Begin([One, Two]);
-        Look(100, 50);
+        Check(100, 50);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
         for (int i = 0; i < 5; i++) Step(100, 50);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
@@ -169,7 +169,7 @@ public sealed class InSyncReplicasTests
     {
         _isr.Begin([Two]);
         Assert.Contains(One, _isr.Current.AsEnumerable());
-        Look(0, 0);
+        Check(0, 0);
         for (int i = 0; i < 30; i++) Step(0, 0);
         Assert.Equal([One], _isr.Current.AsEnumerable());
     }
@@ -177,32 +177,32 @@ public sealed class InSyncReplicasTests
     [Fact]
     public void Only_voters_that_have_caught_up_are_in_sync()
     {
-        Look(100, 100);
+        Check(100, 100);
         NodeId four = new(4);
         ImmutableArray<NodeId> moved = [One, Two, four];
         Pass(0.5);
-        _isr.Look(At, new LogIndex(_end), moved, [Match(Two, 100), Match(four, 10)]);
+        _isr.Check(At, new LogIndex(_end), moved, [Match(Two, 100), Match(four, 10)]);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
         Pass(0.5);
-        _isr.Look(At, new LogIndex(_end), moved, [Match(Two, 100), Match(four, 100)]);
+        _isr.Check(At, new LogIndex(_end), moved, [Match(Two, 100), Match(four, 100)]);
         Assert.Equal(moved.AsEnumerable(), _isr.Current.AsEnumerable());
     }
 
     [Fact]
     public void The_check_reports_whether_the_ISR_changed()
     {
-        Assert.False(Look(100, 100));
+        Assert.False(Check(100, 100));
         Pass(0.5);
-        Assert.True(Look(100, 100, isThreeRecovering: true));
+        Assert.True(Check(100, 100, isThreeRecovering: true));
         Pass(0.5);
-        Assert.False(Look(100, 100, isThreeRecovering: true));
+        Assert.False(Check(100, 100, isThreeRecovering: true));
     }
 
     private long At => (long)(_now * TimeProvider.System.TimestampFrequency);
 
     private void LeaveThree()
     {
-        Look(100, 100);
+        Check(100, 100);
         _end = 200;
         for (int i = 0; i < 30; i++) Step(200, 100);
         Assert.Equal([One, Two], _isr.Current.AsEnumerable());
@@ -211,12 +211,12 @@ public sealed class InSyncReplicasTests
     private void Step(long two, long three)
     {
         Pass(0.5);
-        Look(two, three);
+        Check(two, three);
     }
 
     private void Pass(double seconds) => _now += seconds;
 
-    private bool Look(long two, long three, bool isThreeRecovering = false, long? threeLostSince = null) => _isr.Look(
+    private bool Check(long two, long three, bool isThreeRecovering = false, long? threeLostSince = null) => _isr.Check(
         At, new LogIndex(_end), Voters,
         [Match(Two, two), Match(Three, three) with { IsRecovering = isThreeRecovering, LostSince = threeLostSince }]);
 

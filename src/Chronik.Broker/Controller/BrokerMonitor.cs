@@ -8,7 +8,7 @@ using Chronik.Replication;
 namespace Chronik.Broker.Controller;
 
 /// <summary>The controller's view of the brokers: which are unreachable, and which follow the metadata or vote on it.</summary>
-internal sealed class BrokerWatch(ControllerSetup setup, ILoggingAdapter logger)
+internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logger)
 {
     private readonly Dictionary<NodeId, long> _missedSince = [];
 

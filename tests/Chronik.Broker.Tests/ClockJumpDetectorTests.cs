@@ -3,22 +3,22 @@ using Xunit;
 
 namespace Chronik.Broker.Tests;
 
-public sealed class ClockWatchTests
+public sealed class ClockJumpDetectorTests
 {
     [Fact]
     public void A_changed_clock_is_noticed_once()
     {
         WallTime time = new();
-        ClockWatch watch = new(time);
+        ClockJumpDetector watch = new(time);
         time.Pass(TimeSpan.FromHours(1));
-        Assert.Null(watch.Look());
+        Assert.Null(watch.Check());
         time.Wall += TimeSpan.FromMinutes(5);
-        Assert.Equal(TimeSpan.FromMinutes(5), watch.Look());
-        Assert.Null(watch.Look());
+        Assert.Equal(TimeSpan.FromMinutes(5), watch.Check());
+        Assert.Null(watch.Check());
         time.Wall -= TimeSpan.FromSeconds(2);
-        Assert.Equal(TimeSpan.FromSeconds(-2), watch.Look());
+        Assert.Equal(TimeSpan.FromSeconds(-2), watch.Check());
         time.Wall += TimeSpan.FromMilliseconds(900);
-        Assert.Null(watch.Look());
+        Assert.Null(watch.Check());
     }
 
     /// <summary>A clock that runs, and a wall clock that can be set.</summary>

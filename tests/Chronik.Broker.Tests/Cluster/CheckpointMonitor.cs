@@ -9,7 +9,7 @@ namespace Chronik.Broker.Tests.Cluster;
 /// Reads the checkpoints that a node writes for a group, once they would survive a power failure: after a rename, the folder must still be
 /// synced. Faults of the disk have the same effect as without this class.
 /// </summary>
-internal sealed class CheckpointWatch : IDisposable
+internal sealed class CheckpointMonitor : IDisposable
 {
     private const string Folder = "/data/checkpoints";
     private const int VersionAt = 4;
@@ -22,7 +22,7 @@ internal sealed class CheckpointWatch : IDisposable
     private long _next = -1;
     private long _logEnd = -1;
 
-    public CheckpointWatch(MemoryDisk disk, PartitionId group)
+    public CheckpointMonitor(MemoryDisk disk, PartitionId group)
     {
         _disk = disk;
         _path = $"{Folder}/{group}.checkpoint";

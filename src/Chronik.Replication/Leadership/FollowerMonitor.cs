@@ -5,7 +5,7 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>The leader's view of its followers. It is updated now and then, so that appends cost nothing.</summary>
-internal sealed class FollowerWatch
+internal sealed class FollowerMonitor
 {
     private readonly GroupContext _group;
     private readonly RaftCore _core;
@@ -13,7 +13,7 @@ internal sealed class FollowerWatch
     private readonly InSyncReplicas _isr; // Only meaningful while this member leads.
     private long _ticks;
 
-    public FollowerWatch(GroupContext group)
+    public FollowerMonitor(GroupContext group)
     {
         _group = group;
         _core = group.Core;
@@ -53,10 +53,10 @@ internal sealed class FollowerWatch
         _isr.Begin([.. voters.Where(node => node == _group.Self || recorded.Contains(node))]);
     }
 
-    /// <summary>Counts a tick; true when it is time to call <see cref="Look"/>.</summary>
+    /// <summary>Counts a tick; true when it is time to call <see cref="Check"/>.</summary>
     public bool Tick() => ++_ticks % _ticksPerLook == 0;
 
-    public bool Look()
+    public bool Check()
     {
         ImmutableArray<NodeId> voters = _core.Membership.Voters;
         List<FollowerMatch> matches = new(voters.Length);
@@ -66,7 +66,7 @@ internal sealed class FollowerWatch
             matches.Add(new FollowerMatch(node, progress.Match, _group.Node.Nodes.LostSince(node), progress.IsRecovering));
         }
 
-        return _isr.Look(_group.Node.Time.GetTimestamp(), _core.LastIndex, voters, matches);
+        return _isr.Check(_group.Node.Time.GetTimestamp(), _core.LastIndex, voters, matches);
     }
 
     /// <summary>The last entry that enough in-sync replicas hold. The group may have been smaller when it was committed.</summary>
