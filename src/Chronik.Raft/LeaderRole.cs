@@ -136,7 +136,7 @@ internal sealed class LeaderRole(
     public bool ChangeMembership(Membership target)
     {
         Membership now = members.Latest;
-        bool possible = state.HasCommittedInTerm && !transfer.IsUnderWay && members.IsLatestCommitted && !now.IsJoint
+        bool possible = state.HasCommittedInTerm && !transfer.IsInProgress && members.IsLatestCommitted && !now.IsJoint
             && !target.IsJoint && !target.Voters.IsEmpty;
         if (!possible) return false;
         if (target.Equals(now)) return true;

@@ -14,7 +14,7 @@ internal sealed class LeaderTransfer(RaftState state, Members members)
     private bool _isNear; // True once the successor has everything up to _from.
     private long _sentAt;
 
-    public bool IsUnderWay => _to.IsSome;
+    public bool IsInProgress => _to.IsSome;
 
     public bool IsHandingOver => state.IsLeader && _to.IsSome && _isNear;
 

@@ -131,7 +131,7 @@ internal sealed class Quiescence(
 
     private bool IsSettled()
     {
-        bool settled = HasEverything() && !transfer.IsUnderWay && !members.Latest.IsJoint && members.Quorum.IsReachable;
+        bool settled = HasEverything() && !transfer.IsInProgress && !members.Latest.IsJoint && members.Quorum.IsReachable;
         foreach (Progress peer in members.Peers)
         {
             if (peer.IsLost) continue; // It wakes the group when it returns.

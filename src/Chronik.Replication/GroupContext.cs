@@ -29,7 +29,7 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node,
 
     public RaftCore Core => core;
 
-    public IReplicaEffects Outside => effects;
+    public IReplicaEffects Effects => effects;
 
     public TopicPartition Name => options.Name;
 

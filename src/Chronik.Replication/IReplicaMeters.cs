@@ -6,12 +6,12 @@ namespace Chronik.Replication;
 internal interface IReplicaMeters
 {
     /// <summary>A replica starts an election.</summary>
-    void Stands()
+    void ElectionStarted()
     {
     }
 
     /// <summary>A replica that had lost its data begins to be filled again.</summary>
-    void Recovers()
+    void RecoveryStarted()
     {
     }
 

@@ -61,9 +61,9 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
         {
             // Without an end, the leader sends no readers here and transfers no leadership: the log may be damaged, or lack records.
             _lastReply = message;
-            group.Outside.Send(_isDamaged || machine.IsShort ? message with { NextOffset = KafkaOffset.Unknown } : message);
+            group.Effects.Send(_isDamaged || machine.HasShortage ? message with { NextOffset = KafkaOffset.Unknown } : message);
         }
-        else if (message.LoadCount == 0) group.Outside.Send(message);
+        else if (message.LoadCount == 0) group.Effects.Send(message);
         else SendLoaded(message);
     }
 
@@ -80,7 +80,7 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
                 bytes += entry.Payload.Length;
             }
 
-            if (_loaded.Count > 0) group.Outside.Send(message with { Entries = [.. _loaded], LoadFrom = LogIndex.Zero, LoadCount = 0 });
+            if (_loaded.Count > 0) group.Effects.Send(message with { Entries = [.. _loaded], LoadFrom = LogIndex.Zero, LoadCount = 0 });
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {

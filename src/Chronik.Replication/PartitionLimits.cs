@@ -32,8 +32,8 @@ public sealed record PartitionLimits
     /// <summary>
     /// Bytes that a node has under way to another node for all its snapshots there. Each snapshot may always have one chunk under way (256
     /// KiB, or one batch if that is larger). Requests of clients queue behind these bytes, in the network and on the other node. The bytes
-    /// that travel on a long link are added (<see cref="InTransit"/>). More than 4 MiB, a quarter of the limit between two nodes, has no
-    /// effect.
+    /// that travel on a long link are added (<see cref="InFlightEstimator"/>). More than 4 MiB, a quarter of the limit between two nodes,
+    /// has no effect.
     /// </summary>
     public int SnapshotWindow { get; init; } = 1 << 20;
 

@@ -27,7 +27,7 @@ internal sealed record MembersReached(PartitionId Group, LeaderEpoch Epoch, Kafk
     : ReplicaReport;
 
 /// <summary>The in-sync replicas that the leader has found. Reported when it begins to lead, and after every change.</summary>
-internal sealed record IsrFound(PartitionId Group, LeaderEpoch Epoch, ImmutableArray<NodeId> Isr) : ReplicaReport
+internal sealed record IsrUpdate(PartitionId Group, LeaderEpoch Epoch, ImmutableArray<NodeId> Isr) : ReplicaReport
 {
     /// <summary>True if the epoch must be recorded even if the set has not changed.</summary>
     public bool IsClaim { get; init; }

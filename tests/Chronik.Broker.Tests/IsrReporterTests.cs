@@ -206,10 +206,10 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
     private Task<SubmittedChange> NextAsync() => _asked.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
     private void Find(int partition, int epoch, params NodeId[] isr) =>
-        Sys.EventStream.Publish(new IsrFound(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]));
+        Sys.EventStream.Publish(new IsrUpdate(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]));
 
     private void Claim(int partition, int epoch, params NodeId[] isr) => Sys.EventStream.Publish(
-        new IsrFound(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]) { IsClaim = true });
+        new IsrUpdate(new PartitionId(Topic, partition), new LeaderEpoch(epoch), [.. isr]) { IsClaim = true });
 
     private void Record(SubmittedChange asked)
     {

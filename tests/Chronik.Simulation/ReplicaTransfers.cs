@@ -26,7 +26,7 @@ internal sealed class ReplicaTransfers(ReplicaHost host)
             return;
         }
 
-        if (what is SnapshotOutdated outdated && outdated.CanBeginAnew(host.Core))
+        if (what is SnapshotOutdated outdated && outdated.CanStartEmpty(host.Core))
         {
             host.Node.Hosted.Refill(host.Index, outdated.Reason);
             return;

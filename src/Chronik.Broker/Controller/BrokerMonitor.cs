@@ -43,7 +43,7 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
     /// created the cluster. A voter that leaves or is removed is replaced. A cluster that was created by few nodes gets more voters as it
     /// grows. A broker that is only away keeps its vote: replacing it would reduce the chance that a majority returns.
     /// </summary>
-    public WantMembers ChooseMembers(MetadataImage image, Partition log)
+    public TargetMembers ChooseMembers(MetadataImage image, Partition log)
     {
         ImmutableArray<NodeId> voters = [.. log.View.Replicas];
         if (image.Level >= FeatureLevel.Operable)
@@ -53,7 +53,7 @@ internal sealed class BrokerMonitor(ControllerSetup setup, ILoggingAdapter logge
         }
 
         ImmutableArray<NodeId> learners = [.. image.Brokers.Keys.Except(voters).OrderBy(id => id.Value)];
-        return new WantMembers(voters, learners);
+        return new TargetMembers(voters, learners);
     }
 
     /// <summary>

@@ -19,7 +19,7 @@ namespace Chronik.Broker.Controller;
 ///   rpc, operators - IOperatingMessage >|        |-- the same --> /balancer, which answers
 ///   own timer - Check ------------->|            |-- Submit(RegisterBroker) --> the controller, on any node
 ///   replicas -- MembersReached ---->|            |-- Submit(CompleteReassignment) --> likewise
-///                                                |-- WantMembers ----> replica of __cluster_metadata
+///                                                |-- TargetMembers --> replica of __cluster_metadata
 /// </code>
 /// One command is decided at a time: the next one waits until the previous one is committed or refused. A node leads only after it has
 /// committed an entry in its own term. So every decision is made on an image that contains all earlier changes. Nothing is kept on disk

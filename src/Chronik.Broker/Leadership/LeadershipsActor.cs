@@ -50,7 +50,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         Receive<TransferAnswer>(_moves.Answered);
         Receive<PeerSeen>(seen => _preferred.Seen(seen.Node, seen.IsAlive));
         Receive<Check>(_ => RunChecks());
-        Receive<Poll>(_ => GoOn());
+        Receive<Poll>(_ => Continue());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -76,7 +76,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         bool returns = _preferred.Check();
         if (!leavesDisk && !returns) return;
         Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
-        GoOn();
+        Continue();
     }
 
     private void Begin(TransferAll request)
@@ -85,7 +85,7 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         _preferred.Stop();
         _slowDisk.Stop();
         _stop.Begin(request, Sender);
-        GoOn();
+        Continue();
     }
 
     private void Begin(MoveLeaders request)
@@ -101,14 +101,14 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
                 new PendingMove(group, move.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
         }
 
-        GoOn();
+        Continue();
         if (!IsIdle) Timers.StartPeriodicTimer(nameof(Poll), Poll.Instance, _setup.PollInterval);
     }
 
     private bool IsIdle => _moves.Count == 0 && _batches.Count == 0 && !_stop.IsInProgress;
 
     /// <summary>Ends finished transfers, and starts waiting ones.</summary>
-    private void GoOn()
+    private void Continue()
     {
         _moves.Examine();
         for (int i = _batches.Count - 1; i >= 0; i--)
@@ -127,9 +127,9 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
             _batches.RemoveAt(i);
         }
 
-        _stop.GoOn();
-        _preferred.GoOn();
-        _slowDisk.GoOn();
+        _stop.Continue();
+        _preferred.Continue();
+        _slowDisk.Continue();
         if (IsIdle) Timers.Cancel(nameof(Poll));
     }
 

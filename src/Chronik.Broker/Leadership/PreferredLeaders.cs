@@ -52,7 +52,7 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
     }
 
     /// <summary>Starts the next transfers.</summary>
-    public void GoOn()
+    public void Continue()
     {
         while (_returning < setup.ReturningAtOnce && _toReturn.TryDequeue(out (PartitionId Group, NodeId To) next))
         {

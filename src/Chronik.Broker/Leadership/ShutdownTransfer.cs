@@ -33,7 +33,7 @@ internal sealed class ShutdownTransfer(LeadershipsSetup setup, LeaderMoves moves
     }
 
     /// <summary>Starts the next transfers, and reports when all have ended.</summary>
-    public void GoOn()
+    public void Continue()
     {
         if (_stop is not { IsOver: false } stop) return;
         long now = setup.Node.Time.GetTimestamp();

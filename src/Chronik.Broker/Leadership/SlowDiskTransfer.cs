@@ -35,7 +35,7 @@ internal sealed class SlowDiskTransfer(LeadershipsSetup setup, LeaderMoves moves
     }
 
     /// <summary>Starts the next transfers. A later <see cref="Check"/> repeats those that fail.</summary>
-    public void GoOn()
+    public void Continue()
     {
         while (moves.Count < setup.AtOnce && _toTransfer.TryTake(out PartitionId id))
         {

@@ -10,8 +10,8 @@ namespace Chronik.Broker.Partitions;
 /// <summary>/user/chronik/isr: records the in-sync replicas of the partitions that this node leads in the metadata.</summary>
 /// <remarks>
 /// <code>
-///   isr of each partition - IsrFound, IsrEnded -->|          |
-///   replicas with a move -- IsrFound (a claim) -->|          |
+///   isr of each partition - IsrUpdate, IsrEnded ->|          |
+///   replicas with a move -- IsrUpdate (a claim) ->|          |
 ///   controller ------------ MetadataSaysIsr ----->| reporter |-- ChangeIsr --> the controller, wherever it is
 ///   own timer ------------- Send ---------------->|          |
 ///   the controller -------- Sent ---------------->|          |
@@ -38,7 +38,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     private readonly Func<MetadataCommand, TimeSpan, Task<IReadOnlyList<ItemResult>>> _submit;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
-    private readonly Dictionary<PartitionId, IsrFound> _wanted = [];
+    private readonly Dictionary<PartitionId, IsrUpdate> _wanted = [];
     private bool _isSending;
     private bool _hasFailed; // Since the last success; a failure is logged once.
 
@@ -49,15 +49,15 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         _node = node;
         _partitions = partitions;
         _submit = submit;
-        Receive<IsrFound>(Note);
+        Receive<IsrUpdate>(Note);
         Receive<IsrEnded>(ended =>
         {
-            if (_wanted.TryGetValue(ended.Group, out IsrFound? wanted) && wanted.Epoch == ended.Epoch) _wanted.Remove(ended.Group);
+            if (_wanted.TryGetValue(ended.Group, out IsrUpdate? wanted) && wanted.Epoch == ended.Epoch) _wanted.Remove(ended.Group);
         });
         Receive<MetadataSaysIsr>(Compare);
         Receive<Send>(_ => SendSome());
         Receive<Sent>(Settle);
-        Context.System.EventStream.Subscribe(_self, typeof(IsrFound));
+        Context.System.EventStream.Subscribe(_self, typeof(IsrUpdate));
         Context.System.EventStream.Subscribe(_self, typeof(IsrEnded));
         Context.System.EventStream.Subscribe(_self, typeof(MetadataSaysIsr));
         _self.Tell(MetadataSaysIsr.Anything);
@@ -65,9 +65,9 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private void Note(IsrFound found)
+    private void Note(IsrUpdate found)
     {
-        IsrFound? old = _wanted.GetValueOrDefault(found.Group);
+        IsrUpdate? old = _wanted.GetValueOrDefault(found.Group);
         if (old is { IsClaim: true } && old.Epoch == found.Epoch) found = found with { IsClaim = true };
         if (!IsNews(found))
         {
@@ -93,13 +93,13 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         foreach (Partition? partition in partitions)
         {
             if (partition?.Published is not { IsLeader: true, Failure: null } view) continue;
-            IsrFound found = new(partition.Id, view.Epoch, [.. view.Isr]);
-            if (!_wanted.TryGetValue(found.Group, out IsrFound? wanted) || wanted.Epoch.Value < found.Epoch.Value) Note(found);
+            IsrUpdate found = new(partition.Id, view.Epoch, [.. view.Isr]);
+            if (!_wanted.TryGetValue(found.Group, out IsrUpdate? wanted) || wanted.Epoch.Value < found.Epoch.Value) Note(found);
         }
     }
 
     /// <summary>Returns whether the metadata can record it and do not have it yet.</summary>
-    private bool IsNews(IsrFound found)
+    private bool IsNews(IsrUpdate found)
     {
         if (_node.Level < FeatureLevel.Operable || _node.Metadata.Image.Find(found.Group) is not { } partition) return false;
         if (found.Epoch.Value < partition.IsrEpoch.Value) return false;
@@ -114,10 +114,10 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
 
     private void SendSome()
     {
-        foreach (IsrFound stale in _wanted.Values.Where(wanted => !IsNews(wanted)).ToList()) _wanted.Remove(stale.Group);
+        foreach (IsrUpdate stale in _wanted.Values.Where(wanted => !IsNews(wanted)).ToList()) _wanted.Remove(stale.Group);
         if (_isSending || _wanted.Count == 0) return;
         _isSending = true;
-        ImmutableArray<IsrFound> sent = [.. _wanted.Values.Take(PartitionsPerCommand)];
+        ImmutableArray<IsrUpdate> sent = [.. _wanted.Values.Take(PartitionsPerCommand)];
         ChangeIsr command = new(
             _node.Self, [.. sent.Select(found => new PartitionIsr(found.Group.Topic, found.Group.Partition, found.Epoch, found.Isr))]);
         _submit(command, CommandTimeout).ContinueWith(
@@ -137,11 +137,11 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         _hasFailed = sent.Failure is not null;
         for (int i = 0; i < sent.Results.Count; i++)
         {
-            IsrFound found = sent.Found[i];
+            IsrUpdate found = sent.Found[i];
             if (sent.Results[i].Error != KafkaError.None) _logger.Debug("{0}: {1}", found.Group, sent.Results[i].Message);
 
             // The controller refuses a partition that was deleted or has a new leader.
-            if (_wanted.TryGetValue(found.Group, out IsrFound? wanted) && ReferenceEquals(wanted, found)) _wanted.Remove(found.Group);
+            if (_wanted.TryGetValue(found.Group, out IsrUpdate? wanted) && ReferenceEquals(wanted, found)) _wanted.Remove(found.Group);
         }
 
         if (_wanted.Count > 0) SendAfter(_hasFailed ? Pause : TimeSpan.Zero);
@@ -152,7 +152,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         public static readonly Send Instance = new();
     }
 
-    private sealed record Sent(ImmutableArray<IsrFound> Found, IReadOnlyList<ItemResult> Results, string? Failure);
+    private sealed record Sent(ImmutableArray<IsrUpdate> Found, IReadOnlyList<ItemResult> Results, string? Failure);
 }
 
 /// <summary>Published on the event stream when the in-sync replicas in the metadata have changed.</summary>

@@ -144,7 +144,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
         if (by != 0) Interlocked.Add(ref _producers, by);
     }
 
-    public void Stands() => Interlocked.Increment(ref _elections);
+    public void ElectionStarted() => Interlocked.Increment(ref _elections);
 
     public void Proposed(int entries) => _proposals.Add(entries);
 
@@ -152,7 +152,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
 
     public void ReceivedAppend() => _appendsReceived.Add();
 
-    public void Recovers() => _recoveries.Add();
+    public void RecoveryStarted() => _recoveries.Add();
 
     private void ObserveRaft(NodeId self)
     {

@@ -14,7 +14,7 @@ namespace Chronik.Broker.Partitions;
 /// <remarks>
 /// <code>
 ///   controller -- AssignReplicas, UnassignReplicas, ConfigureTopic --> partitions -- creates --> replica
-///   controller -- PartitionsMoved -----------------------------------> partitions -- WantMembers ------> replica
+///   controller -- PartitionsMoved -----------------------------------> partitions -- TargetMembers ----> replica
 ///   controller -- ReplicasAre (the complete list, once loaded) ----> partitions
 ///   controller -- MetadataFollowed ----------------------------------> partitions -- tells the hub, which tells the other nodes
 ///   storage ----- CheckpointNeeded ----------------------------------> partitions -- StartCheckpoint --> replica

@@ -21,11 +21,11 @@ namespace Chronik.Broker.Partitions;
 ///                  LeaderGone,           |       |&lt;- CheckpointEnded ------|
 ///                  PeerSnapshot -------->|       |-- publishes PartitionView; wakes FetchWaiters
 ///   itself ------- TaskDue ------------->|       |-- IAppendSink.Appended to the sender of a batch
-///   ticker ------- Tick ---------------->| actor |-- event stream: LeadershipChanged, MembersReached, IsrFound
+///   ticker ------- Tick ---------------->| actor |-- event stream: LeadershipChanged, MembersReached, IsrUpdate
 ///   storage ------ StartCheckpoint ----->|       |-- ReplicaRecovered, ReplicaDamaged, RecordsDeleted ---> partitions
 ///   partitions --- ApplyRetention,       |       |-- ReplicaSuspect --> partitions, once it does not lead
 ///                  Configure,            |       |
-///                  WantMembers,          |       |-- creates isr-{epoch} when the in-sync replicas change
+///                  TargetMembers,        |       |-- creates isr-{epoch} when the in-sync replicas change
 ///                  GiveUpLog ----------->|       |-- creates snapshot-{n}, which sends to a member far behind, or receives
 ///   compactor ---- MayCompact,           |       |-- creates read-index-{n} for the first read that must be current
 ///                  ReplaceSegments,      |       |
@@ -165,8 +165,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case DescribeQuorum:
                 Sender.Tell(_replica.DescribeQuorum());
                 break;
-            case WantMembers wanted:
-                _replica.WantMembers(wanted);
+            case TargetMembers wanted:
+                _replica.TargetMembers(wanted);
                 break;
             case TransferLeadership transfer:
                 KafkaError error = _replica.TransferLeadership(transfer.To, transfer.Avoid, out NodeId target);

@@ -18,7 +18,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     private readonly IActorRef _self = context.Self;
     private IActorRef? _isr; // Runs from the first change of the in-sync replicas until the replica stops leading.
-    private IsrFound? _inSync; // The latest in-sync replicas.
+    private IsrUpdate? _inSync; // The latest in-sync replicas.
     private IActorRef? _reads; // Runs while there are reads to confirm.
     private int _snapshots;
     private int _readIndexes;
@@ -129,7 +129,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     void IReplicaEffects.Report(ReplicaReport report)
     {
-        if (report is MembersReached or IsrFound) context.System.EventStream.Publish(report);
+        if (report is MembersReached or IsrUpdate) context.System.EventStream.Publish(report);
         else context.Parent.Tell(report, _self);
     }
 
@@ -144,7 +144,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
     private void AnnounceInSync(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
         node.Peers.Announce(spec.Group, epoch, inSync);
-        _inSync = new IsrFound(spec.Group, epoch, inSync);
+        _inSync = new IsrUpdate(spec.Group, epoch, inSync);
     }
 
     private void ForgetReads()
@@ -155,7 +155,7 @@ internal sealed class ReplicaEffects(NodeContext node, ReplicaSpec spec, IActorC
 
     private void StartIsr()
     {
-        IsrFound first = _inSync!;
+        IsrUpdate first = _inSync!;
         _isr = context.Watch(context.ActorOf(Props.Create(() => new IsrActor(first)), $"isr-{first.Epoch}"));
     }
 

@@ -12,7 +12,7 @@ namespace Chronik.Broker.Partitions;
 /// </summary>
 /// <remarks>
 /// <code>
-///   own timers - GoOn --->| scrubber |-- ReportDamage -> the replica whose log is damaged
+///   own timer - Continue >| scrubber |-- ReportDamage -> the replica whose log is damaged
 /// </code>
 /// After a restart it starts from the beginning. It shares the thread of the snapshots, so that no request waits for its reads. The bytes
 /// that it has read do not stay in the page cache, so the next pass reads the disk again.
@@ -71,8 +71,8 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
 
     private void Wait(TimeSpan time)
     {
-        if (time == TimeSpan.Zero) Self.Tell(GoOn.Instance);
-        else Timers.StartSingleTimer(GoOn.Instance, GoOn.Instance, time);
+        if (time == TimeSpan.Zero) Self.Tell(Continue.Instance);
+        else Timers.StartSingleTimer(Continue.Instance, Continue.Instance, time);
     }
 
     private void BeginPass()
@@ -105,8 +105,8 @@ internal sealed class ScrubberActor : UntypedActor, IWithTimers
         return 0;
     }
 
-    private sealed class GoOn
+    private sealed class Continue
     {
-        public static readonly GoOn Instance = new();
+        public static readonly Continue Instance = new();
     }
 }

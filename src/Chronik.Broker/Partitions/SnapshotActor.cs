@@ -82,7 +82,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
     void ISnapshotEffects.Schedule(SnapshotTask task, TimeSpan delay)
     {
         TaskDue run = new(task);
-        if (task != SnapshotTask.GoOn)
+        if (task != SnapshotTask.Continue)
         {
             Timers.StartSingleTimer(run, run, delay);
             return;

@@ -19,7 +19,7 @@ internal sealed class AppendQueue(
     public void Add(BatchAppend request)
     {
         _gathered.Enqueue(request);
-        if (_gathered.Count == 1) group.Outside.Schedule(ReplicaTask.Propose);
+        if (_gathered.Count == 1) group.Effects.Schedule(ReplicaTask.Propose);
     }
 
     /// <summary>Proposes the queued appends, unless a change of leadership must finish first.</summary>
@@ -60,7 +60,7 @@ internal sealed class AppendQueue(
     {
         if (!_keepsWaiting || leadership.MustWait) return;
         _keepsWaiting = false;
-        group.Outside.Schedule(ReplicaTask.Propose);
+        group.Effects.Schedule(ReplicaTask.Propose);
     }
 
     public void Refuse(KafkaError error, string? message)

@@ -10,7 +10,7 @@ internal sealed class AppendValidator(
     Purgatory purgatory)
 {
     private readonly RaftCore _core = group.Core;
-    private readonly PutOffProducers _deferred = new();
+    private readonly DeferredProducers _deferred = new();
 
     public void ValidateAndAssignOffset(BatchAppend request, Proposal proposal)
     {

@@ -6,12 +6,12 @@ namespace Chronik.Replication;
 /// <summary>Acts when this member begins to lead, when its in-sync replicas change, and when it stops leading.</summary>
 internal sealed class LeadershipChanges(
     GroupContext group, Leadership leadership, FollowerMonitor followers, StateMachine machine, ViewPublisher view, Purgatory purgatory,
-    ReplicaStatistics statistics, ReplicationLag lag, SnapshotSending sending, MembershipChange membershipChange)
+    ReplicaStatistics statistics, ReplicationLag lag, OutgoingSnapshots sending, MembershipChange membershipChange)
 {
     private readonly RaftCore _core = group.Core;
 
     /// <summary>Called after every step: publishes a change of leadership.</summary>
-    public void Notice(RaftEffects effects)
+    public void AfterStep(RaftEffects effects)
     {
         bool isElected = leadership.IsNew;
         if (isElected || (effects.MembershipChanged && leadership.Term is not null)) statistics.Lead(group.Others, _core.NextOffset);
@@ -24,7 +24,7 @@ internal sealed class LeadershipChanges(
         leadership.NoteLeader();
         bool served = leadership.IsServing;
         // A new leader serves clients once it can show every acknowledged record.
-        bool serves = _core.HasCommittedInTerm && group.IsConfigured && !machine.IsRestoring && (served || !machine.IsShort);
+        bool serves = _core.HasCommittedInTerm && group.IsConfigured && !machine.IsRestoring && (served || !machine.HasShortage);
         bool begins = serves && !served;
         if (begins) followers.Begin();
         else if (serves && effects.MembershipChanged) CheckFollowers();
@@ -33,7 +33,7 @@ internal sealed class LeadershipChanges(
         view.Publish();
         if (!begins) return;
         // Only after the view is published: clients may come as soon as they hear of this leader.
-        group.Outside.LeadershipBegan(_core.Term.ToLeaderEpoch(), followers.InSync);
+        group.Effects.LeadershipBegan(_core.Term.ToLeaderEpoch(), followers.InSync);
         membershipChange.Begin();
     }
 
@@ -41,7 +41,7 @@ internal sealed class LeadershipChanges(
     {
         if (!leadership.IsServing || !followers.Check()) return;
         view.Publish();
-        group.Outside.InSyncChanged(_core.Term.ToLeaderEpoch(), followers.InSync);
+        group.Effects.InSyncChanged(_core.Term.ToLeaderEpoch(), followers.InSync);
         purgatory.AnswerCommitted();
     }
 
@@ -56,6 +56,6 @@ internal sealed class LeadershipChanges(
         sending.Stop();
         view.Publish();
         purgatory.Refuse(KafkaError.NotLeaderOrFollower, "this node no longer leads the partition");
-        if (served) group.Outside.LeadershipEnded(led.ToLeaderEpoch());
+        if (served) group.Effects.LeadershipEnded(led.ToLeaderEpoch());
     }
 }

@@ -16,11 +16,11 @@ internal sealed class Applier(
     private bool _retries; // True when it is time to try again after a shortage.
 
     /// <summary>True if there are entries to apply, and no pause after a shortage.</summary>
-    public bool HasWork(RaftEffects effects) => machine.IsShort ? _retries : effects.Committed.Count > 0;
+    public bool HasWork(RaftEffects effects) => machine.HasShortage ? _retries : effects.Committed.Count > 0;
 
     public void Apply(RaftEffects effects)
     {
-        bool wasShort = machine.IsShort;
+        bool wasShort = machine.HasShortage;
         List<LogEntry> committed = wasShort ? group.Core.Unapplied() : effects.Committed;
         if (committed.Count == 0) return;
         if (machine.TryApply(committed, leadership))
@@ -33,20 +33,20 @@ internal sealed class Applier(
         else
         {
             if (!wasShort)
-                group.Outside.Log($"{group.Name}: cannot write committed records to the log, trying again: {machine.Shortage}");
+                group.Effects.Log($"{group.Name}: cannot write committed records to the log, trying again: {machine.Shortage}");
             view.Publish(); // Some of the batches may have fitted.
             RetryLater();
         }
 
-        if (machine.IsShort != wasShort) outbox.ReplyAgain();
-        if (!machine.IsShort) checkpoints.StartIfWanted();
+        if (machine.HasShortage != wasShort) outbox.ReplyAgain();
+        if (!machine.HasShortage) checkpoints.StartIfWanted();
     }
 
     /// <summary>Tries again after a pause, because disk space or file handles have run out.</summary>
     public void RetryLater()
     {
         _retries = false;
-        group.Outside.Schedule(ReplicaTask.RetryWrites, ShortagePause);
+        group.Effects.Schedule(ReplicaTask.RetryWrites, ShortagePause);
     }
 
     public void Retry() => _retries = true;
@@ -56,7 +56,7 @@ internal sealed class Applier(
     {
         view.Publish();
         if (leadership.IsServing && records > 0)
-            group.Outside.Report(new RecordsDeleted(group.Name.Topic, purgatory.HasDelete(index), records, bytes));
+            group.Effects.Report(new RecordsDeleted(group.Name.Topic, purgatory.HasDelete(index), records, bytes));
         checkpoints.Want(); // A checkpoint frees the space.
     }
 }

@@ -45,7 +45,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     }
 
     /// <summary>Asks the storage to make the log durable, together with the state at a point of it.</summary>
-    public void Write(in SnapshotPoint point, byte[] state) => group.Outside.Checkpoint(
+    public void Write(in SnapshotPoint point, byte[] state) => group.Effects.Checkpoint(
         new Checkpoint(point.Index, point.Term, point.NextOffset, machine.Log.LogStartOffset, group.Core.HardState, state)
         {
             LogEndOffset = machine.Log.NextOffset,

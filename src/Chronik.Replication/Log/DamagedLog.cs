@@ -19,7 +19,7 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
         bool mustStay = leadership.IsServing && !core.IsHandingOver && transfer.Begin(NodeId.None, [], out _) != KafkaError.None;
         if (IsLed || mustStay)
         {
-            group.Outside.Report(new ReplicaSuspect(group.Id, reason, core.Membership.Voters, core.Term.ToLeaderEpoch())
+            group.Effects.Report(new ReplicaSuspect(group.Id, reason, core.Membership.Voters, core.Term.ToLeaderEpoch())
             {
                 MustStay = mustStay,
             });
@@ -27,7 +27,7 @@ internal sealed class DamagedLog(GroupContext group, Leadership leadership, Lead
         else
         {
             _reason = reason;
-            group.Outside.Schedule(ReplicaTask.ReportDamage, ReportInterval);
+            group.Effects.Schedule(ReplicaTask.ReportDamage, ReportInterval);
         }
     }
 

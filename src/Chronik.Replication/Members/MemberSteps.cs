@@ -38,9 +38,9 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
         _rounds[node] = new Round(core.LastIndex, now, time.GetElapsedTime(round.BeganAt, now) <= CatchUpRound);
     }
 
-    /// <param name="isConfirmed">See <see cref="WantMembers.IsConfirmedBy"/>. Nothing is proposed before.</param>
+    /// <param name="isConfirmed">See <see cref="TargetMembers.IsConfirmedBy"/>. Nothing is proposed before.</param>
     /// <param name="target">The membership that the group should have next.</param>
-    public MemberStep Next(RaftCore core, WantMembers wanted, bool isConfirmed, out Membership target)
+    public MemberStep Next(RaftCore core, TargetMembers wanted, bool isConfirmed, out Membership target)
     {
         Membership now = core.Membership;
         target = now;
@@ -63,7 +63,7 @@ internal sealed class MemberSteps(NodeId self, TimeProvider time, Func<NodeId, K
     /// them, and entries would have too few copies. For a move, a new voter must also have read the move in the metadata: its node may have
     /// held this replica before, and deletes it when it reads the old removal.
     /// </summary>
-    private bool CanVote(RaftCore core, WantMembers wanted)
+    private bool CanVote(RaftCore core, TargetMembers wanted)
     {
         int ready = 0;
         foreach (NodeId node in wanted.Voters)

@@ -13,12 +13,12 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromSeconds(1);
 
     private readonly MemberSteps _steps = new(group.Self, group.Node.Time, group.Node.Nodes.FollowedBy);
-    private WantMembers? _wanted;
+    private TargetMembers? _wanted;
     private bool _isSettled; // True if nothing is left to do for _wanted.
     private long _claimedAt;
     private long _reportedAt;
 
-    public void Want(WantMembers wanted)
+    public void Want(TargetMembers wanted)
     {
         if (_wanted is not null && _wanted.Move == wanted.Move
             && _wanted.Voters.SequenceEqual(wanted.Voters) && _wanted.Learners.SequenceEqual(wanted.Learners)) return;
@@ -33,13 +33,13 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
         _claimedAt = 0;
         _reportedAt = 0;
         _steps.Begin();
-        if (IsInProgress) group.Outside.Schedule(ReplicaTask.ChangeMembers);
+        if (IsInProgress) group.Effects.Schedule(ReplicaTask.ChangeMembers);
     }
 
-    public void GoOn()
+    public void Continue()
     {
         if (IsInProgress) TakeNextStep(_wanted!);
-        if (IsInProgress) group.Outside.Schedule(ReplicaTask.ChangeMembers, StepInterval);
+        if (IsInProgress) group.Effects.Schedule(ReplicaTask.ChangeMembers, StepInterval);
     }
 
     public void Acknowledged(NodeId node)
@@ -49,7 +49,7 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
 
     private bool IsInProgress => leadership.IsServing && !_isSettled;
 
-    private void TakeNextStep(WantMembers wanted)
+    private void TakeNextStep(TargetMembers wanted)
     {
         RaftCore core = group.Core;
         Membership now = core.Membership;
@@ -59,13 +59,13 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
         switch (_steps.Next(core, wanted, isConfirmed, out Membership target))
         {
             case MemberStep.Change when raft.Step(RaftInput.ChangeMembership(target)): // Refused in a transfer or a new term.
-                group.Outside.Log($"{group.Name}: changing the members from {now} to {target}");
+                group.Effects.Log($"{group.Name}: changing the members from {now} to {target}");
                 break;
             case MemberStep.Claim:
-                if (IsDue(ref _claimedAt)) group.Outside.Report(new IsrFound(group.Id, epoch, followers.InSync) { IsClaim = true });
+                if (IsDue(ref _claimedAt)) group.Effects.Report(new IsrUpdate(group.Id, epoch, followers.InSync) { IsClaim = true });
                 break;
             case MemberStep.Reached when wanted.IsMove:
-                if (IsDue(ref _reportedAt)) group.Outside.Report(new MembersReached(group.Id, epoch, wanted.Move, target.Voters));
+                if (IsDue(ref _reportedAt)) group.Effects.Report(new MembersReached(group.Id, epoch, wanted.Move, target.Voters));
                 break;
             case MemberStep.Reached:
                 _isSettled = true;

@@ -21,7 +21,7 @@ internal sealed class ReadIndex(GroupContext group, IStepper raft)
     }
 
     /// <summary>Called after each step.</summary>
-    public void Notice(RaftEffects effects)
+    public void AfterStep(RaftEffects effects)
     {
         if (_answer is null) return;
         foreach (ReadGrant grant in effects.ReadsGranted)

@@ -16,7 +16,7 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
     public void Publish()
     {
         _current = MakeView();
-        group.Outside.Publish(_current);
+        group.Effects.Publish(_current);
     }
 
     private PartitionView MakeView()

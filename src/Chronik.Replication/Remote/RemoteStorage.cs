@@ -10,7 +10,7 @@ namespace Chronik.Replication;
 /// </summary>
 internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IStepper raft)
 {
-    private bool Restores => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.IsShort;
+    private bool Restores => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.HasShortage;
 
     private bool IsDeletionPending => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == EntryKind.LogStart);
 

@@ -105,7 +105,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     }
 
     /// <summary>Called after each step.</summary>
-    public void Notice()
+    public void AfterStep()
     {
         Term? leads = leadership.IsServing ? leadership.Term : null;
         if (leads != _term)
@@ -239,7 +239,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         int maxGroups = group.Node.Limits.PartitionShareGroups;
         if (known is not null || request.Kind == ShareOrderKind.Delete || _groups.Count < maxGroups) return KafkaError.None;
         if (!_hasLoggedLimit) // The coordinator tries again and again.
-            group.Outside.Log(
+            group.Effects.Log(
                 $"{group.Name}: {maxGroups} share groups read this partition, its limit; {request.GroupId} and others may not");
         _hasLoggedLimit = true;
         return KafkaError.GroupMaxSizeReached;
@@ -277,13 +277,13 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (_isProposing || _awaitsTransfer) return;
         _isProposing = true;
-        group.Outside.Schedule(ReplicaTask.ProposeShares);
+        group.Effects.Schedule(ReplicaTask.ProposeShares);
     }
 
     private void ExpireAt(long dueMs, long nowMs)
     {
         if (dueMs >= _nextDueMs) return;
         _nextDueMs = dueMs;
-        group.Outside.Schedule(ReplicaTask.ExpireShares, TimeSpan.FromMilliseconds(Math.Max(1, dueMs - nowMs)));
+        group.Effects.Schedule(ReplicaTask.ExpireShares, TimeSpan.FromMilliseconds(Math.Max(1, dueMs - nowMs)));
     }
 }

@@ -3,7 +3,7 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-internal sealed class ReplicaSnapshots(GroupContext group, SnapshotSending sending, SnapshotInstallation installation, DamagedLog damage)
+internal sealed class ReplicaSnapshots(GroupContext group, OutgoingSnapshots sending, SnapshotInstallation installation, DamagedLog damage)
 {
     /// <summary>Handles a message of the other end, and takes over its reference.</summary>
     public void Receive(SnapshotMessage message)
@@ -28,7 +28,7 @@ internal sealed class ReplicaSnapshots(GroupContext group, SnapshotSending sendi
     {
         switch (what)
         {
-            case SnapshotEndWanted wanted:
+            case SnapshotEndRequested wanted:
                 sending.ProvideEnd(wanted);
                 break;
             case SnapshotSent sent:
@@ -43,7 +43,7 @@ internal sealed class ReplicaSnapshots(GroupContext group, SnapshotSending sendi
             case SnapshotReceived received:
                 installation.End(received);
                 break;
-            case SnapshotOutdated outdated when outdated.CanBeginAnew(group.Core):
+            case SnapshotOutdated outdated when outdated.CanStartEmpty(group.Core):
                 throw new StorageException(outdated.Reason) { IsDamage = true };
             case SnapshotOutdated outdated:
                 damage.Report(outdated.Reason);

@@ -52,7 +52,7 @@ internal static class SnapshotChunk
 /// Compresses the chunks of one transfer if that helps; the first bytes of a chunk show whether it does. If producers have compressed their
 /// batches already, the next chunks are sent as they are, and a later one is tried again.
 /// </summary>
-internal sealed class SnapshotPacker(BufferPool pool)
+internal sealed class SnapshotCompressor(BufferPool pool)
 {
     private const int SampleBytes = 16 << 10;
     private const int SkippedChunks = 31;

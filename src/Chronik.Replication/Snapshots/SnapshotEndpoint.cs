@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 internal enum SnapshotTask
 {
     Begin, // A sender's turn has come.
-    GoOn, // Continue after a wait for time or room.
+    Continue, // Continue after a wait for time or room.
     CheckTimeout, // Check whether the other end still answers.
 }
 

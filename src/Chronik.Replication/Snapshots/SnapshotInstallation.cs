@@ -15,7 +15,7 @@ internal sealed class SnapshotInstallation(
     Applier applier, DamagedLog damage, IStepper raft)
 {
     private readonly RaftCore _core = group.Core;
-    private Receiving? _receiving;
+    private IncomingSnapshot? _receiving;
 
     public bool IsBeingMadeDurable => _receiving is { IsBeingMadeDurable: true };
 
@@ -30,7 +30,7 @@ internal sealed class SnapshotInstallation(
         if (checkpoints.IsInstalling) return; // The leader offers it again.
         if (offer.Point.Index <= _core.CommitIndex)
         {
-            group.Outside.Send(offer.From, new SnapshotMessage
+            group.Effects.Send(offer.From, new SnapshotMessage
             {
                 Group = group.Id,
                 Part = SnapshotPart.Done,
@@ -44,7 +44,7 @@ internal sealed class SnapshotInstallation(
         machine.DeleteAhead(offer.Point.LogStartOffset); // Otherwise there may be no room for the snapshot.
         checkpoints.StartIfWanted();
         if (group.Node.Storage.RoomToFollow == 0) return; // The leader offers it again.
-        group.Outside.Log(
+        group.Effects.Log(
             $"{group.Name}: node {offer.From} offers a snapshot up to offset {offer.Point.LogEnd}; "
             + $"this replica has everything up to {machine.Log.NextOffset}");
         _receiving?.Receiver.Stop(); // Another leader continues where this one stopped.
@@ -52,7 +52,7 @@ internal sealed class SnapshotInstallation(
         {
             TombstonesTo = machine.Log.IsEmpty ? null : machine.Log.Cleaning.TombstonesTo,
         };
-        _receiving = new Receiving(offer.From, offer.Transfer, group.Outside.Receive(source));
+        _receiving = new IncomingSnapshot(offer.From, offer.Transfer, group.Effects.Receive(source));
     }
 
     /// <summary>Passes a message of the sender on, with its reference. False if the message belongs to no running transfer.</summary>
@@ -73,7 +73,7 @@ internal sealed class SnapshotInstallation(
             if (!TryAppend(message, batches.TombstonesTo))
             {
                 string reason = $"the batches at offset {message.Offset} cannot follow {machine.Log.NextOffset}, where the log ends";
-                receiving.Receiver.Tell(new SnapshotUnfit(reason));
+                receiving.Receiver.Tell(new SnapshotRejected(reason));
                 return;
             }
 
@@ -82,7 +82,7 @@ internal sealed class SnapshotInstallation(
         }
         catch (StorageException shortage) when (shortage.IsShortage)
         {
-            _receiving?.Receiver.Tell(new SnapshotUnfit(shortage.Message)); // The leader offers the snapshot again.
+            _receiving?.Receiver.Tell(new SnapshotRejected(shortage.Message)); // The leader offers the snapshot again.
         }
         finally
         {
@@ -94,7 +94,7 @@ internal sealed class SnapshotInstallation(
     public void Install(SnapshotEnding ending)
     {
         if (Expected(ending.From, ending.Transfer) is not { } receiving) return;
-        if (BeginInstall(ending.End, receiving) is { } reason) receiving.Receiver.Tell(new SnapshotUnfit(reason));
+        if (BeginInstall(ending.End, receiving) is { } reason) receiving.Receiver.Tell(new SnapshotRejected(reason));
     }
 
     /// <summary>Called when the transfer has ended without an installation.</summary>
@@ -103,7 +103,7 @@ internal sealed class SnapshotInstallation(
         if (Expected(received.From, received.Transfer) is not null) _receiving = null;
     }
 
-    private Receiving? Expected(NodeId from, long transfer) =>
+    private IncomingSnapshot? Expected(NodeId from, long transfer) =>
         _receiving is { IsInstalling: false } receiving && receiving.Is(from, transfer) ? receiving : null;
 
     /// <summary>Appends the batches that the log lacks; false if they do not continue the log.</summary>
@@ -159,7 +159,7 @@ internal sealed class SnapshotInstallation(
     }
 
     /// <summary>Returns the reason if the snapshot cannot be installed, otherwise null.</summary>
-    private string? BeginInstall(SnapshotEnd end, Receiving receiving)
+    private string? BeginInstall(SnapshotEnd end, IncomingSnapshot receiving)
     {
         SnapshotPoint point = end.Point;
         if (point.Index <= _core.CommitIndex)
@@ -248,7 +248,7 @@ internal sealed class SnapshotInstallation(
     /// <summary>Called when the snapshot is durable, or when the disk had no space for it.</summary>
     public void MadeDurable(bool isShort)
     {
-        Receiving receiving = _receiving!;
+        IncomingSnapshot receiving = _receiving!;
         if (isShort)
         {
             receiving.IsBeingMadeDurable = false;
@@ -266,7 +266,7 @@ internal sealed class SnapshotInstallation(
             held.ReleaseThrough(point.Index);
             raft.Step(RaftInput.Installed(point.Index, point.Term, point.NextOffset, members));
             view.Publish();
-            group.Outside.Log($"{group.Name}: the snapshot of node {receiving.From} is complete, up to offset {machine.Log.NextOffset}");
+            group.Effects.Log($"{group.Name}: the snapshot of node {receiving.From} is complete, up to offset {machine.Log.NextOffset}");
         }
         else if (point.Index >= _core.FirstIndex && point.Index <= _core.AppliedIndex)
         {
@@ -276,14 +276,14 @@ internal sealed class SnapshotInstallation(
         receiving.Receiver.Tell(SnapshotIsDurable.Instance);
     }
 
-    private void Finish(Receiving receiving)
+    private void Finish(IncomingSnapshot receiving)
     {
         _receiving = null;
         checkpoints.IsInstalling = false;
         receiving.Receiver.Tell(SnapshotIsDurable.Instance);
     }
 
-    private sealed class Receiving(NodeId from, long transfer, ISnapshotTransfer receiver)
+    private sealed class IncomingSnapshot(NodeId from, long transfer, ISnapshotTransfer receiver)
     {
         public NodeId From { get; } = from;
 

@@ -9,7 +9,7 @@ namespace Chronik.Replication;
 /// <code>
 ///   member --- SnapshotMessage (Offer, Manifest,     |          |-- SnapshotMessage (Ask, Received, Done, Refused) --> member
 ///              Batches, State) --------------------->| receiver |-- SnapshotBatches, SnapshotEnding --> replica
-///   replica -- SnapshotAppended, SnapshotUnfit, ---->|          |-- SnapshotReceived --> replica, once
+///   replica -- SnapshotAppended, SnapshotRejected, ->|          |-- SnapshotReceived --> replica, once
 ///              SnapshotIsDurable
 /// </code>
 /// The sender sends a stream: a manifest, then batches, and at last the state, each checked against a running checksum. If a part of the
@@ -37,7 +37,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     private int _timeouts;
     private bool _isThrottled; // The sender waits for an acknowledgement.
     private bool _isHandedOver;
-    private StoreFilling? _filling; // Set while the object store is read. Messages of the sender are skipped then.
+    private ObjectStoreCatchUp? _filling; // Set while the object store is read. Messages of the sender are skipped then.
     private bool _hasFilled;
 
     public SnapshotReceiver(SnapshotSource source, ReplicaServices node, ISnapshotEffects effects)
@@ -89,7 +89,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
             case StoredBatches stored when _filling?.Take(stored) == true:
                 ContinueFromStore();
                 break;
-            case SnapshotUnfit unfit:
+            case SnapshotRejected unfit:
                 Refuse(unfit.Reason);
                 break;
             case SnapshotIsDurable:
@@ -106,10 +106,10 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         {
             case var _ when _isHandedOver:
                 break;
-            case SnapshotTask.GoOn when _filling is not null:
+            case SnapshotTask.Continue when _filling is not null:
                 ContinueFromStore();
                 break;
-            case SnapshotTask.GoOn:
+            case SnapshotTask.Continue:
                 Acknowledge();
                 break;
             case SnapshotTask.CheckTimeout when _isThrottled:
@@ -183,10 +183,10 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
         }
 
         HeardFromSender();
-        if (!_hasFilled && _effects.HasStore && StoreFilling.IsWorthIt(manifest.Stored))
+        if (!_hasFilled && _effects.HasStore && ObjectStoreCatchUp.IsWorthIt(manifest.Stored))
         {
             _hasFilled = true;
-            _filling = new StoreFilling(_source, message.Point, manifest.Stored, _node, _effects);
+            _filling = new ObjectStoreCatchUp(_source, message.Point, manifest.Stored, _node, _effects);
             _filling.Start();
             return;
         }
@@ -271,7 +271,7 @@ internal sealed class SnapshotReceiver : SnapshotEndpoint
     {
         TimeSpan wait = _effects.Throttle?.Take(0) ?? TimeSpan.Zero;
         _isThrottled = wait > TimeSpan.Zero;
-        if (_isThrottled) _effects.Schedule(SnapshotTask.GoOn, wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
+        if (_isThrottled) _effects.Schedule(SnapshotTask.Continue, wait < MaxThrottleDelay ? wait : MaxThrottleDelay);
         return _isThrottled;
     }
 
@@ -334,7 +334,7 @@ internal sealed record SnapshotEnding(NodeId From, long Transfer, SnapshotEnd En
 internal sealed record SnapshotOutdated(string Reason, bool HasVote) : ISnapshotEvent
 {
     /// <summary>True if the group does not need the replica's log: it is a learner, or has lost its disk and does not count yet.</summary>
-    public bool CanBeginAnew(RaftCore core) => !HasVote || core.IsRecovering;
+    public bool CanStartEmpty(RaftCore core) => !HasVote || core.IsRecovering;
 }
 
 /// <summary>To a replica, from its receiver: the transfer has ended, with or without success.</summary>
@@ -344,7 +344,7 @@ internal sealed record SnapshotReceived(NodeId From, long Transfer) : ISnapshotE
 internal sealed record SnapshotAppended(KafkaOffset End) : ISnapshotInput;
 
 /// <summary>To a receiver, from its replica: the data does not fit the log, and none of it was taken.</summary>
-internal sealed record SnapshotUnfit(string Reason) : ISnapshotInput;
+internal sealed record SnapshotRejected(string Reason) : ISnapshotInput;
 
 /// <summary>To a receiver: the batches of an object in the store; empty if it cannot be read.</summary>
 internal sealed record StoredBatches(ReadOnlyMemory<byte> Batches) : ISnapshotInput;

@@ -8,7 +8,7 @@ namespace Chronik.Replication;
 /// <remarks>
 /// <code>
 ///   member --- SnapshotMessage (Ask, Received, ----->|        |-- SnapshotMessage (Offer, Manifest, Batches, State) --> member
-///              Done, Refused)                        | sender |-- SnapshotEndWanted --> replica, when all batches are sent
+///              Done, Refused)                        | sender |-- SnapshotEndRequested --> replica, when all batches are sent
 ///   replica -- SnapshotEnd ------------------------->|        |-- SnapshotDamaged --> replica, when the log is damaged
 ///                                                    |        |-- SnapshotSent --> replica, once
 /// </code>
@@ -32,9 +32,9 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private readonly SnapshotRequest _request;
     private readonly ReplicaServices _node;
     private readonly ISnapshotEffects _effects;
-    private readonly SnapshotPacker _packer;
+    private readonly SnapshotCompressor _packer;
     private readonly Queue<(KafkaOffset End, int Bytes, long SentAt, long InFlight)> _inFlight = new();
-    private readonly InTransit _inTransit;
+    private readonly InFlightEstimator _inTransit;
     private SnapshotProgress? _progress;
     private bool _waits; // True while the sender waits for time or room.
     private Chunk? _ready; // Read, but not sent: time or room is missing.
@@ -53,8 +53,8 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         _request = request;
         _node = node;
         _effects = effects;
-        _packer = new SnapshotPacker(node.Buffers);
-        _inTransit = new InTransit(node.Time);
+        _packer = new SnapshotCompressor(node.Buffers);
+        _inTransit = new InFlightEstimator(node.Time);
     }
 
     private bool UsesOldProtocol => _request.Level < FeatureLevel.Operable;
@@ -112,7 +112,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
                 _effects.Schedule(SnapshotTask.CheckTimeout, ReceiverTimeout);
                 Send(Make(SnapshotPart.Offer, KafkaOffset.Zero));
                 break;
-            case SnapshotTask.GoOn:
+            case SnapshotTask.Continue:
                 _waits = false;
                 SendMore();
                 break;
@@ -288,7 +288,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
         if (_isEndSent) return;
         if (_end is not { } end)
         {
-            if (!_isEndWanted) _effects.Tell(new SnapshotEndWanted(_request.To, _request.Number));
+            if (!_isEndWanted) _effects.Tell(new SnapshotEndRequested(_request.To, _request.Number));
             _isEndWanted = true;
             return;
         }
@@ -332,7 +332,7 @@ internal sealed class SnapshotSender : SnapshotEndpoint
     private void Wait(TimeSpan time)
     {
         _waits = true;
-        _effects.Schedule(SnapshotTask.GoOn, time);
+        _effects.Schedule(SnapshotTask.Continue, time);
     }
 
     /// <summary>Where the log begins at this moment. The receiver may lack records before it, but no others.</summary>
@@ -385,7 +385,7 @@ internal sealed record SnapshotRequest(
 internal sealed record SnapshotEnd(SnapshotPoint Point, byte[] State) : ISnapshotInput;
 
 /// <summary>To a replica, from its sender: all batches are sent, and the rest of the state is needed.</summary>
-internal sealed record SnapshotEndWanted(NodeId To, long Transfer) : ISnapshotEvent;
+internal sealed record SnapshotEndRequested(NodeId To, long Transfer) : ISnapshotEvent;
 
 /// <summary>To a replica, from its sender: the transfer to a member has ended.</summary>
 internal sealed record SnapshotSent(NodeId To, long Transfer, bool Ok) : ISnapshotEvent;

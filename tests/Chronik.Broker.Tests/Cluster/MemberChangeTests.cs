@@ -11,7 +11,7 @@ namespace Chronik.Broker.Tests.Cluster;
 /// <summary>The members of a group, with metadata from the test.</summary>
 public sealed class MemberChangeTests
 {
-    private readonly ConcurrentQueue<IsrFound> _claims = new();
+    private readonly ConcurrentQueue<IsrUpdate> _claims = new();
     private readonly ConcurrentQueue<MembersReached> _reached = new();
 
     [Fact]
@@ -60,14 +60,14 @@ public sealed class MemberChangeTests
 
     private sealed class Listener : ReceiveActor
     {
-        public Listener(ConcurrentQueue<IsrFound> claims, ConcurrentQueue<MembersReached> reached)
+        public Listener(ConcurrentQueue<IsrUpdate> claims, ConcurrentQueue<MembersReached> reached)
         {
-            Receive<IsrFound>(found =>
+            Receive<IsrUpdate>(found =>
             {
                 if (found.IsClaim) claims.Enqueue(found);
             });
             Receive<MembersReached>(reached.Enqueue);
-            Context.System.EventStream.Subscribe(Self, typeof(IsrFound));
+            Context.System.EventStream.Subscribe(Self, typeof(IsrUpdate));
             Context.System.EventStream.Subscribe(Self, typeof(MembersReached));
         }
     }

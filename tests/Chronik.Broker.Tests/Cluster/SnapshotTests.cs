@@ -158,7 +158,7 @@ public sealed class SnapshotTests
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: new ClusterOptions { Group = PartitionId.Metadata });
         List<string> values = [];
         await cluster.ProduceAllAsync(values, 20);
-        WantMembers one = new([Third], []);
+        TargetMembers one = new([Third], []);
         foreach (NodeId id in cluster.Ids) cluster.At(id).Replica.Tell(one, ActorRefs.NoSender);
         await Eventually.TrueAsync(() => cluster.At(Third).View is { IsLeader: true, AreReplicasSettled: true, Replicas.Count: 1 });
         await cluster.ProduceAllAsync(values, 1);

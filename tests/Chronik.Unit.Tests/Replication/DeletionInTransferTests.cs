@@ -92,7 +92,7 @@ public sealed class DeletionInTransferTests : IDisposable
 
     private SnapshotSender Send(Receiver receiver)
     {
-        ReplicaServices node = new(_storage, _pool, _time, new CalmNodes(new NodeId(1)), new NoMeters(), OneChunkAtATime)
+        ReplicaServices node = new(_storage, _pool, _time, new FakeNodes(new NodeId(1)), new NoMeters(), OneChunkAtATime)
         {
             TickInterval = TimeSpan.FromMilliseconds(100),
             LeaseTimestamps = 1,

@@ -21,23 +21,23 @@ public sealed class MemberStepsTests
     [Fact]
     public void A_leader_changes_no_members_before_its_term_is_recorded()
     {
-        WantMembers another = new([One, Two], []) { Move = Offset };
+        TargetMembers another = new([One, Two], []) { Move = Offset };
         Assert.Equal(MemberStep.Claim, _steps.Next(_core, another, isConfirmed: false, out _));
         Assert.Equal(MemberStep.Change, _steps.Next(_core, another, isConfirmed: true, out Membership target));
         Assert.Equal<NodeId>([Two], target.Learners);
-        WantMembers same = new([One], []) { Move = Offset };
+        TargetMembers same = new([One], []) { Move = Offset };
         Assert.Equal(MemberStep.Claim, _steps.Next(_core, same, isConfirmed: false, out _));
         Assert.Equal(MemberStep.Reached, _steps.Next(_core, same, isConfirmed: true, out _));
     }
 
     [Fact]
     public void Members_that_are_there_without_a_move_need_no_record() =>
-        Assert.Equal(MemberStep.Reached, _steps.Next(_core, new WantMembers([One], []), isConfirmed: false, out _));
+        Assert.Equal(MemberStep.Reached, _steps.Next(_core, new TargetMembers([One], []), isConfirmed: false, out _));
 
     [Fact]
     public void Members_are_corrected_to_those_of_the_metadata_without_a_move()
     {
-        WantMembers others = new([One, Two], []);
+        TargetMembers others = new([One, Two], []);
         Assert.Equal(MemberStep.Claim, _steps.Next(_core, others, isConfirmed: false, out _));
         Assert.Equal(MemberStep.Change, _steps.Next(_core, others, isConfirmed: true, out _));
     }
@@ -46,7 +46,7 @@ public sealed class MemberStepsTests
     public void Metadata_confirms_the_target_members_with_the_same_move_and_term()
     {
         LeaderEpoch epoch = new(3);
-        WantMembers wanted = new([One], []) { Move = Offset };
+        TargetMembers wanted = new([One], []) { Move = Offset };
         RecordedPartition recorded = new([One, Two], epoch, [One], Offset);
         Assert.True(wanted.IsConfirmedBy(recorded, epoch));
         Assert.False(wanted.IsConfirmedBy(null, epoch));
@@ -60,7 +60,7 @@ public sealed class MemberStepsTests
     [Fact]
     public void A_learner_votes_after_it_has_caught_up_and_knows_of_the_move()
     {
-        WantMembers wanted = new([One, Two], []) { Move = Offset };
+        TargetMembers wanted = new([One, Two], []) { Move = Offset };
         Assert.Equal(MemberStep.Change, _steps.Next(_core, wanted, isConfirmed: true, out Membership target));
         Do(_core, RaftInput.ChangeMembership(target));
         _followed = Offset + 1;
@@ -79,7 +79,7 @@ public sealed class MemberStepsTests
     [InlineData(1_100, false)]
     public void A_learners_speed_decides_whether_it_has_caught_up(int answersAfterMs, bool isFast)
     {
-        WantMembers wanted = new([One, Two], []);
+        TargetMembers wanted = new([One, Two], []);
         Assert.Equal(MemberStep.Change, _steps.Next(_core, wanted, isConfirmed: true, out Membership target));
         Do(_core, RaftInput.ChangeMembership(target));
         Acknowledge(_core.LastIndex);

@@ -159,7 +159,7 @@ public sealed class SnapshotTransfersTests
     public void Chunks_survive_optional_compression()
     {
         BufferPool pool = new();
-        SnapshotPacker packer = new(pool);
+        SnapshotCompressor packer = new(pool);
         byte[] text = Batches(40, _ => [.. Enumerable.Repeat((byte)'x', 5_000)]);
         BufferSlice raw = pool.Copy(text);
         (BufferSlice packed, int rawBytes) = packer.Pack(raw);

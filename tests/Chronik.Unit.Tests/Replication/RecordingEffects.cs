@@ -6,7 +6,7 @@ using Chronik.Storage;
 namespace Chronik.Replication.Tests;
 
 /// <summary>Keeps what a replica wants, for a test that plays everything around it.</summary>
-internal sealed class KeptEffects : IReplicaEffects, ISnapshotTransfer
+internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
 {
     public List<WalWrite> Writes { get; } = [];
 

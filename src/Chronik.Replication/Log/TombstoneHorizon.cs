@@ -12,7 +12,7 @@ namespace Chronik.Replication;
 /// true until the member loses its log; then a leader that is compacted as far fills it again. So an answer only counts if no member was
 /// filled since the request.
 /// </remarks>
-internal sealed class SettledMembers(GroupContext group, StateMachine machine, Leadership leadership, SnapshotSending sending)
+internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine, Leadership leadership, OutgoingSnapshots sending)
 {
     private readonly Dictionary<NodeId, KafkaOffset> _answers = [];
     private Membership? _asked; // Null while no answer is expected.
@@ -86,7 +86,7 @@ internal sealed class SettledMembers(GroupContext group, StateMachine machine, L
     {
         int level = group.Node.Nodes.LevelWith(to);
         if (level < FeatureLevel.Compacting) return;
-        group.Outside.Send(
+        group.Effects.Send(
             to, new SnapshotMessage { Group = group.Id, Part = part, Level = level, Transfer = round, Offset = offset });
     }
 }

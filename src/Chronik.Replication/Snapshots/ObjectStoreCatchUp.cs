@@ -6,7 +6,7 @@ namespace Chronik.Replication;
 /// <summary>Fills a replica from the object store; the leader only names the objects, and sends the rest if the store fails.</summary>
 /// <param name="point">The leader's position when it named the objects.</param>
 /// <param name="ranges">The objects, in order, without a gap.</param>
-internal sealed class StoreFilling(
+internal sealed class ObjectStoreCatchUp(
     SnapshotSource source, SnapshotPoint point, IReadOnlyList<RemoteRange> ranges, ReplicaServices node, ISnapshotEffects effects)
 {
     private const long MinAverageBytes = 512 << 10; // Reading smaller objects takes longer than the leader.

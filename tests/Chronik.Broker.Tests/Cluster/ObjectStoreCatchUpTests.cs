@@ -10,7 +10,7 @@ using Xunit;
 namespace Chronik.Broker.Tests.Cluster;
 
 /// <summary>New replicas are restored from the object store, and get the rest from their leader.</summary>
-public sealed class StoreFillingTests
+public sealed class ObjectStoreCatchUpTests
 {
     private static readonly NodeId Third = new(3);
 

@@ -8,7 +8,7 @@ namespace Chronik.Replication;
 /// first. A later message replaces this one. Only the end of a move is reported (<see cref="MembersReached"/>).
 /// </summary>
 /// <param name="Voters">The preferred leader comes first.</param>
-internal sealed record WantMembers(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> Learners)
+internal sealed record TargetMembers(ImmutableArray<NodeId> Voters, ImmutableArray<NodeId> Learners)
 {
     /// <summary>The offset of the move's record in the metadata; unknown if this is no move.</summary>
     public KafkaOffset Move { get; init; } = KafkaOffset.Unknown;

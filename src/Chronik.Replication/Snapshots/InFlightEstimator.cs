@@ -5,7 +5,7 @@ namespace Chronik.Replication;
 /// The quickest acknowledgement so far shows the distance. A slower one spent the rest of its time in a queue, so only a part of its bytes
 /// was travelling (as in TCP Vegas).
 /// </remarks>
-internal sealed class InTransit(TimeProvider time)
+internal sealed class InFlightEstimator(TimeProvider time)
 {
     /// <summary>A quicker acknowledgement shows the other node's work, not the distance. The window suffices for it.</summary>
     private static readonly TimeSpan LocalRoundTrip = TimeSpan.FromMilliseconds(10);

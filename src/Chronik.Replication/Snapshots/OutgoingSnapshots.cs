@@ -4,7 +4,7 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Sends snapshots to members that are too far behind for single entries; one per member.</summary>
-internal sealed class SnapshotSending(GroupContext group, StateMachine machine, IStepper raft)
+internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine, IStepper raft)
 {
     private readonly Dictionary<NodeId, (long Transfer, ISnapshotTransfer Sender)> _sending = [];
     private readonly List<NodeId> _unsent = []; // Members that cannot get a snapshot at the moment.
@@ -34,8 +34,8 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
                 Remote = machine.Remote,
             };
             machine.Log.Compaction.FillsReplica = true;
-            _sending.Add(peer, (_transfers, group.Outside.Send(request)));
-            group.Outside.Log($"{group.Name}: sending a snapshot to node {peer}, which is far behind");
+            _sending.Add(peer, (_transfers, group.Effects.Send(request)));
+            group.Effects.Log($"{group.Name}: sending a snapshot to node {peer}, which is far behind");
         }
     }
 
@@ -45,7 +45,7 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
     }
 
     /// <summary>Called when all batches are sent: gives the sender the rest of the state.</summary>
-    public void ProvideEnd(SnapshotEndWanted wanted)
+    public void ProvideEnd(SnapshotEndRequested wanted)
     {
         if (!IsInProgress(wanted.To, wanted.Transfer)) return;
         ISnapshotTransfer sender = _sending[wanted.To].Sender;
@@ -106,6 +106,6 @@ internal sealed class SnapshotSending(GroupContext group, StateMachine machine, 
     private void CannotSend(NodeId to)
     {
         _unsent.Add(to);
-        group.Outside.Schedule(ReplicaTask.RefuseSnapshots);
+        group.Effects.Schedule(ReplicaTask.RefuseSnapshots);
     }
 }

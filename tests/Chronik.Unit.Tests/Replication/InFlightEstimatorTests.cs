@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Chronik.Replication.Tests;
 
-public sealed class InTransitTests
+public sealed class InFlightEstimatorTests
 {
     private const long MiB = 1 << 20;
 
@@ -10,7 +10,7 @@ public sealed class InTransitTests
     public void Between_near_nodes_nothing_is_added_to_the_window()
     {
         FakeTimeProvider clock = new();
-        InTransit near = new(clock);
+        InFlightEstimator near = new(clock);
         Acknowledge(near, clock, ms: 2, inFlight: MiB);
         Acknowledge(near, clock, ms: 400, inFlight: MiB); // The other node was busy.
         Assert.Equal(0, near.Bytes);
@@ -20,7 +20,7 @@ public sealed class InTransitTests
     public void Bytes_travelling_on_a_long_link_are_estimated_without_waiting_ones()
     {
         FakeTimeProvider clock = new();
-        InTransit far = new(clock);
+        InFlightEstimator far = new(clock);
         Acknowledge(far, clock, ms: 100, inFlight: 256 << 10);
         Acknowledge(far, clock, ms: 100, inFlight: MiB);
         Assert.Equal(MiB, far.Bytes); // All bytes were travelling, so the window may grow.
@@ -28,7 +28,7 @@ public sealed class InTransitTests
         Assert.Equal(2 * MiB, far.Bytes); // Half of the bytes were waiting.
     }
 
-    private static void Acknowledge(InTransit way, FakeTimeProvider clock, int ms, long inFlight)
+    private static void Acknowledge(InFlightEstimator way, FakeTimeProvider clock, int ms, long inFlight)
     {
         long sentAt = clock.GetTimestamp();
         clock.Advance(TimeSpan.FromMilliseconds(ms));

@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication.Tests;
 
 /// <summary>The other nodes of a replica under test: all in contact, and silent unless the test plays them.</summary>
-internal sealed class CalmNodes(NodeId self) : INodes
+internal sealed class FakeNodes(NodeId self) : INodes
 {
     public NodeId Self => self;
 

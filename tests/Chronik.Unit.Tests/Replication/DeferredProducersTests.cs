@@ -1,8 +1,8 @@
 namespace Chronik.Replication.Tests;
 
-public sealed class PutOffProducersTests
+public sealed class DeferredProducersTests
 {
-    private readonly PutOffProducers _deferred = new();
+    private readonly DeferredProducers _deferred = new();
 
     [Fact]
     public void Batches_after_a_refused_one_wait_for_its_repetition()

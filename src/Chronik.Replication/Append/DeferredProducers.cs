@@ -1,7 +1,7 @@
 namespace Chronik.Replication;
 
 /// <summary>Unknown producers whose first batch was refused for now. Their later batches must wait until it comes again.</summary>
-internal sealed class PutOffProducers
+internal sealed class DeferredProducers
 {
     private const int MaxProducers = 1_000;
     private const long ExpirationMs = 120_000; // By then, Kafka's clients have given up the batch (delivery.timeout.ms).

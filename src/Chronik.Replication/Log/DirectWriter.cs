@@ -5,7 +5,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Writes the batches of a large flow to their segment before they are committed, so that the WAL needs no copy.</summary>
-internal sealed class BatchPlacing(GroupContext group, PartitionLog log, HeldPayloads held)
+internal sealed class DirectWriter(GroupContext group, PartitionLog log, HeldPayloads held)
 {
     /// <summary>Call this for the entries of a write, which are the last ones of the core's log. Null if they were not placed.</summary>
     public Placement? Place(LogEntry[] entries)
