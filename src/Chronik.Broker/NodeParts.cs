@@ -27,7 +27,7 @@ internal sealed class NodeParts : IDisposable
     private readonly TaskCompletionSource _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly NodeStorage _storage;
     private readonly string _dataDirectory;
-    private readonly PeerBook _others = new();
+    private readonly PeerRegistry _others = new();
     private readonly RegisterBroker _registration;
     private readonly ControllerSetup _controller;
     private readonly TopicSource _topics;
@@ -86,10 +86,10 @@ internal sealed class NodeParts : IDisposable
         Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync);
         Mover = new LeaderMover(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
-        NodeCalls calls = new(Node, _others);
+        NodeRpcClient calls = new(Node, _others);
         Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
         _topics = new TopicSource(
-            new MetadataReader(Partitions, Published).ReadAsync, new MetadataSpread(Node, Partitions, calls).WaitAsync);
+            new MetadataReader(Partitions, Published).ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);
         Shares = new ShareRouter(Node, Locator, Partitions, calls);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
@@ -153,7 +153,7 @@ internal sealed class NodeParts : IDisposable
                 group => GroupConfigs.Parse(Published.Image, group, Node.Self, Settings), Shares.SendAsync)),
         new CoordinatorsSetup(
             TransactionCoordinators,
-            partition => TransactionCoordinatorActor.Props(Node, partition, TransactionLimits(), Transactions.Outside)),
+            partition => TransactionCoordinatorActor.Props(Node, partition, TransactionLimits(), Transactions.Calls)),
         Transactions,
         Markers,
         Shares,

@@ -62,8 +62,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(Formed))]
 [JsonSerializable(typeof(DescribeNode))]
 [JsonSerializable(typeof(NodeDescribed))]
-[JsonSerializable(typeof(DescribeEnds))]
-[JsonSerializable(typeof(LedEnds))]
+[JsonSerializable(typeof(DescribeEndOffsets))]
+[JsonSerializable(typeof(LeaderEndOffsets))]
 [JsonSerializable(typeof(BalancerRequest))]
 [JsonSerializable(typeof(BalancerAnswer))]
 [JsonSerializable(typeof(LeaveCluster))]
@@ -74,7 +74,7 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(ShareStateRequest))]
 [JsonSerializable(typeof(ShareStateResponse))]
 [JsonSerializable(typeof(AwaitMetadata))]
-[JsonSerializable(typeof(MetadataShown))]
+[JsonSerializable(typeof(MetadataPropagated))]
 internal sealed partial class RpcJson : JsonSerializerContext
 {
     /// <summary>The format of all messages. Short names tell subtypes apart.</summary>

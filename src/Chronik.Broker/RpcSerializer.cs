@@ -33,8 +33,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["formed-1"] = typeof(Formed),
         ["describe-node-1"] = typeof(DescribeNode),
         ["node-described-1"] = typeof(NodeDescribed),
-        ["describe-ends-1"] = typeof(DescribeEnds),
-        ["led-ends-1"] = typeof(LedEnds),
+        ["describe-ends-1"] = typeof(DescribeEndOffsets),
+        ["led-ends-1"] = typeof(LeaderEndOffsets),
         ["balancer-request-1"] = typeof(BalancerRequest),
         ["balancer-answer-1"] = typeof(BalancerAnswer),
         ["leave-1"] = typeof(LeaveCluster),
@@ -45,7 +45,7 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["order-shares-1"] = typeof(ShareStateRequest),
         ["shares-ordered-1"] = typeof(ShareStateResponse),
         ["await-metadata-1"] = typeof(AwaitMetadata),
-        ["metadata-shown-1"] = typeof(MetadataShown),
+        ["metadata-shown-1"] = typeof(MetadataPropagated),
     };
 
     private static readonly Dictionary<Type, string> Manifests = Types.ToDictionary(pair => pair.Value, pair => pair.Key);

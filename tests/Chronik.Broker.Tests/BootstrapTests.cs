@@ -201,7 +201,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         _world.SilenceTimeout = Eventually.Timeout;
         BootstrapNode second = _world.Start(2, expect: 2);
         BootstrapNode first = _world.Start(1, expect: 3);
-        NodeFacts facts = new(
+        NodeInfo facts = new(
             new NodeId(1), first.Storage.Identity.DirectoryId, Guid.NewGuid(), $"{first.Address}", ProtocolVersions.Current, 2, 0, "", []);
         MetadataVoter[] voters = [new(new NodeId(1), facts.Directory), new(new NodeId(2), second.Storage.Identity.DirectoryId)];
         Assert.IsType<Accepted>(await second.Bootstrap.Ask<IRpcMessage>(new Propose(facts, "former", voters), Eventually.Timeout));
@@ -209,7 +209,7 @@ public sealed class BootstrapTests : IAsyncDisposable
         Assert.IsType<Accepted>(await second.Bootstrap.Ask<IRpcMessage>(anew, Eventually.Timeout));
 
         // When the second node repeats its promise, the first one answers that it is void. Then the second can accept a third proposal.
-        NodeFacts third = facts with { Id = new NodeId(3), Directory = Guid.NewGuid(), Address = $"{BootstrapWorld.AddressOf(7003)}" };
+        NodeInfo third = facts with { Id = new NodeId(3), Directory = Guid.NewGuid(), Address = $"{BootstrapWorld.AddressOf(7003)}" };
         for (object? answer = null; answer is not Accepted;)
             answer = await second.Bootstrap.Ask<IRpcMessage>(new Propose(third, "another", voters), Eventually.Timeout);
     }
@@ -218,7 +218,7 @@ public sealed class BootstrapTests : IAsyncDisposable
     public async Task An_incomplete_introduction_is_ignored()
     {
         BootstrapNode node = _world.Start(1, expect: 1);
-        NodeFacts facts = new(new NodeId(2), Guid.NewGuid(), Guid.NewGuid(), null!, ProtocolVersions.Current, 1, 0, null!, null!);
+        NodeInfo facts = new(new NodeId(2), Guid.NewGuid(), Guid.NewGuid(), null!, ProtocolVersions.Current, 1, 0, null!, null!);
         node.Bootstrap.Tell(new Hello(facts));
         node.Bootstrap.Tell(new Propose(facts, null!, null!));
         node.Bootstrap.Tell(new Formed(null!, null!));

@@ -132,7 +132,7 @@ internal sealed class BootstrapNode : IDisposable
 
     public PartitionMeters Meters { get; }
 
-    public PeerBook Others { get; } = new();
+    public PeerRegistry Others { get; } = new();
 
     public ConcurrentQueue<string> Progress { get; } = new();
 

@@ -14,9 +14,9 @@ public sealed class ClusterOperatorTests
         ItemResult done = new(KafkaError.None, null);
         ItemResult over = new(KafkaError.NoReassignmentInProgress, "b-1 is not being moved.");
         ItemResult gone = new(KafkaError.UnknownTopicOrPartition, "Topic 'c' does not exist.");
-        Assert.Equal(done, ClusterOperator.TakenBack(new NodeId(3), moves, [done, over, gone]));
+        Assert.Equal(done, ClusterOperator.CancellationResult(new NodeId(3), moves, [done, over, gone]));
 
-        ItemResult refused = ClusterOperator.TakenBack(new NodeId(3), moves, [done, new(KafkaError.InvalidRequest, "no"), gone]);
+        ItemResult refused = ClusterOperator.CancellationResult(new NodeId(3), moves, [done, new(KafkaError.InvalidRequest, "no"), gone]);
         Assert.Equal(
             (KafkaError.InvalidRequest, "Broker 3 may be used again, but 1 of its partitions still leave it: b-1: no"),
             (refused.Error, refused.Message));

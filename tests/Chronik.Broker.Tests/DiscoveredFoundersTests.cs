@@ -47,7 +47,7 @@ public sealed class DiscoveredFoundersTests : IAsyncDisposable
     public async Task Nodes_refuse_a_proposal_with_too_few_participants()
     {
         BootstrapNode fourth = _world.Start(4, discovers: true);
-        NodeFacts fifth = new(
+        NodeInfo fifth = new(
             new(5), Guid.NewGuid(), Guid.NewGuid(), $"{BootstrapWorld.AddressOf(7005)}", ProtocolVersions.Current, 3, 0, "", []);
         MetadataVoter[] founders =
             [new(new(4), fourth.Storage.Identity.DirectoryId), new(new(5), fifth.Directory), new(new(6), Guid.NewGuid())];

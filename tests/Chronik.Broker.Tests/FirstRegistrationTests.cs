@@ -58,7 +58,7 @@ public sealed class FirstRegistrationTests : IBootstrapEffects
 
     void IBootstrapEffects.Warn(string line) => _warnings.Add(line);
 
-    void IBootstrapEffects.Inform(string line)
+    void IBootstrapEffects.Info(string line)
     {
     }
 
@@ -70,7 +70,7 @@ public sealed class FirstRegistrationTests : IBootstrapEffects
     {
     }
 
-    void IBootstrapEffects.Connect(Address address, NodeFacts facts)
+    void IBootstrapEffects.Connect(Address address, NodeInfo facts)
     {
     }
 

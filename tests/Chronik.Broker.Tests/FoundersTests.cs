@@ -66,7 +66,7 @@ public sealed class FoundersTests : IAsyncDisposable
     {
         BootstrapNode first = _world.Start(1);
         await _world.StopAsync(first);
-        NodeFacts dead = Stranger(1) with { Directory = first.Storage.Identity.DirectoryId };
+        NodeInfo dead = Stranger(1) with { Directory = first.Storage.Identity.DirectoryId };
         BootstrapNode second = _world.Start(2);
         BootstrapNode third = _world.Start(3);
         MetadataVoter[] founders = [Voter(dead), Voter(second), Voter(third)];
@@ -90,8 +90,8 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task A_node_waits_for_a_cluster_that_may_exist()
     {
         BootstrapNode second = _world.Start(2);
-        NodeFacts first = Stranger(1);
-        NodeFacts third = Stranger(3);
+        NodeInfo first = Stranger(1);
+        NodeInfo third = Stranger(3);
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         Assert.IsType<Accepted>(await ProposeAsync(second, new Propose(first, "former", founders) { Round = 1 }));
         Lose(second, first);
@@ -102,7 +102,7 @@ public sealed class FoundersTests : IAsyncDisposable
         Assert.False(second.Storage.Identity.IsFormed);
 
         // The cluster exists: a node that meets one of its members joins it.
-        NodeFacts formed = third with { ClusterId = "former", MetadataVoters = founders };
+        NodeInfo formed = third with { ClusterId = "former", MetadataVoters = founders };
         second.Bootstrap.Tell(new Hello(formed));
         await BootstrapWorld.FormedAsync(second, fourth, fifth);
         Assert.Equal("former", fifth.ClusterId);
@@ -112,8 +112,8 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task A_promise_survives_a_restart()
     {
         BootstrapNode second = _world.Start(2);
-        NodeFacts first = Stranger(1);
-        NodeFacts other = Stranger(5);
+        NodeInfo first = Stranger(1);
+        NodeInfo other = Stranger(5);
         MetadataVoter[] founders = [Voter(first), Voter(Stranger(3)), Voter(second)];
         Assert.IsType<Accepted>(await ProposeAsync(second, new Propose(first, "former", founders) { Round = 3 }));
         await _world.StopAsync(second);
@@ -133,13 +133,13 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task A_voter_with_a_later_promise_does_not_join_an_earlier_cluster()
     {
         BootstrapNode second = _world.Start(2);
-        NodeFacts first = Stranger(1);
-        NodeFacts third = Stranger(3);
-        NodeFacts fourth = Stranger(4);
+        NodeInfo first = Stranger(1);
+        NodeInfo third = Stranger(3);
+        NodeInfo fourth = Stranger(4);
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         await AgreesToBothAsync(second, first, founders, third, [Voter(second), Voter(third), Voter(fourth)]);
 
-        NodeFacts formed = first with { ClusterId = "former", MetadataVoters = founders };
+        NodeInfo formed = first with { ClusterId = "former", MetadataVoters = founders };
         second.Bootstrap.Tell(new Formed("former", founders));
         Assert.IsType<Welcome>(await second.Bootstrap.Ask<IRpcMessage>(new Hello(formed), Eventually.Timeout));
         Assert.False(second.Storage.Identity.IsFormed);
@@ -154,7 +154,7 @@ public sealed class FoundersTests : IAsyncDisposable
     {
         _world.SilenceTimeout = Eventually.Timeout;
         BootstrapNode third = _world.Start(3);
-        (NodeFacts first, NodeFacts second, NodeFacts fourth) = (Stranger(1), Stranger(2), Stranger(4));
+        (NodeInfo first, NodeInfo second, NodeInfo fourth) = (Stranger(1), Stranger(2), Stranger(4));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         await AgreesToBothAsync(third, first, founders, second, [Voter(second), Voter(third), Voter(fourth)]);
         Lose(third, second); // For good: the second proposal is never withdrawn.
@@ -172,7 +172,7 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task A_non_voter_may_join_despite_a_later_promise()
     {
         BootstrapNode fourth = _world.Start(4);
-        (NodeFacts first, NodeFacts second, NodeFacts third) = (Stranger(1), Stranger(2), Stranger(3));
+        (NodeInfo first, NodeInfo second, NodeInfo third) = (Stranger(1), Stranger(2), Stranger(3));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         await AgreesToBothAsync(fourth, first, founders, second, [Voter(second), Voter(third), Voter(fourth)]);
         Lose(fourth, second);
@@ -186,10 +186,10 @@ public sealed class FoundersTests : IAsyncDisposable
     {
         _world.SilenceTimeout = Eventually.Timeout;
         BootstrapNode second = _world.Start(2);
-        (NodeFacts first, NodeFacts third, NodeFacts fifth) = (Stranger(1), Stranger(3), Stranger(5));
+        (NodeInfo first, NodeInfo third, NodeInfo fifth) = (Stranger(1), Stranger(3), Stranger(5));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         Assert.IsType<Accepted>(await ProposeAsync(second, new Propose(first, "own", founders) { Round = 1 }));
-        NodeFacts formed = fifth with { ClusterId = "other", MetadataVoters = [Voter(fifth)] };
+        NodeInfo formed = fifth with { ClusterId = "other", MetadataVoters = [Voter(fifth)] };
         Assert.IsType<Welcome>(await second.Bootstrap.Ask<IRpcMessage>(new Hello(formed), Eventually.Timeout));
         Assert.False(second.Storage.Identity.IsFormed);
         second.Bootstrap.Tell(new Withdrawn(first.Address, "own") { Directory = first.Directory });
@@ -214,7 +214,7 @@ public sealed class FoundersTests : IAsyncDisposable
     {
         BootstrapNode fourth = _world.Start(4);
         BootstrapNode fifth = _world.Start(5);
-        NodeFacts dead = Stranger(3);
+        NodeInfo dead = Stranger(3);
         Propose former = new(dead, "former", [Voter(dead), Voter(fourth), Voter(fifth)]) { Round = 1 };
         foreach (BootstrapNode node in (BootstrapNode[])[fourth, fifth])
         {
@@ -234,7 +234,7 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task A_node_refuses_a_proposal_that_names_its_former_folder()
     {
         BootstrapNode third = _world.Start(3);
-        (NodeFacts first, NodeFacts second) = (Stranger(1), Stranger(2));
+        (NodeInfo first, NodeInfo second) = (Stranger(1), Stranger(2));
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(Stranger(3))];
         Assert.IsType<Withdrawn>(await ProposeAsync(third, new Propose(first, "one", founders) { Round = 1 }));
 
@@ -250,7 +250,7 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task The_first_of_two_proposals_in_one_round_stays_accepted()
     {
         BootstrapNode second = _world.Start(2);
-        NodeFacts first = Stranger(1);
+        NodeInfo first = Stranger(1);
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(Stranger(3))];
         Assert.IsType<Accepted>(await ProposeAsync(second, new Propose(first, "one", founders) { Round = 5 }));
         Assert.IsType<Withdrawn>(await ProposeAsync(second, new Propose(first, "another", founders) { Round = 5 }));
@@ -261,8 +261,8 @@ public sealed class FoundersTests : IAsyncDisposable
     public async Task A_late_proposal_is_refused_with_the_current_round()
     {
         BootstrapNode second = _world.Start(2);
-        NodeFacts first = Stranger(1);
-        NodeFacts third = Stranger(3);
+        NodeInfo first = Stranger(1);
+        NodeInfo third = Stranger(3);
         MetadataVoter[] founders = [Voter(first), Voter(second), Voter(third)];
         Assert.IsType<Accepted>(await ProposeAsync(second, new Propose(first, "latter", founders) { Round = 7 }));
         Lose(second, first);
@@ -270,10 +270,10 @@ public sealed class FoundersTests : IAsyncDisposable
         Assert.Equal(7, no.Round);
     }
 
-    private static NodeFacts Stranger(int id) => new(
+    private static NodeInfo Stranger(int id) => new(
         new NodeId(id), Guid.NewGuid(), Guid.NewGuid(), $"{BootstrapWorld.AddressOf(7000 + id)}", ProtocolVersions.Current, 3, 0, "", []);
 
-    private static MetadataVoter Voter(NodeFacts facts) => new(facts.Id, facts.Directory);
+    private static MetadataVoter Voter(NodeInfo facts) => new(facts.Id, facts.Directory);
 
     private static MetadataVoter Voter(BootstrapNode node) => new(node.Storage.Identity.NodeId, node.Storage.Identity.DirectoryId);
 
@@ -282,7 +282,7 @@ public sealed class FoundersTests : IAsyncDisposable
 
     /// <summary>A node accepts a proposal, loses its proposer, and accepts a later one.</summary>
     private static async Task AgreesToBothAsync(
-        BootstrapNode node, NodeFacts former, MetadataVoter[] formerVoters, NodeFacts latter, MetadataVoter[] latterVoters)
+        BootstrapNode node, NodeInfo former, MetadataVoter[] formerVoters, NodeInfo latter, MetadataVoter[] latterVoters)
     {
         Assert.IsType<Accepted>(await ProposeAsync(node, new Propose(former, "former", formerVoters) { Round = 1 }));
         Lose(node, former);
@@ -290,7 +290,7 @@ public sealed class FoundersTests : IAsyncDisposable
     }
 
     /// <summary>Tells a node that another one is unreachable.</summary>
-    private static void Lose(BootstrapNode node, NodeFacts lost) => node.Bootstrap.Tell(new MemberUnreachable(Address.Parse(lost.Address)));
+    private static void Lose(BootstrapNode node, NodeInfo lost) => node.Bootstrap.Tell(new MemberUnreachable(Address.Parse(lost.Address)));
 
     private static Task SaysAsync(BootstrapNode node, string words) =>
         Eventually.TrueAsync(() => node.Progress.Any(line => line.Contains(words, StringComparison.Ordinal)));

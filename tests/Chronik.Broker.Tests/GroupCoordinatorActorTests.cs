@@ -130,7 +130,7 @@ public class GroupCoordinatorActorTests
     {
         await using NodeFixture node = await StartAsync();
         Task shown = Task.CompletedTask;
-        TopicSource topics = TopicsOf(node) with { UntilShown = () => shown };
+        TopicSource topics = TopicsOf(node) with { UntilPropagated = () => shown };
         IActorRef coordinator = await CoordinatorAsync(node, await node.CreateAsync("log"), "early", topics: topics);
         await JoinAsync(coordinator, until: joined => joined.ErrorCode == 0);
         await node.CreateAsync("orders");

@@ -140,7 +140,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         await StartAsync(partitions: 1);
         Lead(0, epoch: 4, One, Two, Three);
         Apply(new IsrChanged(Topic, 0, new LeaderEpoch(3), [Two]));
-        Sys.EventStream.Publish(new MetadataSaysIsr([new PartitionId(Topic, 0)]));
+        Sys.EventStream.Publish(new MetadataIsrChanged([new PartitionId(Topic, 0)]));
         PartitionIsr said = Assert.Single((await NextAsync()).Command.Partitions);
         Assert.Equal((4, 3), (said.Epoch.Value, said.Isr.Count));
     }
@@ -151,7 +151,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         await StartAsync(partitions: 3);
         Lead(0, epoch: 4, One, Two, Three);
         Lead(1, epoch: 4, One, Two);
-        Sys.EventStream.Publish(MetadataSaysIsr.Anything);
+        Sys.EventStream.Publish(MetadataIsrChanged.Anything);
         Assert.Equal(1, Assert.Single((await NextAsync()).Command.Partitions).Partition);
     }
 
@@ -164,7 +164,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
         _node.Storage.Owner.Raise(FeatureLevel.Operable);
         Apply(new LevelChanged(FeatureLevel.Operable));
         Find(1, 4, One);
-        Sys.EventStream.Publish(MetadataSaysIsr.Anything);
+        Sys.EventStream.Publish(MetadataIsrChanged.Anything);
         List<int> said = [];
         while (said.Count < 2)
         {

@@ -20,7 +20,7 @@ public sealed class RpcSerializerTests : IAsyncDisposable
     private static readonly Guid Id = new("01234567-89ab-cdef-0123-456789abcdef");
     private static readonly TopicId Topic = new(Id);
 
-    private static readonly NodeFacts Facts = new(
+    private static readonly NodeInfo Facts = new(
         new NodeId(3), Id, Id, "akka.tcp://chronik@h:1", new ProtocolVersions(1, 2), 3, 17, "c", [new MetadataVoter(new NodeId(3), Id)]);
 
     private static readonly object[] Messages =
@@ -54,8 +54,8 @@ public sealed class RpcSerializerTests : IAsyncDisposable
         new NodeDescribed(
             "1.2.3", new DiskStatus("/data", 9, 8, null), [new MoveProgress(Topic, 3, 5, 7)],
             [new TransferStatus("t", 1, new NodeId(1), new NodeId(2), IsWaiting: true, 5, 6, 1.5)]) { Standby = new StandbyStatus(1.5, 7) },
-        DescribeEnds.Instance,
-        new LedEnds([new TopicEnds(Topic, [3, 4], [7, 8])]),
+        DescribeEndOffsets.Instance,
+        new LeaderEndOffsets([new TopicEndOffsets(Topic, [3, 4], [7, 8])]),
         new BalancerRequest(BalancerCommand.Stop),
         new BalancerAnswer(
             new BalancerStatus(true, "moving", null, 3, 1.5),

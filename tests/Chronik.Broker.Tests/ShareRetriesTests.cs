@@ -22,7 +22,7 @@ public sealed class ShareRetriesTests
         TopicId topic = new(Guid.NewGuid());
         ShareOrder order = new(1, "g", kind, [.. Enumerable.Range(0, 3).Select(i => new SharePlace(new PartitionId(topic, i)))]);
         Task<IReadOnlyList<ShareAnswer>> sent = ShareRetries.SendAsync(
-            order, rest => Task.FromResult<IReadOnlyList<ShareAnswer>>([.. rest.Partitions.Select(Answer)]), new HurriedTime(time));
+            order, rest => Task.FromResult<IReadOnlyList<ShareAnswer>>([.. rest.Partitions.Select(Answer)]), new InstantTime(time));
         Assert.Equal([KafkaError.None, expected, KafkaError.OffsetOutOfRange], (await sent).Select(answer => answer.Error));
         Assert.Equal((1, 1), (asked[0], asked[2]));
 
@@ -36,7 +36,7 @@ public sealed class ShareRetriesTests
     }
 
     /// <summary>Each delay passes at once.</summary>
-    private sealed class HurriedTime(FakeTimeProvider time) : TimeProvider
+    private sealed class InstantTime(FakeTimeProvider time) : TimeProvider
     {
         public override long TimestampFrequency => time.TimestampFrequency;
 

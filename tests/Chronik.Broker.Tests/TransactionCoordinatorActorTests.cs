@@ -56,7 +56,7 @@ public class TransactionCoordinatorActorTests
     private static async Task<IActorRef> CoordinatorAsync(NodeFixture node, Partition partition, string name)
     {
         long next = 0;
-        TransactionOutside outside = new(
+        TransactionCalls outside = new(
             () => Task.FromResult<(long, int)?>((Interlocked.Add(ref next, 10), 10)),
             (marker, _) => Task.FromResult<IReadOnlyList<KafkaError>>([.. marker.Partitions.Select(_ => KafkaError.None)]));
         NodeContext context = new(

@@ -15,7 +15,7 @@ internal static class SuspectReplicas
         bool canGo = !suspect.MustStay && wait == TimeSpan.Zero && host.AreOthersInSync(suspect);
         if (canGo)
         {
-            host.Node.Plan(0, () => host.Input(() => host.Replica.GiveUpLog(suspect.Reason)));
+            host.Node.Plan(0, () => host.Input(() => host.Replica.DiscardLog(suspect.Reason)));
             return;
         }
 

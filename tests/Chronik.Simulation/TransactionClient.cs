@@ -62,7 +62,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
 
             LeaderEpoch epoch = leader.View.Epoch;
             void Answer(KafkaError error) => sim.After(Delay(), () => answered(at, error));
-            MarkerOnItsWay wanted = new(marker, coordinatorEpoch, epoch);
+            MarkerInFlight wanted = new(marker, coordinatorEpoch, epoch);
             for (int copies = _stopped ? 1 : random.Next(4) switch { 0 => 0, 1 => 2, _ => 1 }; copies > 0; copies--)
                 Deliver(leader.Node, at.Partition, replica => Write(replica, wanted, Answer));
         }
@@ -327,7 +327,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
         if (node.Replicas[group] is { HasEnded: false } replica) action(replica);
     }));
 
-    private void Write(ReplicaHost replica, MarkerOnItsWay wanted, Action<KafkaError> answered)
+    private void Write(ReplicaHost replica, MarkerInFlight wanted, Action<KafkaError> answered)
     {
         TransactionMarker marker = wanted.Marker;
         byte[] batch = TransactionMarkers.Build(
@@ -361,5 +361,5 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
 
     private static string Word(bool isCommitted) => isCommitted ? "committed" : "aborted";
 
-    private sealed record MarkerOnItsWay(TransactionMarker Marker, LeaderEpoch CoordinatorEpoch, LeaderEpoch LeaderEpoch);
+    private sealed record MarkerInFlight(TransactionMarker Marker, LeaderEpoch CoordinatorEpoch, LeaderEpoch LeaderEpoch);
 }

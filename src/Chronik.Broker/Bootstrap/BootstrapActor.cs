@@ -18,7 +18,7 @@ namespace Chronik.Broker.Bootstrap;
 ///                                  AssociationLost, NodeEnded ------->|           |-- Connect, Disconnect, End --> hub
 ///   bootstrap of another node ---- Hello ---------------------------->| bootstrap |-- Welcome, JoinRejected --> the sender
 ///   the one with the lowest id --- Propose, Formed ------------------>|           |-- Accepted, Withdrawn --> the proposer
-///                                                                     |           |-- PeerEntry --> PeerBook
+///                                                                     |           |-- PeerEntry --> PeerRegistry
 ///                                                                     |           |-- AssignReplicas(metadata) --> /partitions
 /// </code>
 /// <see cref="NodeBootstrap"/> decides. Kept on disk: the cluster of the data directory, and until there is one, the accepted proposals.
@@ -86,7 +86,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         ]));
     }
 
-    void IBootstrapEffects.Connect(Address address, NodeFacts facts)
+    void IBootstrapEffects.Connect(Address address, NodeInfo facts)
     {
         _setup.Others.Set(new PeerEntry(facts.Id, facts.Directory, address, _setup.Reach(address, "chronik/rpc")));
         _setup.Node.Peers.Connect(
@@ -101,7 +101,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
         if (_setup.Others.Find(node)?.Address.Equals(address) == true) _setup.Node.Peers.Disconnect(node);
     }
 
-    void IBootstrapEffects.Inform(string line) => _logger.Info("{0}", line);
+    void IBootstrapEffects.Info(string line) => _logger.Info("{0}", line);
 
     void IBootstrapEffects.Warn(string line) => _logger.Warning("{0}", line);
 
@@ -115,7 +115,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers, IBootstrapEffe
     protected override void PostRestart(Exception reason)
     {
         base.PostRestart(reason);
-        Context.ActorSelection($"../{MembershipActor.Name}").Tell(TellMembers.Instance);
+        Context.ActorSelection($"../{MembershipActor.Name}").Tell(ResendMembers.Instance);
     }
 
     private void GreetEvery(TimeSpan interval) => Timers.StartPeriodicTimer(nameof(GreetAgain), GreetAgain.Instance, interval);

@@ -20,7 +20,7 @@ namespace Chronik.Broker.Bootstrap;
 /// <param name="AgeMs">Age of the process in milliseconds. Of two nodes that cannot share a cluster, the older one stays.</param>
 /// <param name="ClusterId">The cluster that its data directory belongs to, or empty.</param>
 /// <param name="MetadataVoters">The nodes that created that cluster.</param>
-internal sealed record NodeFacts(
+internal sealed record NodeInfo(
     NodeId Id,
     Guid Directory,
     Guid Incarnation,
@@ -52,22 +52,22 @@ internal sealed record NodeFacts(
 /// <summary>
 /// To /user/chronik/forming of another node: introduces the sender. Answered with <see cref="Welcome"/> or <see cref="JoinRejected"/>.
 /// </summary>
-internal sealed record Hello(NodeFacts From) : IRpcMessage;
+internal sealed record Hello(NodeInfo From) : IRpcMessage;
 
 /// <summary>Introduces the sender, and accepts the receiver into its cluster.</summary>
-internal sealed record Welcome(NodeFacts From) : IRpcMessage;
+internal sealed record Welcome(NodeInfo From) : IRpcMessage;
 
 /// <summary>Introduces the sender, and says why the two nodes cannot share a cluster.</summary>
 /// <param name="From">The sender.</param>
 /// <param name="Reason">Names both nodes.</param>
 /// <param name="IsOtherCluster">True when the nodes belong to different clusters.</param>
-internal sealed record JoinRejected(NodeFacts From, string Reason, bool IsOtherCluster) : IRpcMessage;
+internal sealed record JoinRejected(NodeInfo From, string Reason, bool IsOtherCluster) : IRpcMessage;
 
 /// <summary>To every known node: proposes to create a cluster. Answered with <see cref="Accepted"/> or <see cref="Withdrawn"/>.</summary>
 /// <param name="From">The proposer.</param>
 /// <param name="ClusterId">The id of the new cluster.</param>
 /// <param name="MetadataVoters">The first voters of the metadata.</param>
-internal sealed record Propose(NodeFacts From, string ClusterId, IReadOnlyList<MetadataVoter> MetadataVoters) : IRpcMessage
+internal sealed record Propose(NodeInfo From, string ClusterId, IReadOnlyList<MetadataVoter> MetadataVoters) : IRpcMessage
 {
     /// <summary>Higher than the round of every proposal that the proposer has heard of.</summary>
     public long Round { get; init; }
@@ -110,9 +110,9 @@ internal sealed record Formed(string ClusterId, IReadOnlyList<MetadataVoter> Met
 internal sealed record MemberSeen(Address Address);
 
 /// <summary>To /user/chronik/membership: asks it to send all members again.</summary>
-internal sealed class TellMembers
+internal sealed class ResendMembers
 {
-    public static readonly TellMembers Instance = new();
+    public static readonly ResendMembers Instance = new();
 }
 
 /// <summary>To bootstrap: a member is unreachable.</summary>
@@ -145,7 +145,7 @@ internal sealed record ClusterBootstrapSetup(
     Guid Incarnation,
     int Expect,
     Func<Address, string, ICanTell> Reach,
-    PeerBook Others,
+    PeerRegistry Others,
     Action<string> Progress,
     bool HasMembership,
     Action<string> Refused)

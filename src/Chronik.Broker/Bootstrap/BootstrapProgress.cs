@@ -4,7 +4,7 @@ using Akka.Actor;
 namespace Chronik.Broker.Bootstrap;
 
 /// <summary>Reports once a second what a node without a cluster waits for, and which nodes it has met.</summary>
-internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, MetNodes met, Founding founding)
+internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, KnownNodes met, Founding founding)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -14,11 +14,11 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, MetNodes me
 
     /// <param name="self">This node's introduction.</param>
     /// <param name="knowsEarlierMembers">True when all nodes are known that joined before this one.</param>
-    public void Report(NodeFacts self, bool knowsEarlierMembers)
+    public void Report(NodeInfo self, bool knowsEarlierMembers)
     {
         if (setup.Node.Time.GetElapsedTime(_reportedAt) < Interval) return;
         _reportedAt = setup.Node.Time.GetTimestamp();
-        List<NodeFacts> others = [.. met.Facts.OrderBy(facts => facts.Id.Value)];
+        List<NodeInfo> others = [.. met.Facts.OrderBy(facts => facts.Id.Value)];
         string seen = others.Count == 0
             ? "no other node found yet"
             : $"met {string.Join(", ", others.Select(facts => $"{facts.Id} at {facts.HostPort()}"))}";
@@ -31,9 +31,9 @@ internal sealed class BootstrapProgress(ClusterBootstrapSetup setup, MetNodes me
         setup.Progress($"{DescribeWait(self, others, knowsEarlierMembers)}; {seen}{unheard}{differing}");
     }
 
-    private string DescribeWait(NodeFacts self, List<NodeFacts> others, bool knowsEarlierMembers)
+    private string DescribeWait(NodeInfo self, List<NodeInfo> others, bool knowsEarlierMembers)
     {
-        NodeFacts? formed = others.Find(facts => facts.IsFormed);
+        NodeInfo? formed = others.Find(facts => facts.IsFormed);
         if (formed is not null && founding.FindBlockingPromise(formed.ClusterId, formed.MetadataVoters) is { } blocking)
             return $"{Founding.WaitingFor(blocking)}, before cluster {formed.ClusterId} is joined";
         int missing = setup.Expect - others.Count - 1;

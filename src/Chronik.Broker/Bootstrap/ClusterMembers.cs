@@ -36,7 +36,7 @@ internal sealed record ClusterMembers(KafkaOffset End, IReadOnlyList<ClusterMemb
     public ClusterMember? Find(NodeId id) => Brokers.FirstOrDefault(broker => broker.Id == id);
 
     /// <summary>True when the node is a broker and still has the data directory that it registered.</summary>
-    public bool Has(NodeFacts? node) =>
+    public bool Has(NodeInfo? node) =>
         node is not null && Find(node.Id) is { } broker && (broker.Directory == node.Directory || broker.Directory == Guid.Empty);
 }
 

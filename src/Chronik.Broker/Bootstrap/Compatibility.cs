@@ -5,7 +5,7 @@ using Chronik.Storage;
 namespace Chronik.Broker.Bootstrap;
 
 /// <summary>Decides which nodes can share a cluster with this one, and which of two incompatible nodes exits.</summary>
-internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
+internal sealed class Compatibility(ClusterBootstrapSetup setup, KnownNodes met)
 {
     /// <summary>
     /// The feature levels that this node offers: at least the cluster's level. So a node that is too old sees that it cannot join, in every
@@ -20,7 +20,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// The reason why this node is too old for another one's cluster, or null. Then this node exits, even if it is the older process,
     /// because a cluster's level never sinks.
     /// </summary>
-    public string? TooOldReason(NodeFacts facts)
+    public string? TooOldReason(NodeInfo facts)
     {
         bool isTooOld =
             facts.IsFormed && facts.Protocol.Min > setup.Protocol.Max && (!Identity.IsFormed || Identity.ClusterId == facts.ClusterId);
@@ -31,13 +31,13 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// The reason why this node exits after a standby has taken over its cluster, or null. Records that this node still accepted would be
     /// lost.
     /// </summary>
-    public string? TakenOverReason(NodeFacts facts) => Identity.IsFormed && facts.Predecessor == Identity.ClusterId
+    public string? TakenOverReason(NodeInfo facts) => Identity.IsFormed && facts.Predecessor == Identity.ClusterId
         ? $"node {facts.Id} has taken over cluster {Identity.ClusterId}, now {facts.ClusterId}: to join it, start this node "
             + "with an empty data directory. Keep the old one if records may be missing there"
         : null;
 
     /// <summary>The reason why another node cannot share a cluster with this one, or null if it can.</summary>
-    public (string Text, bool IsOtherCluster)? RejectionReason(NodeFacts facts)
+    public (string Text, bool IsOtherCluster)? RejectionReason(NodeInfo facts)
     {
         if (!facts.Protocol.Overlaps(SupportedLevels))
         {
@@ -49,7 +49,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
         if (facts.Id == Identity.NodeId)
             return ($"node id {facts.Id} is taken by the node at {setup.Self.Host}:{setup.Self.Port}", false);
         ClusterMembers members = met.Members;
-        foreach (NodeFacts other in met.Facts)
+        foreach (NodeInfo other in met.Facts)
         {
             if (other.Id != facts.Id || other.Address == facts.Address) continue;
             // This node has replaced the other one, which will learn that soon.
@@ -69,7 +69,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// </summary>
     /// <param name="self">This node's introduction.</param>
     /// <param name="other">The other node's introduction.</param>
-    public bool MustExit(NodeFacts self, NodeFacts other)
+    public bool MustExit(NodeInfo self, NodeInfo other)
     {
         if (TooOldReason(other) is not null) return true;
         // Both belong to one cluster: the node that is too old for it exits.
@@ -87,7 +87,7 @@ internal sealed class Compatibility(ClusterBootstrapSetup setup, MetNodes met)
     /// </summary>
     public string? WrongClusterReason()
     {
-        IEnumerable<MetNode> foreignSeeds =
+        IEnumerable<KnownNode> foreignSeeds =
             met.All.Where(node => setup.Seeds.Contains(node.Key) && node.Value.OtherCluster is not null).Select(node => node.Value);
         if (foreignSeeds.GroupBy(node => node.OtherCluster!).MaxBy(cluster => cluster.Count()) is not { } largest) return null;
         int own = 1 + met.Facts.Count(facts => facts.IsFormed);

@@ -6,12 +6,12 @@ using Chronik.Storage;
 namespace Chronik.Broker.Bootstrap;
 
 /// <summary>The side effects of <see cref="Founding"/>.</summary>
-internal interface IFounder
+internal interface IFoundingEffects
 {
     /// <summary>True when all nodes are known that joined before this one.</summary>
     bool KnowsEarlierMembers { get; }
 
-    NodeFacts Facts();
+    NodeInfo Facts();
 
     void Tell(Address address, object message);
 
@@ -32,7 +32,7 @@ internal interface IFounder
 /// absent nodes are known. Discovery may return different nodes on each node, so it is not counted: without seed nodes, the ids decide
 /// (<see cref="TooFewReason"/>).
 /// </remarks>
-internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFounder self)
+internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFoundingEffects self)
 {
     private Proposal? _proposed; // This process's own proposal. Those of earlier processes are void.
     private bool _wasRejected; // After a rejection, the next proposal waits for the next greeting.
@@ -71,8 +71,8 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
         }
 
         if (Identity.IsFormed || !self.KnowsEarlierMembers || _wasRejected) return;
-        NodeFacts proposer = self.Facts();
-        List<NodeFacts> there = [proposer, .. met.Facts];
+        NodeInfo proposer = self.Facts();
+        List<NodeInfo> there = [proposer, .. met.Facts];
         if (there.Count < setup.Expect || there.Any(facts => facts.IsFormed || facts.Expect != setup.Expect)) return;
         if (there.Any(facts => facts.Id.Value < proposer.Id.Value) || WaitReason(there) is not null) return;
         // The proposer is present, and will complete or withdraw its proposal.
@@ -86,14 +86,14 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
 
     private IEnumerable<Address> Greeted => met.All.Where(node => node.Value.Facts is not null).Select(node => node.Key);
 
-    private List<MetadataVoter> Founders(List<NodeFacts> there) =>
+    private List<MetadataVoter> Founders(List<NodeInfo> there) =>
         VotersOf(there.OrderBy(facts => facts.Id.Value).Take(setup.Expect));
 
-    private static List<MetadataVoter> VotersOf(IEnumerable<NodeFacts> nodes) =>
+    private static List<MetadataVoter> VotersOf(IEnumerable<NodeInfo> nodes) =>
         [.. nodes.Select(facts => new MetadataVoter(facts.Id, facts.Directory))];
 
     /// <summary>The reason why no cluster is created although enough nodes are present; null when there is none.</summary>
-    public string? WaitReason(List<NodeFacts> there)
+    public string? WaitReason(List<NodeInfo> there)
     {
         // A silent node may be creating a cluster itself, but only with more than half of the seed nodes.
         HashSet<string> addresses = [.. there.Select(facts => facts.Address)];
@@ -261,7 +261,7 @@ internal sealed class Founding(ClusterBootstrapSetup setup, MetNodes met, IFound
     }
 
     /// <summary>Withdraws the proposal if a participant has returned with another data directory.</summary>
-    public void Meet(NodeFacts facts)
+    public void Meet(NodeInfo facts)
     {
         if (_proposed?.Message.Participants!.Any(voter => voter.Id == facts.Id && voter.Directory != facts.Directory) == true)
             WithdrawOwnProposal();

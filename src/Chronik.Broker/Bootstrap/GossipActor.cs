@@ -10,7 +10,7 @@ namespace Chronik.Broker.Bootstrap;
 /// <remarks>
 /// <code>
 ///   Akka.Cluster - member and reachability events -->| gossip |-- its own ticks --> Akka.Cluster
-///   own timer ---- Hurry --------------------------->|        |
+///   own timer ---- FastGossipTick ------------------>|        |
 /// </code>
 /// Joining and leaving take several rounds of gossip, and a node that stops waits for them. Akka.Cluster has only fixed intervals, and
 /// short ones would be a third of an idle node's work. Its ticks are not public. If a version of Akka renames them, gossip stays slow.
@@ -31,13 +31,13 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
     {
         Receive<ClusterEvent.IClusterDomainEvent>(_ =>
         {
-            if (_roundsLeft == 0) Timers.StartPeriodicTimer(nameof(Hurry), Hurry.Instance, Interval);
+            if (_roundsLeft == 0) Timers.StartPeriodicTimer(nameof(FastGossipTick), FastGossipTick.Instance, Interval);
             _roundsLeft = RoundsAfterChange;
         });
-        Receive<Hurry>(_ =>
+        Receive<FastGossipTick>(_ =>
         {
             foreach (object tick in Ticks) _daemon.Tell(tick);
-            if (--_roundsLeft == 0) Timers.Cancel(nameof(Hurry));
+            if (--_roundsLeft == 0) Timers.Cancel(nameof(FastGossipTick));
         });
     }
 
@@ -57,8 +57,8 @@ internal sealed class GossipActor : ReceiveActor, IWithTimers
             ? [Activator.CreateInstance(type, nonPublic: true)!]
             : [];
 
-    private sealed class Hurry
+    private sealed class FastGossipTick
     {
-        public static readonly Hurry Instance = new();
+        public static readonly FastGossipTick Instance = new();
     }
 }

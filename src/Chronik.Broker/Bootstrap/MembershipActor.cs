@@ -9,7 +9,7 @@ namespace Chronik.Broker.Bootstrap;
 /// <remarks>
 /// <code>
 ///   Akka.Cluster - member and reachability events --> membership -- MemberSeen, MemberUnreachable, MemberGone --> bootstrap
-///   bootstrap -- TellMembers -----------------------> membership
+///   bootstrap -- ResendMembers ---------------------> membership
 ///   node -- ContactPoints --------------------------> membership -- ContactPoints -------------------------------> bootstrap
 ///   transport -- NodeDisconnected ------------------> membership -- AssociationLost -----------------------------> bootstrap
 ///   transport -- NodeEnded -------------------------> membership -- NodeEnded -----------------------------------> bootstrap
@@ -58,7 +58,7 @@ internal sealed class MembershipActor : ReceiveActor
         });
         Receive<ClusterEvent.UnreachableMember>(lost => bootstrap.Tell(new MemberUnreachable(lost.Member.Address)));
         Receive<ClusterEvent.ReachableMember>(found => Seen(found.Member));
-        Receive<TellMembers>(_ =>
+        Receive<ResendMembers>(_ =>
         {
             bootstrap.Tell(_contacts);
             _cluster.SendCurrentClusterState(Self);

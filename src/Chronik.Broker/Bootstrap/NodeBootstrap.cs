@@ -12,11 +12,11 @@ internal interface IBootstrapEffects
     /// <summary>Starts the metadata's replica, because the data directory belongs to a cluster now.</summary>
     void Begin();
 
-    void Connect(Address address, NodeFacts facts);
+    void Connect(Address address, NodeInfo facts);
 
     void Disconnect(Address address, NodeId node);
 
-    void Inform(string line);
+    void Info(string line);
 
     void Warn(string line);
 }
@@ -31,7 +31,7 @@ internal interface IBootstrapEffects
 /// When all have accepted, the proposer writes the cluster into its data directory and tells the others, which do the same. A node that
 /// meets a member of a cluster joins that cluster. Kept on disk: the cluster, and the promises until then.
 /// </remarks>
-internal sealed class NodeBootstrap : IFounder
+internal sealed class NodeBootstrap : IFoundingEffects
 {
     private readonly ClusterBootstrapSetup _setup;
     private readonly IBootstrapEffects _effects;
@@ -45,12 +45,12 @@ internal sealed class NodeBootstrap : IFounder
         _setup = setup;
         _effects = effects;
         _began = setup.Node.Time.GetTimestamp();
-        Met = new MetNodes(setup);
+        Met = new KnownNodes(setup);
         _compatibility = new Compatibility(setup, Met);
         Founding = new Founding(setup, Met, this);
     }
 
-    public MetNodes Met { get; }
+    public KnownNodes Met { get; }
 
     public Founding Founding { get; }
 
@@ -67,7 +67,7 @@ internal sealed class NodeBootstrap : IFounder
 
     private long AgeMs => (long)_setup.Node.Time.GetElapsedTime(_began).TotalMilliseconds;
 
-    public NodeFacts Facts() => new(
+    public NodeInfo Facts() => new(
         Identity.NodeId, Identity.DirectoryId, _setup.Incarnation, _setup.Self.ToString(), _compatibility.SupportedLevels, _setup.Expect,
         AgeMs,
         Identity.ClusterId, Identity.MetadataVoters)
@@ -148,7 +148,7 @@ internal sealed class NodeBootstrap : IFounder
         }
 
         string founders = string.Join(", ", metadataVoters.Select(voter => voter.Id));
-        _effects.Inform($"this node now belongs to cluster {clusterId}, which was created by nodes {founders}");
+        _effects.Info($"this node now belongs to cluster {clusterId}, which was created by nodes {founders}");
         Founding.End();
         Begin();
         foreach (Address address in Met.All.Keys) Tell(address, new Hello(Facts()));
@@ -176,7 +176,7 @@ internal sealed class NodeBootstrap : IFounder
     {
         Hello hello = new(Facts());
         ClusterMembers members = Met.Members;
-        foreach ((Address address, MetNode node) in Met.All)
+        foreach ((Address address, KnownNode node) in Met.All)
             if (!node.IsConnected || !IsAlive(node) || !members.Has(node.Facts)) Tell(address, hello);
         IEnumerable<Address> others = members.AddressesBeside(Identity.NodeId);
         if (!_setup.IsLed()) others = others.Concat(_setup.Stored.AddressesBeside(Identity.NodeId));
@@ -189,7 +189,7 @@ internal sealed class NodeBootstrap : IFounder
         }
 
         // A silent node is missed even if Akka.Cluster does not report it: one of the two may not be a member yet.
-        foreach ((Address address, MetNode node) in Met.All)
+        foreach ((Address address, KnownNode node) in Met.All)
             if (node.Facts is not null && Met.HasTimedOut(node)) Miss(address);
         Founding.GreetAgain();
         Founding.Begin();
@@ -221,10 +221,10 @@ internal sealed class NodeBootstrap : IFounder
         Tell(address, new Hello(Facts()));
     }
 
-    private bool IsAlive(MetNode node) => node.Facts is { } facts && _setup.Node.Peers.IsAlive(facts.Id);
+    private bool IsAlive(KnownNode node) => node.Facts is { } facts && _setup.Node.Peers.IsAlive(facts.Id);
 
     /// <summary>Takes a node's introduction. Returns false, and answers with the reason, when the two cannot share a cluster.</summary>
-    private bool Meet(NodeFacts facts)
+    private bool Meet(NodeInfo facts)
     {
         if (!Address.TryParse(facts.Address, out Address address) || address.Equals(_setup.Self)) return false;
         if ((_compatibility.TooOldReason(facts) ?? _compatibility.TakenOverReason(facts)) is { } exitReason)
@@ -234,7 +234,7 @@ internal sealed class NodeBootstrap : IFounder
         }
 
         if (DetectsRemoval(facts)) return false;
-        MetNode node = Met.FindOrAdd(address);
+        KnownNode node = Met.FindOrAdd(address);
         if (_compatibility.RejectionReason(facts) is { } reason)
         {
             node.Facts = null;
@@ -263,11 +263,11 @@ internal sealed class NodeBootstrap : IFounder
     /// then it stops. A node that has just started served no clients, so it registers again, and deletes its old replicas when it has the
     /// metadata.
     /// </summary>
-    private bool DetectsRemoval(NodeFacts facts)
+    private bool DetectsRemoval(NodeInfo facts)
     {
         if (!Identity.IsFormed || facts.ClusterId != Identity.ClusterId || facts.Members is not { IsWhole: true } members) return false;
         Met.Take(members);
-        NodeFacts self = Facts();
+        NodeInfo self = Facts();
         // Read once: if the node's first registration were applied between two readings, it would look like a removal.
         ClusterMembers own = Met.OwnMembers;
         ClusterMembers newest = Met.NewerOf(own);
@@ -314,7 +314,7 @@ internal sealed class NodeBootstrap : IFounder
         ExitIfWrongCluster();
     }
 
-    private bool HasThisAsSeed(NodeFacts facts) => facts.Seeds.Contains($"{_setup.Self}", StringComparer.Ordinal);
+    private bool HasThisAsSeed(NodeInfo facts) => facts.Seeds.Contains($"{_setup.Self}", StringComparer.Ordinal);
 
     /// <summary>
     /// Exits when this node is in the wrong place, but never while its own cluster works. A cluster of one node always works.
@@ -328,15 +328,15 @@ internal sealed class NodeBootstrap : IFounder
     private void Begin()
     {
         _effects.Begin();
-        foreach ((Address address, MetNode node) in Met.All.ToList())
+        foreach ((Address address, KnownNode node) in Met.All.ToList())
             if (node.Facts is { IsFormed: true }) Connect(address, node);
     }
 
-    private void Connect(Address address, MetNode node)
+    private void Connect(Address address, KnownNode node)
     {
-        NodeFacts facts = node.Facts!;
+        NodeInfo facts = node.Facts!;
         if (node.IsConnected && node.ConnectedTo == facts.Incarnation) return;
-        foreach ((Address former, MetNode at) in Met.All.ToList())
+        foreach ((Address former, KnownNode at) in Met.All.ToList())
             if (at != node && at.Facts?.Id == facts.Id) Met.Remove(former);
         node.IsConnected = true;
         node.ConnectedTo = facts.Incarnation;

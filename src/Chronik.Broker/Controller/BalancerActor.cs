@@ -69,10 +69,10 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Receive<LeaveCluster>(_ => Leave());
         Receive<BalancerRequest>(Take);
         Receive<Done>(done => Finish(done.Refusal));
-        Receive<Heard>(heard =>
+        Receive<ProgressReceived>(received =>
         {
             _isAsking = false;
-            foreach (MoveProgress move in heard.Moves) _tracker.Note(move);
+            foreach (MoveProgress move in received.Moves) _tracker.Note(move);
         });
     }
 
@@ -306,7 +306,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         if (leaders.Count == 0) return;
         _isAsking = true;
         Task.WhenAll(leaders.Select(FactsOfAsync)).ContinueWith(
-            asked => new Heard([.. asked.Result.Where(facts => facts is not null).SelectMany(facts => facts!.Moves)]),
+            asked => new ProgressReceived([.. asked.Result.Where(facts => facts is not null).SelectMany(facts => facts!.Moves)]),
             TaskScheduler.Default).PipeTo(_self);
     }
 
@@ -352,5 +352,5 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
 
     private sealed record Done(string? Refusal);
 
-    private sealed record Heard(IReadOnlyList<MoveProgress> Moves);
+    private sealed record ProgressReceived(IReadOnlyList<MoveProgress> Moves);
 }

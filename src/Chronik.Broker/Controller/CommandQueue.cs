@@ -172,7 +172,7 @@ internal sealed class CommandQueue(
         if (appending.CommandSender is not { } asked) return;
         CommandDone done = new(metadata.Next, appending.Decision.Results);
         if (answers.Add(asked.Submitter, done, appending.Decision.Records) is not { } waiting) return;
-        scheduler.ScheduleTellOnce(asked.Timeout, controller, new GiveUp(waiting), controller);
+        scheduler.ScheduleTellOnce(asked.Timeout, controller, new AnswerTimeout(waiting), controller);
     }
 
     /// <summary>
@@ -215,4 +215,4 @@ internal sealed record CommandSender(IActorRef Submitter, TimeSpan Timeout);
 internal sealed record MetadataAppended(PendingDecision PendingDecision, AppendResult Result);
 
 /// <summary>To the controller's actor, from itself: answer now, although partitions have no leader yet.</summary>
-internal sealed record GiveUp(PendingAnswer Answer);
+internal sealed record AnswerTimeout(PendingAnswer Answer);

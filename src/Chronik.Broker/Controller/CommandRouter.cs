@@ -16,7 +16,7 @@ internal sealed class CommandRouter(
     PeerHub peers,
     LocalPartitions partitions,
     PartitionLocator locator,
-    PeerBook others,
+    PeerRegistry others,
     PublishedMetadata published,
     Task<IActorRef> controller)
 {
@@ -97,7 +97,7 @@ internal sealed class CommandRouter(
     public NodeId LeaderOf(PartitionId group) => locator.LeaderOf(group);
 
     /// <summary>Another node's answer; null when the node is unreachable, too old, or too slow.</summary>
-    public async Task<object?> AskNodeAsync(NodeId node, IOperatingMessage message, TimeSpan timeout)
+    public async Task<object?> AskNodeAsync(NodeId node, IAdminMessage message, TimeSpan timeout)
     {
         if (peers.LevelWith(node) < FeatureLevel.Operable || !peers.IsAlive(node) || others.Find(node) is not { } peer) return null;
         try
@@ -114,7 +114,7 @@ internal sealed class CommandRouter(
     public async Task<object?> AskControllerAsync(IRpcMessage message, TimeSpan timeout)
     {
         NodeId leader = Controller;
-        if (message is IOperatingMessage && leader.IsSome && peers.LevelWith(leader) < FeatureLevel.Operable) return null;
+        if (message is IAdminMessage && leader.IsSome && peers.LevelWith(leader) < FeatureLevel.Operable) return null;
         if (leader == self)
         {
             if (message is DescribeMetadataQuorum)

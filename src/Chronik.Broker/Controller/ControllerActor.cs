@@ -14,9 +14,9 @@ namespace Chronik.Broker.Controller;
 /// <code>
 ///   nodes, rpc - Submit ----------->|            |-- AppendRequest --------------> replica of __cluster_metadata
 ///   replica -- MetadataAppended --->| controller |-- publishes MetadataImage
-///   its log -- LogMoved ----------->|            |-- AssignReplicas, UnassignReplicas, ConfigureTopic --> /partitions
-///   replicas, leader table - Led -->|            |-- CommandDone --> the sender, once new partitions have leaders
-///   rpc, operators - IOperatingMessage >|        |-- the same --> /balancer, which answers
+///   its log -- MetadataLogChanged ->|            |-- AssignReplicas, UnassignReplicas, ConfigureTopic --> /partitions
+///   replicas, hub - LeaderElected ->|            |-- CommandDone --> the sender, once new partitions have leaders
+///   rpc, operators - IAdminMessage >|        |-- the same --> /balancer, which answers
 ///   own timer - Check ------------->|            |-- Submit(RegisterBroker) --> the controller, on any node
 ///   replicas -- MembersReached ---->|            |-- Submit(CompleteReassignment) --> likewise
 ///                                                |-- TargetMembers --> replica of __cluster_metadata
@@ -56,7 +56,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
             _metadata.Follow(found.Log);
             Advance();
         });
-        Receive<LogMoved>(_ => Advance());
+        Receive<MetadataLogChanged>(_ => Advance());
         Receive<Submit>(submit => _commands.Add(submit, Sender));
         Receive<MetadataAppended>(appended =>
         {
@@ -64,14 +64,14 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
             Advance();
             _commands.Settle(appended);
         });
-        Receive<Led>(led => _answers.Led(led.Group));
-        Receive<LeadershipChanged>(changed => _answers.Led(changed.Partition.Id));
-        Receive<GiveUp>(giveUp => _answers.Expire(giveUp.Answer));
+        Receive<LeaderElected>(led => _answers.LeaderElected(led.Group));
+        Receive<LeadershipChanged>(changed => _answers.LeaderElected(changed.Partition.Id));
+        Receive<AnswerTimeout>(timeout => _answers.Expire(timeout.Answer));
         Receive<Check>(_ => RunChecks());
         Receive<MembersReached>(reached => moves.Submit(reached, _self));
         Receive<MoveRecorded>(moves.End);
         IActorRef balancer = Context.ActorOf(Props.Create(() => new BalancerActor(setup, router)), "balancer");
-        Receive<IOperatingMessage>(balancer.Forward);
+        Receive<IAdminMessage>(balancer.Forward);
         Receive<RegistrationEnded>(_registration.End);
         Context.System.EventStream.Subscribe(_self, typeof(LeadershipChanged));
         Context.System.EventStream.Subscribe(_self, typeof(MembersReached));
@@ -102,7 +102,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     private void LeaderFound(PartitionId group)
     {
         if (group == PartitionId.Metadata) _self.Tell(Check.Instance, ActorRefs.NoSender);
-        else if (_answers.Any) _self.Tell(new Led(group), ActorRefs.NoSender);
+        else if (_answers.Any) _self.Tell(new LeaderElected(group), ActorRefs.NoSender);
     }
 
     /// <summary>Applies new records of the log, and notices a new leader.</summary>
@@ -159,7 +159,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private sealed record LogFound(Partition Log);
 
-    private sealed record Led(PartitionId Group);
+    private sealed record LeaderElected(PartitionId Group);
 
     private sealed class Check
     {

@@ -48,7 +48,7 @@ internal sealed record ControllerSetup(
     RegisterBroker Registration,
     BrokerSettings Settings,
     long LogRecords,
-    PeerBook Others,
+    PeerRegistry Others,
     PublishedMetadata Published,
     Action<Exception> Failed)
 {

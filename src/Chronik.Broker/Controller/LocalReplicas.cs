@@ -90,11 +90,11 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         foreach (TopicImage topic in image.TopicsById.Values) partitions.Tell(new ConfigureTopic(topic.Id, ConfigOf(image, topic)));
     }
 
-    private ReplicasAre AllReplicas(MetadataImage image)
+    private ReconcileReplicas AllReplicas(MetadataImage image)
     {
         _isStandby = image.Standbys.Contains(setup.Node.Self);
         setup.Node.Storage.Owner.StandBy(_isStandby);
-        return new ReplicasAre(
+        return new ReconcileReplicas(
             [.. image.Topics.Values.SelectMany(AllReplicasOf)],
             [.. image.Topics.Values.Select(topic => KeyValuePair.Create(topic.Id, ConfigOf(image, topic)))],
             [

@@ -148,7 +148,7 @@ internal sealed class MetadataFollower(
         MetadataImage before = Image;
         List<(KafkaOffset Offset, MetadataRecord Record)> records = Next < view.HighWatermark ? MetadataLog.Read(view, Next) : [];
         KafkaOffset? restatedAt = null;
-        MetadataSaysIsr? isrChanged;
+        MetadataIsrChanged? isrChanged;
         foreach ((KafkaOffset offset, MetadataRecord record) in records)
         {
             Image = Image.Apply(record, offset);
@@ -165,7 +165,7 @@ internal sealed class MetadataFollower(
             if (!IsLoaded) return;
             logger.Info("metadata loaded: {0} topics from {1} records", Image.Topics.Count, Image.Version);
             local.FollowAll(before, Image);
-            isrChanged = MetadataSaysIsr.Anything;
+            isrChanged = MetadataIsrChanged.Anything;
         }
         else if (records.Count == 0)
         {
@@ -174,12 +174,12 @@ internal sealed class MetadataFollower(
         else if (restatedAt is not null)
         {
             local.FollowAll(before, Image);
-            isrChanged = MetadataSaysIsr.Anything;
+            isrChanged = MetadataIsrChanged.Anything;
         }
         else
         {
             local.Follow(before, Image, records, Leads);
-            isrChanged = before.Level < Image.Level ? MetadataSaysIsr.Anything : new MetadataSaysIsr([.. records.SelectMany(IsrOf)]);
+            isrChanged = before.Level < Image.Level ? MetadataIsrChanged.Anything : new MetadataIsrChanged([.. records.SelectMany(IsrOf)]);
         }
 
         partitions.Tell(new MetadataFollowed(Next));
@@ -217,12 +217,12 @@ internal sealed class MetadataFollower(
 
     private sealed class LogWaiter(IActorRef controller) : IFetchWaiter
     {
-        public void Wake() => controller.Tell(LogMoved.Instance, ActorRefs.NoSender);
+        public void Wake() => controller.Tell(MetadataLogChanged.Instance, ActorRefs.NoSender);
     }
 }
 
 /// <summary>To the controller's actor: the log has new records, or a new leader.</summary>
-internal sealed class LogMoved
+internal sealed class MetadataLogChanged
 {
-    public static readonly LogMoved Instance = new();
+    public static readonly MetadataLogChanged Instance = new();
 }

@@ -29,12 +29,13 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         PendingAnswer answer = new(leaderless, submitter, done);
         _waiting.Add(answer);
         Interlocked.Increment(ref _count);
-        foreach (PartitionId group in leaderless.Where(IsLed).ToList()) Led(group); // For leaders that were reported before _count changed.
+        // For leaders that were reported before _count changed.
+        foreach (PartitionId group in leaderless.Where(IsLed).ToList()) LeaderElected(group);
         return answer;
     }
 
     /// <summary>Call when a partition may have a leader.</summary>
-    public void Led(PartitionId group)
+    public void LeaderElected(PartitionId group)
     {
         if (_waiting.Count == 0 || !IsLed(group)) return;
         for (int i = _waiting.Count - 1; i >= 0; i--)

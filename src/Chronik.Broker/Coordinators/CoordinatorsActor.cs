@@ -25,7 +25,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
     private readonly LocalCoordinators _coordinators;
     private readonly Func<Partition, Props> _coordinator;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
-    private readonly Dictionary<int, Led> _led = [];
+    private readonly Dictionary<int, RunningCoordinator> _led = [];
     private long _incarnation;
 
     public CoordinatorsActor(
@@ -40,17 +40,18 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
         {
             // The end of a deleted topic may arrive after the start of a new one with the same name.
             int number = changed.Partition.Name.Partition;
-            if (changed.Leads || (_led.TryGetValue(number, out Led? led) && led.Partition == changed.Partition)) Stop(number);
+            if (changed.Leads || (_led.TryGetValue(number, out RunningCoordinator? led) && led.Partition == changed.Partition))
+                Stop(number);
             if (changed.Leads) Start(changed.Partition);
         });
         Receive<LeadershipChanged>(_ => { });
         Receive<TopicsChanged>(changed =>
         {
-            foreach (Led led in _led.Values) led.Coordinator.Tell(changed);
+            foreach (RunningCoordinator led in _led.Values) led.Coordinator.Tell(changed);
         });
         Receive<Terminated>(Failed);
         Receive<SuppressedDeadLetter>(Refuse);
-        Receive<Again>(again => StartAgain(again.Led));
+        Receive<RestartCoordinator>(again => StartAgain(again.RunningCoordinator));
         foreach (Partition partition in partitions.All)
             if (Leads(partition))
                 Self.Tell(new LeadershipChanged(partition, true, partition.Published.Epoch));
@@ -68,13 +69,13 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
     {
         IActorRef coordinator = Context.ActorOf(_coordinator(partition), $"{partition.Name.Partition}-{++_incarnation}");
         Context.Watch(coordinator);
-        _led[partition.Name.Partition] = new Led(partition, coordinator);
+        _led[partition.Name.Partition] = new RunningCoordinator(partition, coordinator);
         _coordinators.Set(partition.Name.Partition, coordinator);
     }
 
     private void Stop(int number)
     {
-        if (!_led.Remove(number, out Led? led)) return;
+        if (!_led.Remove(number, out RunningCoordinator? led)) return;
         _coordinators.Remove(number);
         Context.Unwatch(led.Coordinator);
         Context.Stop(led.Coordinator);
@@ -82,17 +83,17 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
 
     private void Failed(Terminated terminated)
     {
-        foreach ((int number, Led led) in _led)
+        foreach ((int number, RunningCoordinator led) in _led)
         {
             if (!led.Coordinator.Equals(terminated.ActorRef)) continue;
             _logger.Warning("the coordinator of {0} failed; a new one reads its log in {1}", led.Partition.Name, PauseAfterFailure);
             Stop(number);
-            Timers.StartSingleTimer(number, new Again(led), PauseAfterFailure);
+            Timers.StartSingleTimer(number, new RestartCoordinator(led), PauseAfterFailure);
             return;
         }
     }
 
-    private void StartAgain(Led led)
+    private void StartAgain(RunningCoordinator led)
     {
         if (Leads(led.Partition) && !_led.ContainsKey(led.Partition.Name.Partition)) Start(led.Partition);
     }
@@ -104,7 +105,7 @@ internal sealed class CoordinatorsActor : ReceiveActor, IWithTimers
             letter.Sender.Tell(request.Refusal(KafkaError.NotCoordinator), ActorRefs.NoSender);
     }
 
-    private sealed record Led(Partition Partition, IActorRef Coordinator);
+    private sealed record RunningCoordinator(Partition Partition, IActorRef Coordinator);
 
-    private sealed record Again(Led Led);
+    private sealed record RestartCoordinator(RunningCoordinator RunningCoordinator);
 }

@@ -19,7 +19,7 @@ namespace Chronik.Broker.Coordinators;
 ///   /groups - TopicsChanged -->|             |-- ShareOrder ------> leaders of partitions, through ShareRouter
 ///   leaders - SharesAnswered ->|             |
 ///   metadata - TopicsRead ---->|             |
-///   nodes --- TopicsShown ---->|             |
+///   nodes - TopicsPropagated ->|             |
 ///   itself -- Wake ----------->|             |
 ///   thread pool - TopicSearch >|             |
 ///   pool -- ExpressionCheck -->|             |
@@ -74,7 +74,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         {
             case TopicsChanged changed: Log.WhenFree(() => Follow(changed)); break;
             case TopicsRead read: Log.WhenFree(() => Forget(read)); break;
-            case TopicsShown shown: Log.WhenFree(() => Learn(shown)); break;
+            case TopicsPropagated shown: Log.WhenFree(() => Learn(shown)); break;
             case TopicSearch search: Log.WhenFree(() => Step(() => _core.Found(search))); break;
             case ExpressionCheck check: Log.WhenFree(() => Step(() => _core.Checked(check))); break;
             case ReadTopics: ReadMetadata(); break;
@@ -114,14 +114,14 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     private void Follow(TopicsChanged changed)
     {
-        AwaitNodes(new TopicsShown(changed.Metadata, IsCurrent: false));
+        AwaitNodes(new TopicsPropagated(changed.Metadata, IsCurrent: false));
         foreach (TopicImage topic in changed.Gone) Step(() => _core.DeleteTopicOffsets(topic.Name, topic.Id));
     }
 
-    private void AwaitNodes(TopicsShown shown) => _topics.UntilShown().PipeTo(Self, success: () => shown);
+    private void AwaitNodes(TopicsPropagated shown) => _topics.UntilPropagated().PipeTo(Self, success: () => shown);
 
     /// <summary>Takes the topics from the newest metadata: several sources report them.</summary>
-    private void Learn(TopicsShown shown)
+    private void Learn(TopicsPropagated shown)
     {
         if (shown.Metadata.Version > _metadata.Version) _metadata = shown.Metadata;
         _isCurrent |= shown.IsCurrent;
@@ -140,7 +140,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             return;
         }
 
-        AwaitNodes(new TopicsShown(image, IsCurrent: true));
+        AwaitNodes(new TopicsPropagated(image, IsCurrent: true));
         Step(() => _core.DeleteOffsetsWithoutTopic(
             (topic, id) => id == TopicId.None ? image.Topics.ContainsKey(topic) : image.TopicsById.ContainsKey(id)));
     }
@@ -167,12 +167,12 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
 /// <summary>Where a group coordinator gets the topics.</summary>
 /// <param name="Read">See <see cref="MetadataReader.ReadAsync"/>.</param>
-/// <param name="UntilShown">See <see cref="MetadataSpread.WaitAsync"/>.</param>
-internal sealed record TopicSource(Func<Task<MetadataImage?>> Read, Func<Task> UntilShown);
+/// <param name="UntilPropagated">See <see cref="MetadataPropagation.WaitAsync"/>.</param>
+internal sealed record TopicSource(Func<Task<MetadataImage?>> Read, Func<Task> UntilPropagated);
 
 /// <summary>To a group coordinator, from itself: all nodes show these topics.</summary>
 /// <param name="IsCurrent">True if the metadata have everything that was committed when the coordinator started.</param>
-internal sealed record TopicsShown(MetadataImage Metadata, bool IsCurrent) : IDeadLetterSuppression;
+internal sealed record TopicsPropagated(MetadataImage Metadata, bool IsCurrent) : IDeadLetterSuppression;
 
 /// <summary>Passes a request to the leaders of its partitions. Returns an answer for each, and never fails.</summary>
 internal delegate Task<IReadOnlyList<ShareAnswer>> ShareRequestSender(ShareOrder request, LeaderEpoch coordinatorEpoch);

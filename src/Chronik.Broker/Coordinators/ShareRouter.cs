@@ -25,7 +25,7 @@ internal sealed record ShareStateResponse(IReadOnlyList<ShareStateResult> Result
 internal sealed record ShareStateResult(KafkaError Error, long Start, int Epoch, long Open);
 
 /// <summary>Passes requests of share groups' coordinators to the leaders of partitions, on any node. Thread-safe.</summary>
-internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeCalls calls)
+internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient calls)
 {
     /// <summary>Returns one answer for each partition, and never fails.</summary>
     public Task<IReadOnlyList<ShareAnswer>> SendAsync(ShareOrder request, LeaderEpoch coordinatorEpoch) =>

@@ -20,12 +20,12 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
 {
     private static readonly TimeSpan PauseBeforeProducerIds = TimeSpan.FromMilliseconds(100);
 
-    private readonly TransactionOutside _calls;
+    private readonly TransactionCalls _calls;
     private readonly TransactionCoordinator _core;
     private bool _isAllocating;
 
     public TransactionCoordinatorActor(
-        NodeContext node, Partition partition, TransactionLimits limits, TransactionOutside calls, long cutBytes)
+        NodeContext node, Partition partition, TransactionLimits limits, TransactionCalls calls, long cutBytes)
         : base(node, partition, cutBytes)
     {
         _calls = calls;
@@ -35,7 +35,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     public override Coordinator Core => _core;
 
     public static Props Props(
-        NodeContext node, Partition partition, TransactionLimits limits, TransactionOutside calls,
+        NodeContext node, Partition partition, TransactionLimits limits, TransactionCalls calls,
         long cutBytes = CoordinatorLog.CutBytes) =>
         Akka.Actor.Props.Create(() => new TransactionCoordinatorActor(node, partition, limits, calls, cutBytes));
 
@@ -124,6 +124,6 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
 /// <param name="WriteMarkers">
 /// Writes a marker into all its partitions, on any node, with the coordinator's epoch. Returns one error for each, and never fails.
 /// </param>
-internal sealed record TransactionOutside(
+internal sealed record TransactionCalls(
     Func<Task<(long First, int Count)?>> AllocateProducerIds,
     Func<TransactionMarker, LeaderEpoch, Task<IReadOnlyList<KafkaError>>> WriteMarkers);

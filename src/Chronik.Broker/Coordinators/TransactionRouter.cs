@@ -25,13 +25,13 @@ internal sealed record TransactionJoined(IReadOnlyList<KafkaError> Errors) : IRp
 
 /// <summary>Finds a transaction's coordinator and the leaders of its partitions, on any node. Thread-safe.</summary>
 internal sealed class TransactionRouter(
-    NodeContext node, PartitionLocator locator, NodeCalls calls, CommandRouter commands, LocalCoordinators coordinators,
+    NodeContext node, PartitionLocator locator, NodeRpcClient calls, CommandRouter commands, LocalCoordinators coordinators,
     MarkerWriter markers)
 {
     private const int ProducerIdsAtOnce = 1_000;
 
     /// <summary>For the coordinators on this node.</summary>
-    public TransactionOutside Outside => new(AllocateProducerIdsAsync, WriteMarkersAsync);
+    public TransactionCalls Calls => new(AllocateProducerIdsAsync, WriteMarkersAsync);
 
     /// <summary>The partition of __transaction_state for a transactional id, chosen as Kafka does; null without that topic.</summary>
     public (TopicImage Topic, int Partition)? PartitionOf(string transactionalId) =>
@@ -150,8 +150,9 @@ internal sealed class TransactionRouter(
     {
         try
         {
-            CommandDone done = await commands.SubmitAsync(new AllocateProducerIds(count), NodeCalls.RequestTimeout).ConfigureAwait(false);
-            await node.Metadata.WaitForAsync(done.End, NodeCalls.RequestTimeout).ConfigureAwait(false);
+            CommandDone done =
+                await commands.SubmitAsync(new AllocateProducerIds(count), NodeRpcClient.RequestTimeout).ConfigureAwait(false);
+            await node.Metadata.WaitForAsync(done.End, NodeRpcClient.RequestTimeout).ConfigureAwait(false);
             return done.Results[0] is ProducerIdsResult { Error: KafkaError.None } ids ? (ids.First, ids.Count) : null;
         }
         catch (Exception e) when (e is TimeoutException or AskTimeoutException or MetadataAppendException)

@@ -8,7 +8,7 @@ namespace Chronik.Broker.Leadership;
 
 /// <summary>Asks the leaders of partitions, on any node, to transfer their leadership. Thread-safe.</summary>
 internal sealed class LeaderMover(
-    NodeId self, PublishedMetadata published, PartitionLocator locator, PeerHub peers, PeerBook others, Task<IActorRef> leaderships)
+    NodeId self, PublishedMetadata published, PartitionLocator locator, PeerHub peers, PeerRegistry others, Task<IActorRef> leaderships)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1); // Extra time for an answer that is sent just at the timeout.

@@ -27,8 +27,8 @@ public sealed class RemoteReader : IDisposable
     private readonly ObjectStoreStatus _status;
     private readonly TimeProvider _time;
     private readonly ILoggingAdapter _logger;
-    private readonly StoreThreads _clients = new("chronik-remote-read", ClientThreads);
-    private readonly StoreThreads _replicas = new("chronik-remote-fill", ReplicaThreads);
+    private readonly ObjectStoreThreads _clients = new("chronik-remote-read", ClientThreads);
+    private readonly ObjectStoreThreads _replicas = new("chronik-remote-fill", ReplicaThreads);
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private readonly Dictionary<(PartitionId, RemoteRange), LinkedListNode<Reading>> _readings = [];

@@ -23,7 +23,7 @@ internal sealed record NodeAnswered(JsonElement? Answer, string? Refusal) : IRpc
 
 /// <summary>Asks other nodes about themselves, and answers their requests. Thread-safe.</summary>
 /// <remarks>Answers are limited to 1 MiB. A node that does not answer in time is reported as such; that is not an error.</remarks>
-internal sealed class NodeRequests(NodeId self, PeerHub peers, PeerBook others, PublishedMetadata published)
+internal sealed class NodeRequests(NodeId self, PeerHub peers, PeerRegistry others, PublishedMetadata published)
 {
     private const int AnswerBytesMax = 1 << 20;
 
@@ -69,11 +69,11 @@ internal sealed class NodeRequests(NodeId self, PeerHub peers, PeerBook others, 
         }
     }
 
-    public async Task<MetadataShown> AnswerAsync(AwaitMetadata wait)
+    public async Task<MetadataPropagated> AnswerAsync(AwaitMetadata wait)
     {
-        Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataSpread.MaxWait);
+        Task shown = published.WaitForAsync(new KafkaOffset(wait.End), MetadataPropagation.MaxWait);
         await shown.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The other node waits no longer either.
-        return new MetadataShown();
+        return new MetadataPropagated();
     }
 
     private static (JsonElement? Answer, string? Why) Unpacked(NodeAnswered answered) => (answered.Answer, answered.Refusal);

@@ -100,11 +100,11 @@ public sealed class ClusterOperator
         ];
         if (leaving.Count == 0) return result;
         CommandDone taken = await _router.SubmitAsync(new AlterReassignments(leaving), CommandTimeout).ConfigureAwait(false);
-        return TakenBack(node, leaving, taken.Results);
+        return CancellationResult(node, leaving, taken.Results);
     }
 
     /// <summary>The result of cancelling moves. Moves that have ended, or whose topic is deleted, count as cancelled.</summary>
-    internal static ItemResult TakenBack(NodeId node, IReadOnlyList<Reassignment> moves, IReadOnlyList<ItemResult> results)
+    internal static ItemResult CancellationResult(NodeId node, IReadOnlyList<Reassignment> moves, IReadOnlyList<ItemResult> results)
     {
         List<int> failed =
         [

@@ -10,7 +10,7 @@ namespace Chronik.Broker.Operations;
 /// <param name="last">The result that an earlier process stored, or null.</param>
 internal sealed class CopyProgress(StandbyCopy? last)
 {
-    private Dictionary<PartitionId, Reach> _partitions = [];
+    private Dictionary<PartitionId, PartitionProgress> _partitions = [];
     private StandbyCopy _copy = last ?? new StandbyCopy(null, null, 0);
 
     /// <summary>Takes the leaders' answers.</summary>
@@ -24,26 +24,28 @@ internal sealed class CopyProgress(StandbyCopy? last)
         IReadOnlyDictionary<PartitionId, KafkaOffset> ends,
         DateTimeOffset askedAt)
     {
-        Dictionary<PartitionId, Reach> partitions = new(held.Count);
+        Dictionary<PartitionId, PartitionProgress> partitions = new(held.Count);
         DateTimeOffset? completeAt = askedAt;
         long missing = 0;
         foreach ((PartitionId group, KafkaOffset end) in held)
         {
             // A new partition had no records before.
-            if (!_partitions.TryGetValue(group, out Reach? reach)) reach = new Reach { CompleteAt = _copy.CompleteAt };
-            partitions.Add(group, reach);
-            if (ends.TryGetValue(group, out KafkaOffset said)) reach.Latest = (said, askedAt);
-            missing += reach.Take(end);
-            if (completeAt is not null && (reach.CompleteAt is null || reach.CompleteAt < completeAt)) completeAt = reach.CompleteAt;
+            if (!_partitions.TryGetValue(group, out PartitionProgress? progress))
+                progress = new PartitionProgress { CompleteAt = _copy.CompleteAt };
+            partitions.Add(group, progress);
+            if (ends.TryGetValue(group, out KafkaOffset said)) progress.Latest = (said, askedAt);
+            missing += progress.Take(end);
+            if (completeAt is not null && (progress.CompleteAt is null || progress.CompleteAt < completeAt))
+                completeAt = progress.CompleteAt;
         }
 
         _partitions = partitions;
-        bool hasHeard = partitions.Values.Any(reach => reach.Latest is not null); // True after the first answer to this process.
+        bool hasHeard = partitions.Values.Any(progress => progress.Latest is not null); // True after the first answer to this process.
         _copy = new StandbyCopy(completeAt, ends.Count > 0 ? askedAt : _copy.HeardAt, hasHeard ? missing : _copy.MissingRecords);
         return _copy;
     }
 
-    private sealed class Reach
+    private sealed class PartitionProgress
     {
         private (KafkaOffset End, DateTimeOffset At)? _goal; // An earlier answer of the leader that the copy has not reached yet.
 

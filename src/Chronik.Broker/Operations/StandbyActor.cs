@@ -15,7 +15,7 @@ namespace Chronik.Broker.Operations;
 /// </summary>
 /// <remarks>
 /// <code>
-///   own timer -- Check -> standby -- DescribeEnds --> rpc of every other node, which answers
+///   own timer -- Check -> standby -- DescribeEndOffsets --> rpc of every other node, which answers
 ///                                 |-- StandbyCopy --> the node's context, its data directory, its metrics
 /// </code>
 /// </remarks>
@@ -75,7 +75,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         _isAsking = true;
         DateTimeOffset askedAt = _node.Time.GetUtcNow();
         IEnumerable<Task<object?>> asked = _node.Metadata.Image.Brokers.Keys.Where(node => node != _node.Self)
-            .Select(node => _router.AskNodeAsync(node, DescribeEnds.Instance, Interval));
+            .Select(node => _router.AskNodeAsync(node, DescribeEndOffsets.Instance, Interval));
         Task.WhenAll(asked).PipeTo(Self, success: answers => new Answers(askedAt, answers), failure: _ => new Answers(askedAt, []));
     }
 
@@ -84,7 +84,7 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         _isAsking = false;
         if (!_wasStandby) return;
         Dictionary<PartitionId, KafkaOffset> ends = [];
-        foreach (TopicEnds topic in answers.Given.OfType<LedEnds>().SelectMany(led => led.Topics))
+        foreach (TopicEndOffsets topic in answers.Given.OfType<LeaderEndOffsets>().SelectMany(led => led.Topics))
         {
             for (int i = 0; i < topic.Partitions.Count; i++)
             {

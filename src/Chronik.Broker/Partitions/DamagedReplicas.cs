@@ -80,7 +80,7 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
         TimeSpan wait = RepairSchedule.Wait(node.NowMs, suspect.Voters, node.Self, node.Limits.ReplicaLagMax);
         if (canGo && wait == TimeSpan.Zero)
         {
-            replica.Tell(new GiveUpLog(suspect.Reason));
+            replica.Tell(new DiscardLog(suspect.Reason));
             return;
         }
 

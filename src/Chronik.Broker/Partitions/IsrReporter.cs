@@ -12,7 +12,7 @@ namespace Chronik.Broker.Partitions;
 /// <code>
 ///   isr of each partition - IsrUpdate, IsrEnded ->|          |
 ///   replicas with a move -- IsrUpdate (a claim) ->|          |
-///   controller ------------ MetadataSaysIsr ----->| reporter |-- ChangeIsr --> the controller, wherever it is
+///   controller ------------ MetadataIsrChanged -->| reporter |-- ChangeIsr --> the controller, wherever it is
 ///   own timer ------------- Send ---------------->|          |
 ///   the controller -------- Sent ---------------->|          |
 /// </code>
@@ -54,13 +54,13 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
         {
             if (_wanted.TryGetValue(ended.Group, out IsrUpdate? wanted) && wanted.Epoch == ended.Epoch) _wanted.Remove(ended.Group);
         });
-        Receive<MetadataSaysIsr>(Compare);
+        Receive<MetadataIsrChanged>(Compare);
         Receive<Send>(_ => SendSome());
         Receive<Sent>(Settle);
         Context.System.EventStream.Subscribe(_self, typeof(IsrUpdate));
         Context.System.EventStream.Subscribe(_self, typeof(IsrEnded));
-        Context.System.EventStream.Subscribe(_self, typeof(MetadataSaysIsr));
-        _self.Tell(MetadataSaysIsr.Anything);
+        Context.System.EventStream.Subscribe(_self, typeof(MetadataIsrChanged));
+        _self.Tell(MetadataIsrChanged.Anything);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -87,7 +87,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
     /// Reports partitions whose leader is here and whose in-sync replicas differ in the metadata. That happens when an earlier leader's
     /// report came late, or when the metadata log was read again from the start.
     /// </summary>
-    private void Compare(MetadataSaysIsr says)
+    private void Compare(MetadataIsrChanged says)
     {
         IEnumerable<Partition?> partitions = says.Groups.IsDefault ? _partitions.All : says.Groups.Select(_partitions.Find);
         foreach (Partition? partition in partitions)
@@ -157,7 +157,7 @@ internal sealed class IsrReporter : ReceiveActor, IWithTimers
 
 /// <summary>Published on the event stream when the in-sync replicas in the metadata have changed.</summary>
 /// <param name="Groups">The partitions; default when they are not known.</param>
-internal sealed record MetadataSaysIsr(ImmutableArray<PartitionId> Groups)
+internal sealed record MetadataIsrChanged(ImmutableArray<PartitionId> Groups)
 {
-    public static readonly MetadataSaysIsr Anything = new(default(ImmutableArray<PartitionId>));
+    public static readonly MetadataIsrChanged Anything = new(default(ImmutableArray<PartitionId>));
 }

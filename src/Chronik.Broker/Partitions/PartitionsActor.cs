@@ -15,14 +15,14 @@ namespace Chronik.Broker.Partitions;
 /// <code>
 ///   controller -- AssignReplicas, UnassignReplicas, ConfigureTopic --> partitions -- creates --> replica
 ///   controller -- PartitionsMoved -----------------------------------> partitions -- TargetMembers ----> replica
-///   controller -- ReplicasAre (the complete list, once loaded) ----> partitions
+///   controller -- ReconcileReplicas (all of them, once loaded) ----> partitions
 ///   controller -- MetadataFollowed ----------------------------------> partitions -- tells the hub, which tells the other nodes
 ///   storage ----- CheckpointNeeded ----------------------------------> partitions -- StartCheckpoint --> replica
 ///   own timer --- ApplyRetention ------------------------------------> partitions -- ApplyRetention ---> replicas
 ///   replica ----- RecordsDeleted ------------------------------------> partitions, which logs them by topic
 ///   replica ----- Terminated ----------------------------------------> partitions -- DeleteGroup (if it was unassigned) --> storage
 ///   replica ----- ReplicaDamaged, ReplicaRecovered ------------------> partitions -- starts it again, to be filled by the others
-///   replica ----- ReplicaSuspect ------------------------------------> partitions -- GiveUpLog -----> replica, if it can be spared
+///   replica ----- ReplicaSuspect ------------------------------------> partitions -- DiscardLog ----> replica, if it can be spared
 ///                                                                      partitions -- ReplicaEnded --> event stream
 ///                                                                      partitions -- creates scrubber and compactor
 /// </code>
@@ -70,7 +70,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         {
             foreach ((PartitionId group, PartitionImage image) in moved.Partitions) Follow(group, image);
         });
-        Command<ReplicasAre>(Reconcile);
+        Command<ReconcileReplicas>(Reconcile);
         Command<MetadataFollowed>(followed => _node.Peers.Followed = followed.End);
         Command<ConfigureTopic>(Configure);
         Command<CheckpointNeeded>(needed => Checkpoint(needed.Group));
@@ -86,7 +86,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Command<Terminated>(Ended);
         Command<ReplicaDamaged>(_damage.Replace);
         Command<ReplicaSuspect>(_damage.Spare);
-        Command<AskAgain>(again => _replicas.ActorOf(again.Group)?.Tell(new ReportDamage(again.Reason)));
+        Command<RetryRepair>(again => _replicas.ActorOf(again.Group)?.Tell(new ReportDamage(again.Reason)));
         Command<ReplicaRecovered>(recovered => Found(recovered.Group));
         Command<ReplicaDropped>(dropped => StartDropped(dropped));
         Command<SaveSnapshotSuccess>(saved => DeleteMessages(saved.Metadata.SequenceNr));
@@ -196,7 +196,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     }
 
     /// <summary>Makes the replicas on this node match the loaded metadata. Files without a partition belong to deleted topics.</summary>
-    private void Reconcile(ReplicasAre truth)
+    private void Reconcile(ReconcileReplicas truth)
     {
         foreach ((TopicId topic, TopicConfig config) in truth.Configs) Configure(new ConfigureTopic(topic, config));
         HashSet<PartitionId> wanted = [PartitionId.Metadata, .. truth.Replicas.Select(replica => replica.Group)];
@@ -273,7 +273,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private void Ended(Terminated terminated)
     {
         if (!_replicas.Remove(terminated.ActorRef, out PartitionId group)) return;
-        Timers.Cancel((nameof(AskAgain), group));
+        Timers.Cancel((nameof(RetryRepair), group));
         bool isReplaced = _damage.End(group) && !_leaving.Contains(group);
         if (_leaving.Remove(group) || isReplaced) Drop(group);
         else _partitions.AddFailed(group);
@@ -325,7 +325,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     }
 
     void IReplicaRepairs.LookAgain(PartitionId group, string reason, TimeSpan after) =>
-        Timers.StartSingleTimer((nameof(AskAgain), group), new AskAgain(group, reason), after);
+        Timers.StartSingleTimer((nameof(RetryRepair), group), new RetryRepair(group, reason), after);
 
     /// <summary>A snapshot lists all replicas, so more replicas need more events. Otherwise creation takes quadratic time.</summary>
     private void SnapshotNowAndThen()
@@ -335,7 +335,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         SaveSnapshot(new ReplicaAssignments([.. _replicas.Assigned.Values]));
     }
 
-    private sealed record AskAgain(PartitionId Group, string Reason);
+    private sealed record RetryRepair(PartitionId Group, string Reason);
 
     private sealed class LogDeleted
     {

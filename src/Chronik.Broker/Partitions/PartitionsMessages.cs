@@ -22,7 +22,7 @@ internal sealed record PartitionsMoved(IReadOnlyList<KeyValuePair<PartitionId, P
 /// </summary>
 /// <param name="Configs">The settings of every topic.</param>
 /// <param name="Partitions">The metadata of the partitions on this node.</param>
-internal sealed record ReplicasAre(
+internal sealed record ReconcileReplicas(
     IReadOnlyList<ReplicaAssigned> Replicas,
     IReadOnlyList<KeyValuePair<TopicId, TopicConfig>> Configs,
     IReadOnlyList<KeyValuePair<PartitionId, PartitionImage>> Partitions)

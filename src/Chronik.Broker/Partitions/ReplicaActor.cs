@@ -26,7 +26,7 @@ namespace Chronik.Broker.Partitions;
 ///   partitions --- ApplyRetention,       |       |-- ReplicaSuspect --> partitions, once it does not lead
 ///                  Configure,            |       |
 ///                  TargetMembers,        |       |-- creates isr-{epoch} when the in-sync replicas change
-///                  GiveUpLog ----------->|       |-- creates snapshot-{n}, which sends to a member far behind, or receives
+///                  DiscardLog ---------->|       |-- creates snapshot-{n}, which sends to a member far behind, or receives
 ///   compactor ---- MayCompact,           |       |-- creates read-index-{n} for the first read that must be current
 ///                  ReplaceSegments,      |       |
 ///                  CompactionEnded ----->|       |
@@ -203,8 +203,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case ReportDamage suspect:
                 _replica.ReportDamage(suspect.Reason);
                 break;
-            case GiveUpLog given:
-                _replica.GiveUpLog(given.Reason);
+            case DiscardLog given:
+                _replica.DiscardLog(given.Reason);
                 break;
             case ConfirmRead read:
                 _effects.ConfirmRead(read);

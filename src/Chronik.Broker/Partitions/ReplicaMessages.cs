@@ -105,7 +105,7 @@ internal sealed record ReportDamage(string Reason) : IDeadLetterSuppression;
 /// <summary>
 /// To a damaged replica, from /partitions: the others can fill it again. The replica stops, unless it leads by now or knows no leader.
 /// </summary>
-internal sealed record GiveUpLog(string Reason);
+internal sealed record DiscardLog(string Reason);
 
 internal sealed record TaskDue(ReplicaTask Task);
 

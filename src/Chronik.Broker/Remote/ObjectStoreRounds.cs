@@ -24,7 +24,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly Random _random;
     private readonly StoreOwnership _ownership;
     private readonly RangeUpload _upload;
-    private readonly RangeCleaning _cleaning;
+    private readonly RangeCleaner _cleaning;
     private readonly ClusterDescription _description;
     private readonly StoreDeletions _deletions;
     private readonly PartitionRestore _restore;
@@ -48,7 +48,7 @@ internal sealed class ObjectStoreRounds : IDisposable
         _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId);
         _upload = new RangeUpload(node, replicas, options, store, _status);
         _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
-        _cleaning = new RangeCleaning(replicas, store, _deletions, node.Time, options.LateRequests);
+        _cleaning = new RangeCleaner(replicas, store, _deletions, node.Time, options.LateRequests);
         _description = new ClusterDescription(node, store, options.CleaningDelay);
         _restore = new PartitionRestore(node, replicas, store, _status, logger);
     }

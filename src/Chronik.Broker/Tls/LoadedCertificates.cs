@@ -19,7 +19,7 @@ internal sealed class LoadedCertificates : IDisposable
     private readonly X509Certificate2Collection _chain;
     private readonly X509Certificate2[] _shown; // The certificate and the issuers that handshakes send with it.
     private readonly Lock _lock = new();
-    private volatile Expiry _firstExpiry;
+    private volatile CertificateExpiry _firstExpiry;
 
     private LoadedCertificates(CertificateFiles files, X509Certificate2 own, X509Certificate2Collection chain, TrustStore? trusted)
     {
@@ -40,7 +40,7 @@ internal sealed class LoadedCertificates : IDisposable
     public TrustStore? Trusted { get; }
 
     /// <summary>Of the certificates that connections depend on, the first to expire.</summary>
-    public Expiry FirstExpiry => _firstExpiry;
+    public CertificateExpiry FirstExpiry => _firstExpiry;
 
     /// <summary>The blocks of the files that cannot be used, each with its file and the reason.</summary>
     public required IReadOnlyList<SkippedBlock> Skipped { get; init; }
@@ -86,7 +86,7 @@ internal sealed class LoadedCertificates : IDisposable
     public void NoteAccepted(X509Chain chain)
     {
         if (Trusted?.AnchorOf(chain) is not { } anchor) return;
-        Expiry expiry = Expiry.OfAuthority(anchor, _files.TrustStore!);
+        CertificateExpiry expiry = CertificateExpiry.OfAuthority(anchor, _files.TrustStore!);
         lock (_lock)
         {
             if (expiry.Time < _firstExpiry.Time) _firstExpiry = expiry;
@@ -123,9 +123,9 @@ internal sealed class LoadedCertificates : IDisposable
     private bool HasValidAuthority(DateTime now) => LastAuthority?.NotAfter.ToUniversalTime() > now;
 
     /// <summary>What every connection depends on: the certificate, its issuers, and at least one trusted authority.</summary>
-    private IEnumerable<Expiry> FindExpiries()
+    private IEnumerable<CertificateExpiry> FindExpiries()
     {
-        yield return Expiry.OfOwn(_own, _files.KeyStore);
+        yield return CertificateExpiry.OfOwn(_own, _files.KeyStore);
         foreach (X509Certificate2 issuer in _shown.Skip(1)) yield return ExpiryOf(issuer);
 
         // Clients have the root themselves. A copy in our files is all that tells when it expires.
@@ -134,10 +134,10 @@ internal sealed class LoadedCertificates : IDisposable
         if (LastAuthority is { } last) yield return ExpiryOf(last);
     }
 
-    private Expiry ExpiryOf(X509Certificate2 authority)
+    private CertificateExpiry ExpiryOf(X509Certificate2 authority)
     {
         bool isTrusted = Trusted?.Certificates.Any(one => one.Thumbprint == authority.Thumbprint) == true;
-        return Expiry.OfAuthority(authority, isTrusted ? _files.TrustStore! : _files.KeyStore);
+        return CertificateExpiry.OfAuthority(authority, isTrusted ? _files.TrustStore! : _files.KeyStore);
     }
 
     /// <summary>

@@ -37,20 +37,20 @@ internal sealed record Greeting(string From, string Text)
     }
 
     /// <summary>Reads the other end's greeting; null when it closes without one.</summary>
-    /// <exception cref="StrangerException">The other end is not a node of this version.</exception>
+    /// <exception cref="PeerRejectedException">The other end is not a node of this version.</exception>
     public static async Task<Greeting?> ReceiveAsync(PeerSocket socket, CancellationToken cancellation)
     {
         byte[] preface = new byte[PrefaceBytes];
         int there = await FillAsync(socket, preface, cancellation).ConfigureAwait(false);
         if (there == 0) return null;
         if (there < PrefaceBytes || !preface.AsSpan(0, Magic.Length).SequenceEqual(Magic))
-            throw new StrangerException($"is not a Chronik node: it sent \"{Printable(preface.AsSpan(0, there))}\"");
+            throw new PeerRejectedException($"is not a Chronik node: it sent \"{Printable(preface.AsSpan(0, there))}\"");
         ushort version = BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(8));
         byte[] rest = new byte[Math.Min((int)BinaryPrimitives.ReadUInt16LittleEndian(preface.AsSpan(10)), MaximumBytes)];
         int length = await FillAsync(socket, rest, cancellation).ConfigureAwait(false);
         if (version != Version)
         {
-            throw new StrangerException(
+            throw new PeerRejectedException(
                 "runs a release that cannot form a cluster with this one: stop all nodes, then start all of them on the same version "
                 + "(docs/operations.md)")
             {
@@ -61,7 +61,7 @@ internal sealed record Greeting(string From, string Text)
 
         return length == rest.Length && Read(rest, 0, out int next) is { } address && Read(rest, next, out int end) is { } text
             ? new Greeting(address, text) { ReadsBareFrames = end < rest.Length && (rest[end] & BareFlag) != 0 }
-            : throw new StrangerException("sent a damaged greeting");
+            : throw new PeerRejectedException("sent a damaged greeting");
     }
 
     private static async Task<int> FillAsync(PeerSocket socket, Memory<byte> bytes, CancellationToken cancellation)
@@ -103,7 +103,7 @@ internal sealed record Greeting(string From, string Text)
 /// <summary>
 /// The other end of a connection is not a node that this one can talk to. The log puts the node's address in front of the message.
 /// </summary>
-internal sealed class StrangerException(string message) : Exception(message)
+internal sealed class PeerRejectedException(string message) : Exception(message)
 {
     /// <summary>The node's public address, if it sent one.</summary>
     public string? Node { get; init; }

@@ -58,7 +58,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     }
 
     /// <summary>Queues a frame without an envelope. False when the connection is closed.</summary>
-    public bool WriteBare(byte[] frame) => Add(UnsafeByteOperations.UnsafeWrap(frame), null, PieceHead.BareMark);
+    public bool WriteBare(byte[] frame) => Add(UnsafeByteOperations.UnsafeWrap(frame), null, PieceHeader.BareMark);
 
     /// <summary>Closes the connection after the queue is empty, or after 5 s.</summary>
     [Obsolete("Akka.Remote calls the overload that says why.")]

@@ -36,7 +36,7 @@ public sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, Tls
     private const byte Handshake = 0x16;
 
     /// <summary>Encrypts a connection that this node has opened, if the mode demands it.</summary>
-    /// <exception cref="StrangerException">The other end does not use TLS, or its certificate does not name its host.</exception>
+    /// <exception cref="PeerRejectedException">The other end does not use TLS, or its certificate does not name its host.</exception>
     internal async Task SecureAsync(PeerSocket socket, string host, CancellationToken cancellation)
     {
         if (mode is PeerTlsMode.Off or PeerTlsMode.Accept) return;
@@ -48,7 +48,7 @@ public sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, Tls
         }
         catch (Exception e) when (e is AuthenticationException or IOException)
         {
-            throw new StrangerException(refusal is null
+            throw new PeerRejectedException(refusal is null
                 ? $"does not complete a TLS handshake; chronik.cluster.tls must be accept there before it is send here: {e.Message}"
                 : $"is refused: {refusal}");
         }
@@ -58,31 +58,31 @@ public sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, Tls
     /// <param name="tls">Null where TLS is off.</param>
     /// <param name="socket">The connection.</param>
     /// <param name="cancellation">Ends the handshake.</param>
-    /// <exception cref="StrangerException">Only one end uses TLS, or the other end's certificate is not valid for a node.</exception>
+    /// <exception cref="PeerRejectedException">Only one end uses TLS, or the other end's certificate is not valid for a node.</exception>
     internal static async Task AcceptAsync(PeerTls? tls, PeerSocket socket, CancellationToken cancellation)
     {
         int first = await socket.PeekAsync(cancellation).ConfigureAwait(false);
         if (first < 0) return;
         if (first == Handshake)
         {
-            if (tls is null) throw new StrangerException("uses TLS, which is off here: set chronik.cluster.tls = accept");
+            if (tls is null) throw new PeerRejectedException("uses TLS, which is off here: set chronik.cluster.tls = accept");
             await tls.AcceptAsync(socket, cancellation).ConfigureAwait(false);
         }
         else if (tls?.Requires == true)
         {
-            throw new StrangerException("is refused: it does not use TLS, and chronik.cluster.tls = require");
+            throw new PeerRejectedException("is refused: it does not use TLS, and chronik.cluster.tls = require");
         }
     }
 
     /// <summary>Checks that the other end's certificate names the host in its greeting.</summary>
     /// <param name="socket">A connection that another node has opened.</param>
     /// <param name="node">The other node's public address, as HOST:PORT.</param>
-    /// <exception cref="StrangerException">The certificate is for another host.</exception>
+    /// <exception cref="PeerRejectedException">The certificate is for another host.</exception>
     internal static void Identify(PeerSocket socket, string node)
     {
         string host = node[..Math.Max(0, node.LastIndexOf(':'))].Trim('[', ']');
         if (socket.Certificate is { } certificate && !certificate.MatchesHostname(host, allowCommonName: false))
-            throw new StrangerException($"is refused: its certificate {certificate.Subject} does not name {host}") { Node = node };
+            throw new PeerRejectedException($"is refused: its certificate {certificate.Subject} does not name {host}") { Node = node };
     }
 
     private bool Requires => mode == PeerTlsMode.Require;
@@ -97,7 +97,7 @@ public sealed class PeerTls(PeerTlsMode mode, CertificateStore certificates, Tls
         }
         catch (Exception e) when (e is AuthenticationException or IOException)
         {
-            throw new StrangerException($"is refused: {refusal ?? e.Message}");
+            throw new PeerRejectedException($"is refused: {refusal ?? e.Message}");
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private readonly Dictionary<string, long> _closedAt = []; // When a node closed a connection, since its latest one was opened.
     private readonly CancellationTokenSource _ending = new();
     private readonly ILoggingAdapter _log;
-    private readonly Strangers _strangers;
+    private readonly RejectedPeerLog _rejectedPeers;
     private readonly BrokenLinks _broken;
     private readonly BareFrames _bare;
     private readonly TimeSpan _connectionTimeout;
@@ -42,7 +42,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? 0;
         _connectionTimeout = config.GetTimeSpan("connection-timeout");
         _log = Logging.GetLogger(system, this);
-        _strangers = new Strangers(_log);
+        _rejectedPeers = new RejectedPeerLog(_log);
         SideFrames.Enable(system);
         _tls = system.Settings.Setup.Get<PeerTls>() is { HasValue: true } given ? given.Value : null;
         _bare = BareFrames.Of(system);
@@ -99,8 +99,8 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             if (_tls is not null) await _tls.SecureAsync(socket, remoteAddress.Host.Trim('[', ']'), time.Token).ConfigureAwait(false);
             await new Greeting(HostPort(_self), end).SendAsync(socket).ConfigureAwait(false);
             Greeting answer = await Greeting.ReceiveAsync(socket, time.Token).ConfigureAwait(false)
-                ?? throw new StrangerException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
-            if (answer.Text.Length > 0) throw new StrangerException($"refuses the connection: {answer.Text}");
+                ?? throw new PeerRejectedException("closed the connection without an answer: it is not a Chronik node, or it is stopping");
+            if (answer.Text.Length > 0) throw new PeerRejectedException($"refuses the connection: {answer.Text}");
             PeerConnection connection = Opened(remoteAddress, end, socket);
             if (answer.ReadsBareFrames) _bare.Add(end, connection.WriteBare);
             return connection;
@@ -108,7 +108,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         catch (Exception e)
         {
             socket?.Dispose();
-            if (e is StrangerException stranger) _strangers.Report(end, stranger.Message);
+            if (e is PeerRejectedException stranger) _rejectedPeers.Report(end, stranger.Message);
             throw new InvalidAssociationException(e is OperationCanceledException
                 ? $"{end} does not answer within {_connectionTimeout.TotalSeconds} s"
                 : $"{end}: {e.Message}");
@@ -166,7 +166,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         string tooLarge = $"sent a message that is larger than the {MaximumPayloadBytes} bytes that this node accepts, so it was dropped: "
             + "set chronik.gateway.max-request-bytes to the same value on all nodes";
         PeerConnection connection = new(
-            _self, remote, socket, MaximumPayloadBytes, _bare, () => _strangers.Report(node, tooLarge), Ended);
+            _self, remote, socket, MaximumPayloadBytes, _bare, () => _rejectedPeers.Report(node, tooLarge), Ended);
         lock (_connections)
         {
             _connections.Add((connection, node));
@@ -271,7 +271,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
             string self = HostPort(_self);
             string refusal = greeting is null || greeting.Text == self ? "" : $"it looks for {greeting.Text}, this is {self}";
             if (greeting is not null) await new Greeting(self, refusal).SendAsync(socket).ConfigureAwait(false);
-            if (refusal.Length > 0) throw new StrangerException($"is refused: {refusal}") { Node = greeting!.From };
+            if (refusal.Length > 0) throw new PeerRejectedException($"is refused: {refusal}") { Node = greeting!.From };
             if (greeting is null) socket.Dispose(); // A port check: it connects and sends nothing.
             else
             {
@@ -283,9 +283,9 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         }
         catch (Exception e)
         {
-            if (e is StrangerException stranger)
+            if (e is PeerRejectedException stranger)
             {
-                _strangers.Report(stranger.Node ?? end, stranger.Message);
+                _rejectedPeers.Report(stranger.Node ?? end, stranger.Message);
                 // A node of an old release recognises this answer as another version, and logs that.
                 await new Greeting(HostPort(_self), "").SendAsync(socket)
                     .ContinueWith(_ => { }, TaskScheduler.Default).ConfigureAwait(false);

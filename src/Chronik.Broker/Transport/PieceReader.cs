@@ -20,7 +20,7 @@ internal sealed class PieceReader(
     private readonly byte[] _buffer = new byte[16 << 10];
     private int _from;
     private int _to;
-    private PieceHead _head;
+    private PieceHeader _head;
     private bool _isInPiece;
     private byte[]? _envelope; // Of the current piece; null when the piece has none, or the envelope is skipped.
     private int _envelopeFilled;
@@ -93,9 +93,9 @@ internal sealed class PieceReader(
 
     private bool Begin()
     {
-        if (_to - _from < PieceHead.Bytes) return false;
-        _head = PieceHead.Read(_buffer.AsSpan(_from));
-        _from += PieceHead.Bytes;
+        if (_to - _from < PieceHeader.Bytes) return false;
+        _head = PieceHeader.Read(_buffer.AsSpan(_from));
+        _from += PieceHeader.Bytes;
         bool isPossible = _head is { Envelope: >= 0, Frame: >= 0, Piece: >= 0, TicketAt: >= 0 } && (_head.Envelope > 0 || _head.Piece > 0)
             && (_head.Frame == 0 || (_frameBytes == 0 && (long)_head.TicketAt + SideFrames.TicketBytes <= _head.Envelope));
         int open = _head.Frame > 0 ? _head.Frame : _head.Envelope > 0 ? 0 : _frameBytes - _frameFilled;

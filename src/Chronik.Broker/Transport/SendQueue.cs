@@ -38,7 +38,7 @@ internal sealed class SendQueue(long limit)
     private bool _isSending;
     private bool _isClosed;
 
-    /// <param name="ticketAt">Without a frame: 0, or <see cref="PieceHead.BareMark"/>.</param>
+    /// <param name="ticketAt">Without a frame: 0, or <see cref="PieceHeader.BareMark"/>.</param>
     public SendResult Add(ByteString envelope, byte[]? frame, int ticketAt)
     {
         lock (_lock)
@@ -79,21 +79,21 @@ internal sealed class SendQueue(long limit)
         write.Clear();
         lock (_lock)
         {
-            Writing writing = new(write, _heads);
+            WriteBuilder writing = new(write, _heads);
             while (writing.HasRoom && _envelopes.TryDequeue(out (ByteString Bytes, int TicketAt) envelope))
             {
                 _envelopeBytes -= envelope.Bytes.Length;
-                writing.Add(new PieceHead { Envelope = envelope.Bytes.Length, TicketAt = envelope.TicketAt }, envelope.Bytes);
+                writing.Add(new PieceHeader { Envelope = envelope.Bytes.Length, TicketAt = envelope.TicketAt }, envelope.Bytes);
             }
 
             for (int left = WriteBytes; left > 0 && writing.HasRoom && _frames.TryPeek(out SideFrame frame);)
             {
                 int piece = Math.Min(frame.Bytes.Length - _sentOfFrame, left);
-                if (_sentOfFrame > 0) writing.Add(new PieceHead { Piece = piece }, ByteString.Empty);
+                if (_sentOfFrame > 0) writing.Add(new PieceHeader { Piece = piece }, ByteString.Empty);
                 else
                 {
                     writing.Add(
-                        new PieceHead
+                        new PieceHeader
                         {
                             Envelope = frame.Envelope.Length,
                             Frame = frame.Bytes.Length,
@@ -121,17 +121,17 @@ internal sealed class SendQueue(long limit)
     private readonly record struct SideFrame(ByteString Envelope, byte[] Bytes, int TicketAt);
 
     /// <summary>Joins headers and small envelopes into one buffer, and adds large parts between them without a copy.</summary>
-    private ref struct Writing(List<ArraySegment<byte>> write, byte[] heads)
+    private ref struct WriteBuilder(List<ArraySegment<byte>> write, byte[] heads)
     {
         private int _start;
         private int _end;
 
-        public readonly bool HasRoom => write.Count < WriteParts && _end + PieceHead.Bytes + SmallEnvelope <= heads.Length;
+        public readonly bool HasRoom => write.Count < WriteParts && _end + PieceHeader.Bytes + SmallEnvelope <= heads.Length;
 
-        public void Add(PieceHead head, ByteString envelope)
+        public void Add(PieceHeader head, ByteString envelope)
         {
             head.Write(heads.AsSpan(_end));
-            _end += PieceHead.Bytes;
+            _end += PieceHeader.Bytes;
             if (envelope.Length <= SmallEnvelope)
             {
                 envelope.Span.CopyTo(heads.AsSpan(_end));

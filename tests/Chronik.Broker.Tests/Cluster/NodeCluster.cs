@@ -266,11 +266,11 @@ internal sealed class NodeCluster : IAsyncDisposable
         lock (_lock) system = _running.GetValueOrDefault(address)?.System;
         if (system is null) return ActorRefs.Nobody;
         ActorSelection there = system.ActorSelection($"/user/{path}");
-        return path.StartsWith("chronik/peers/", StringComparison.Ordinal) ? new Way(there) : there;
+        return path.StartsWith("chronik/peers/", StringComparison.Ordinal) ? new CopyingLink(there) : there;
     }
 
     /// <summary>Passes frames on as copies, like a socket.</summary>
-    private sealed class Way(ActorSelection there) : ICanTell
+    private sealed class CopyingLink(ActorSelection there) : ICanTell
     {
         public void Tell(object message, IActorRef sender) =>
             there.Tell(new PeerFrame([.. ((PeerFrame)message).Bytes]), ActorRefs.NoSender);

@@ -97,7 +97,7 @@ internal sealed class ReplicaCluster : IAsyncDisposable
         _nodes[id].Metadata.Set(Saying(Group, image), new KafkaOffset(1));
         ReplicaAssigned replica = new(Group, new TopicPartition("t", Group.Partition), image.Replicas);
         TopicConfig config = _options.Config(Config(_options.MinInsyncReplicas));
-        _nodes[id].Tell(new ReplicasAre([replica], [KeyValuePair.Create(Group.Topic, config)], [KeyValuePair.Create(Group, image)]));
+        _nodes[id].Tell(new ReconcileReplicas([replica], [KeyValuePair.Create(Group.Topic, config)], [KeyValuePair.Create(Group, image)]));
     }
 
     /// <summary>Metadata with one topic, t, for this partition.</summary>

@@ -367,9 +367,9 @@ public sealed class ShutdownTransferTests
             ClusterNode node = cluster[id];
             PartitionLocator locator = new(id, node.Replicas, node.Hub.Leaders);
             LeadershipsSetup setup = configure(
-                new LeadershipsSetup(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerBook()));
+                new LeadershipsSetup(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerRegistry()));
             IActorRef leaderships = node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
-            NodeRequests requests = new(id, node.Hub, new PeerBook(), new PublishedMetadata());
+            NodeRequests requests = new(id, node.Hub, new PeerRegistry(), new PublishedMetadata());
             IActorRef rpc = node.ActorOf(
                 Props.Create(() => new RpcActor(ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null)));
             _nodes[id] = (leaderships, rpc, setup);

@@ -77,7 +77,7 @@ public sealed class SlowDiskTransferTests
         foreach (ClusterNode node in cluster.Nodes)
         {
             PartitionLocator locator = new(node.Id, node.Replicas, node.Hub.Leaders);
-            LeadershipsSetup setup = new(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerBook())
+            LeadershipsSetup setup = new(node.Context, node.Replicas, locator, new PublishedMetadata(), new PeerRegistry())
             {
                 ElectionTimeout = TimeSpan.FromSeconds(5),
                 InSyncTime = TimeSpan.FromMilliseconds(50),

@@ -146,7 +146,7 @@ public sealed class SnapshotTests
         await Eventually.TrueAsync(() => cluster[one].Replicas.HasFailed(group));
         PartitionImage known = new([one, new NodeId(2)]);
         cluster[one].Metadata.Set(ReplicaCluster.Saying(group, known), new KafkaOffset(1));
-        cluster[one].Tell(new ReplicasAre(
+        cluster[one].Tell(new ReconcileReplicas(
             [lost], [KeyValuePair.Create(group.Topic, ReplicaCluster.Config(1))], [KeyValuePair.Create(group, known)]));
         await Eventually.TrueAsync(() => cluster[one].Find(group) is { View.IsRecovering: true });
         Assert.False(cluster[one].Replicas.HasFailed(group));

@@ -121,9 +121,9 @@ public sealed class SendQueueTests
     [InlineData(20, 10, int.MaxValue, 10)]
     public void An_impossible_piece_is_refused(int envelope, int frame, int ticketAt, int piece)
     {
-        PieceHead head = new() { Envelope = envelope, Frame = frame, TicketAt = ticketAt, Piece = piece };
+        PieceHeader head = new() { Envelope = envelope, Frame = frame, TicketAt = ticketAt, Piece = piece };
         head.Write(_reader.Free.Span);
-        Assert.Throws<InvalidDataException>(() => _reader.Received(PieceHead.Bytes));
+        Assert.Throws<InvalidDataException>(() => _reader.Received(PieceHeader.Bytes));
     }
 
     [Fact]

@@ -134,7 +134,7 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
         // The metadata's replica would start here.
     }
 
-    void IBootstrapEffects.Connect(Address address, NodeFacts facts)
+    void IBootstrapEffects.Connect(Address address, NodeInfo facts)
     {
     }
 
@@ -142,7 +142,7 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
     {
     }
 
-    void IBootstrapEffects.Inform(string line) => run.Log(this, line);
+    void IBootstrapEffects.Info(string line) => run.Log(this, line);
 
     void IBootstrapEffects.Warn(string line) => run.Log(this, line);
 
@@ -179,7 +179,7 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
     }
 
     private ClusterBootstrapSetup Setup(NodeContext context) => new(
-        context, Address, new Guid(id, (short)Life, 7, new byte[8]), run.Parameters.Expect, (_, _) => ActorRefs.Nobody, new PeerBook(),
+        context, Address, new Guid(id, (short)Life, 7, new byte[8]), run.Parameters.Expect, (_, _) => ActorRefs.Nobody, new PeerRegistry(),
         _ => { }, HasMembership: false, reason => Refusal = reason)
     {
         Seeds = run.Seeds,

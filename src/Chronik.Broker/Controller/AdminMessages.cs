@@ -5,10 +5,10 @@ using Chronik.Model;
 namespace Chronik.Broker.Controller;
 
 /// <summary>A message to a node's balancer; from other nodes through /user/chronik/rpc.</summary>
-internal interface IOperatingMessage : IRpcMessage;
+internal interface IAdminMessage : IRpcMessage;
 
 /// <summary>To any node: describe yourself. Answered with <see cref="NodeDescribed"/>.</summary>
-internal sealed class DescribeNode : IOperatingMessage
+internal sealed class DescribeNode : IAdminMessage
 {
     public static readonly DescribeNode Instance = new();
 }
@@ -44,7 +44,7 @@ internal enum BalancerCommand
 }
 
 /// <summary>To the controller's balancer. Answered with <see cref="BalancerAnswer"/> or <see cref="CommandRefused"/>.</summary>
-internal sealed record BalancerRequest(BalancerCommand Order) : IOperatingMessage;
+internal sealed record BalancerRequest(BalancerCommand Order) : IAdminMessage;
 
 /// <param name="Status">The balancer's state.</param>
 /// <param name="Moves">The current moves.</param>
@@ -52,7 +52,7 @@ internal sealed record BalancerRequest(BalancerCommand Order) : IOperatingMessag
 internal sealed record BalancerAnswer(BalancerStatus Status, IReadOnlyList<MoveStatus> Moves, string? Refused) : IRpcMessage;
 
 /// <summary>From the controller to a node that leaves the cluster: its replicas are gone, and it must stop.</summary>
-internal sealed class LeaveCluster : IOperatingMessage, IDeadLetterSuppression
+internal sealed class LeaveCluster : IAdminMessage, IDeadLetterSuppression
 {
     public static readonly LeaveCluster Instance = new();
 }

@@ -7,7 +7,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Coordinators;
 
 /// <summary>Asks other nodes on behalf of this node's coordinators. Thread-safe.</summary>
-internal sealed class NodeCalls(NodeContext node, PeerBook others)
+internal sealed class NodeRpcClient(NodeContext node, PeerRegistry others)
 {
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 

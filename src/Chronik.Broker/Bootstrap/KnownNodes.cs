@@ -5,14 +5,14 @@ using Chronik.Model;
 namespace Chronik.Broker.Bootstrap;
 
 /// <summary>The nodes that this one has met or heard of, by the address of their actor systems.</summary>
-internal sealed class MetNodes(ClusterBootstrapSetup setup)
+internal sealed class KnownNodes(ClusterBootstrapSetup setup)
 {
-    private readonly Dictionary<Address, MetNode> _nodes = [];
+    private readonly Dictionary<Address, KnownNode> _nodes = [];
     private MetadataImage? _ownImage;
     private ClusterMembers _own = ClusterMembers.None;
     private ClusterMembers? _told; // From another node.
 
-    public IReadOnlyDictionary<Address, MetNode> All => _nodes;
+    public IReadOnlyDictionary<Address, KnownNode> All => _nodes;
 
     /// <summary>The addresses where this node looks for others: the seed nodes, and the latest from discovery.</summary>
     public IReadOnlyList<Address> Contacts { get; private set; } = setup.Seeds;
@@ -21,7 +21,7 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
     public void Take(ContactPoints found) => Contacts = [.. setup.Seeds.Union(found.Nodes)];
 
     /// <summary>The introductions of the nodes that can share a cluster with this one.</summary>
-    public IEnumerable<NodeFacts> Facts => _nodes.Values.Select(node => node.Facts).OfType<NodeFacts>();
+    public IEnumerable<NodeInfo> Facts => _nodes.Values.Select(node => node.Facts).OfType<NodeInfo>();
 
     /// <summary>The brokers in this node's own metadata. The list is kept, because an idle node looks at it every second.</summary>
     public ClusterMembers OwnMembers
@@ -47,34 +47,34 @@ internal sealed class MetNodes(ClusterBootstrapSetup setup)
         if (_told is null || told.End > _told.End) _told = told;
     }
 
-    public MetNode? Find(Address address) => _nodes.GetValueOrDefault(address);
+    public KnownNode? Find(Address address) => _nodes.GetValueOrDefault(address);
 
     /// <summary>The address of the node with this data directory, if the node is present.</summary>
     public Address? Find(Guid directory)
     {
         if (directory == setup.Node.Storage.Identity.DirectoryId) return setup.Self;
-        foreach ((Address address, MetNode node) in _nodes)
+        foreach ((Address address, KnownNode node) in _nodes)
             if (node.Facts?.Directory == directory) return address;
         return null;
     }
 
-    public MetNode FindOrAdd(Address address)
+    public KnownNode FindOrAdd(Address address)
     {
-        if (!_nodes.TryGetValue(address, out MetNode? node))
-            _nodes.Add(address, node = new MetNode { HeardAt = setup.Node.Time.GetTimestamp() });
+        if (!_nodes.TryGetValue(address, out KnownNode? node))
+            _nodes.Add(address, node = new KnownNode { HeardAt = setup.Node.Time.GetTimestamp() });
         return node;
     }
 
     public void Remove(Address address) => _nodes.Remove(address);
 
     /// <summary>True when a node was silent for so long that it is not waited for.</summary>
-    public bool HasTimedOut(MetNode node) => setup.Node.Time.GetElapsedTime(node.HeardAt) >= setup.SilenceTimeout;
+    public bool HasTimedOut(KnownNode node) => setup.Node.Time.GetElapsedTime(node.HeardAt) >= setup.SilenceTimeout;
 }
 
-internal sealed class MetNode
+internal sealed class KnownNode
 {
     /// <summary>The node's introduction. Null before it arrives, and when the node cannot be in this cluster.</summary>
-    public NodeFacts? Facts { get; set; }
+    public NodeInfo? Facts { get; set; }
 
     /// <summary>When the node introduced itself last, or when this node first heard of it.</summary>
     public long HeardAt { get; set; }

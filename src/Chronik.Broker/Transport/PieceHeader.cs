@@ -8,12 +8,12 @@ namespace Chronik.Broker.Transport;
 /// a later part of that frame. Other envelopes may come between the pieces of a frame, so a large frame does not delay them. Little endian.
 /// </summary>
 [StructLayout(LayoutKind.Sequential, Pack = 1)]
-internal readonly struct PieceHead
+internal readonly struct PieceHeader
 {
     /// <summary>The <see cref="TicketAt"/> of a bare frame.</summary>
     public const int BareMark = 1;
 
-    public static readonly int Bytes = Unsafe.SizeOf<PieceHead>();
+    public static readonly int Bytes = Unsafe.SizeOf<PieceHeader>();
 
     /// <summary>True if the piece has a frame in the place of the envelope (<see cref="BareFrames"/>).</summary>
     public bool IsBare => Frame == 0 && TicketAt == BareMark;
@@ -32,5 +32,5 @@ internal readonly struct PieceHead
 
     public void Write(Span<byte> to) => MemoryMarshal.Write(to, in this);
 
-    public static PieceHead Read(ReadOnlySpan<byte> from) => MemoryMarshal.Read<PieceHead>(from);
+    public static PieceHeader Read(ReadOnlySpan<byte> from) => MemoryMarshal.Read<PieceHeader>(from);
 }

@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Chronik.Broker.ObjectStore;
 
 /// <summary>Threads for requests to the object store, so that no other thread waits for it. They start with the first request.</summary>
-internal sealed class StoreThreads(string name, int count) : IDisposable
+internal sealed class ObjectStoreThreads(string name, int count) : IDisposable
 {
     private readonly BlockingCollection<Action> _waiting = [];
     private int _started;

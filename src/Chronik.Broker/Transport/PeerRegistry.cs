@@ -5,7 +5,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Transport;
 
 /// <summary>The other nodes of the cluster, with their data directories and addresses. Thread-safe.</summary>
-internal sealed class PeerBook
+internal sealed class PeerRegistry
 {
     private readonly ConcurrentDictionary<NodeId, PeerEntry> _peers = new();
 

@@ -6,7 +6,7 @@ namespace Chronik.Broker.Transport;
 /// <summary>
 /// Logs peers that this node cannot talk to, with the reason. They may retry every second, so each is logged at most once an hour.
 /// </summary>
-internal sealed class Strangers(ILoggingAdapter log)
+internal sealed class RejectedPeerLog(ILoggingAdapter log)
 {
     private const int Most = 1_000;
 

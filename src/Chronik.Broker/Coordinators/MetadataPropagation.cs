@@ -4,16 +4,16 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Coordinators;
 
-/// <summary>To /user/chronik/rpc: answer with <see cref="MetadataShown"/> once clients see the metadata up to an offset.</summary>
+/// <summary>To /user/chronik/rpc: answer with <see cref="MetadataPropagated"/> once clients see the metadata up to an offset.</summary>
 internal sealed record AwaitMetadata(long End) : IRpcMessage;
 
-internal sealed record MetadataShown : IRpcMessage;
+internal sealed record MetadataPropagated : IRpcMessage;
 
 /// <summary>
 /// Waits until all nodes show a new topic. A member hears of its partitions only once, and asks any node for their leaders: some clients
 /// give up a topic that this node does not know. Thread-safe.
 /// </summary>
-internal sealed class MetadataSpread(NodeContext node, LocalPartitions partitions, NodeCalls calls)
+internal sealed class MetadataPropagation(NodeContext node, LocalPartitions partitions, NodeRpcClient calls)
 {
     /// <summary>The longest time for which a slow node delays the groups of all others.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);

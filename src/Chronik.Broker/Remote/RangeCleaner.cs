@@ -9,7 +9,7 @@ namespace Chronik.Broker.Remote;
 /// Deletes a partition's objects that its log does not need: objects before the log's start, objects of leaders that were replaced before
 /// they could record them, and all objects when the topic is no longer copied.
 /// </summary>
-internal sealed class RangeCleaning(
+internal sealed class RangeCleaner(
     IReplicaCalls replicas, IObjectStore store, StoreDeletions deletions, TimeProvider time, TimeSpan lateRequests)
 {
     private readonly Dictionary<PartitionId, long> _deletedAt = [];
