@@ -19,7 +19,7 @@ using Chronik.Protocol.Clients;
 using Chronik.Security;
 using Chronik.Server.Configuration;
 using Chronik.Server.Discovery;
-using Chronik.Server.Entrances;
+using Chronik.Server.Endpoints;
 using Chronik.Server.Hosting;
 using Chronik.Server.Logging;
 using Chronik.Server.Resources;
@@ -52,7 +52,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly WaitingClients _clients;
     private readonly HostPorts _ports;
     private readonly HostStop _stop;
-    private readonly NodeEntrances _endpoints;
+    private readonly NodeEndpoints _endpoints;
     private readonly HttpLogins _httpLogins;
     private readonly BufferPool _buffers = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -79,7 +79,7 @@ public sealed class ChronikHost : IAsyncDisposable
         _log = logs.CreateLogger("chronik");
         _clients = new WaitingClients(options, files, _log);
         _stop = new HostStop(_log);
-        _endpoints = new NodeEntrances(options);
+        _endpoints = new NodeEndpoints(options);
         _httpLogins = new HttpLogins(options.Gateway.Access, _endpoints.HttpPolicy);
         _ports = new HostPorts(_options, maxFrameBytes, logs, files, _clients);
         HttpGuard guard = new(HostHttp.NamesOf(options, _log), _httpLogins);
@@ -245,7 +245,7 @@ public sealed class ChronikHost : IAsyncDisposable
             string? expiry = Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null);
             if (expiry is not null) return expiry;
             bool admitsAnyNode = _endpoints.Nodes is { NeedsProof: false, Warning: not null };
-            return admitsAnyNode ? $"anybody can join as a node: {NodeEntrances.NodesAdvice}" : null;
+            return admitsAnyNode ? $"anybody can join as a node: {NodeEndpoints.NodesAdvice}" : null;
         }
     }
 

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using Chronik.Cli;
 using Chronik.Clients;
 using Chronik.Server.Configuration;
-using Chronik.Server.Entrances;
+using Chronik.Server.Endpoints;
 using Chronik.Storage;
 
 namespace Chronik.Server;
@@ -93,8 +93,8 @@ internal static class CommandLine
         text = Summary(options, given["--config"].Select(file => UserPath.Full(file)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";
         text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(one => $"warning: {one}")]);
-        NodeEntrances entrances = new(options);
-        text = string.Join(Environment.NewLine, [text, .. entrances.Table, .. entrances.Warnings.Select(one => $"warning: {one}")]);
+        NodeEndpoints endpoints = new(options);
+        text = string.Join(Environment.NewLine, [text, .. endpoints.Table, .. endpoints.Warnings.Select(one => $"warning: {one}")]);
         return null;
     }
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Chronik.Architecture.Tests;
 using Chronik.Server.Configuration;
-using Chronik.Server.Entrances;
+using Chronik.Server.Endpoints;
 using Chronik.Server.Tests.Tls;
 using k8s;
 using k8s.Models;
@@ -87,7 +87,7 @@ public sealed class KubernetesTests
             string image = Path.Combine(Repository.Root, "hocon/container.conf");
             ChronikOptions options = CommandLine.Parse(["--config", image, .. arguments], out _)!;
 
-            Assert.All(new NodeEntrances(options).All, one => Assert.True(one is { NeedsProof: true, IsEncrypted: true }, $"{one}"));
+            Assert.All(new NodeEndpoints(options).All, one => Assert.True(one is { NeedsProof: true, IsEncrypted: true }, $"{one}"));
             Assert.All(options.Kafka, one => Assert.Equal("chronik-0.chronik-nodes.default.svc", one.Info.AdvertisedHost));
             Assert.Equal(("HTTPS", "HTTPS"), (broker.ReadinessProbe.HttpGet.Scheme, broker.LivenessProbe.HttpGet.Scheme));
             string[] ports = [.. options.Kafka.Select(one => broker.Ports.Single(port => port.ContainerPort == one.Endpoint.Port).Name)];

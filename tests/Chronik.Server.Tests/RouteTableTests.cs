@@ -3,7 +3,7 @@ using System.Text;
 using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Server.Configuration;
-using Chronik.Server.Entrances;
+using Chronik.Server.Endpoints;
 using Chronik.WebConsole;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -71,7 +71,7 @@ public sealed class RouteTableTests : IAsyncLifetime
 
     private async Task<string> SendAsync(AccessMode mode, string method, string path, string host = "localhost", string? origin = null)
     {
-        HttpLogins logins = new(new AccessSettings { Mode = mode }, new NodeEntrances(ChronikOptions.Load()).HttpPolicy);
+        HttpLogins logins = new(new AccessSettings { Mode = mode }, new NodeEndpoints(ChronikOptions.Load()).HttpPolicy);
         AuditLog audit = new(NullLogger.Instance, TimeProvider.System);
         HttpGuard guard = new(new HostNames([], _ => { }), logins);
         RouteTable table = new(guard, [new ShopRoutes(), .. NodeConsole.Routes(() => null, audit)], "no family", _app.Services);

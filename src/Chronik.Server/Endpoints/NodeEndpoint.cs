@@ -1,7 +1,7 @@
 using System.Net;
 using Chronik.Server.Configuration;
 
-namespace Chronik.Server.Entrances;
+namespace Chronik.Server.Endpoints;
 
 /// <summary>A port of a node, and whom it admits.</summary>
 /// <param name="Name">The name of a Kafka listener, HTTP, or nodes.</param>

@@ -6,7 +6,7 @@ using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Security;
 using Chronik.Server.Configuration;
-using Chronik.Server.Entrances;
+using Chronik.Server.Endpoints;
 using Chronik.Server.Tests.Logins;
 using Chronik.WebConsole;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
@@ -121,7 +121,7 @@ public sealed class PermissionTests(ConsoleBroker shared)
             Kafka = [.. listeners.Split(' ').Select(one => one.Split('@')).Select(one => ListenerOf(one[0], one[1]))],
             Http = options.Http with { Tls = Has("https") ? https : null },
         };
-        string? found = new NodeEntrances(options).HttpPolicy.DenialReason(new CallerOrigin(
+        string? found = new NodeEndpoints(options).HttpPolicy.DenialReason(new CallerOrigin(
             Has("near"), IPAddress.Parse(Has("near") ? "127.0.0.1" : "192.0.2.1"), Has("password"), Has("certificate") ? "CN=a" : null));
         if (refusal is null) Assert.Null(found);
         else Assert.Contains(refusal, found);

@@ -6,9 +6,9 @@ using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Security;
 using Chronik.Server.Configuration;
-using Chronik.Server.Entrances;
+using Chronik.Server.Endpoints;
 
-namespace Chronik.Server.Tests.Entrances;
+namespace Chronik.Server.Tests.Endpoints;
 
 /// <summary>The table of endpoints, for all combinations of security settings. No test here opens a port.</summary>
 public sealed class EndpointTests
@@ -22,7 +22,7 @@ public sealed class EndpointTests
     {
         foreach (ChronikOptions options in Combinations())
         {
-            NodeEntrances endpoints = new(options);
+            NodeEndpoints endpoints = new(options);
             bool asks = options.Kafka.Any(AsksWho);
             bool encrypts = options.Kafka.Any(port => port.Tls is not null);
             bool hides = options.Kafka.All(IsLocal);
@@ -65,7 +65,7 @@ public sealed class EndpointTests
         Assert.Null(With(own, between).Nodes!.Warning);
         Assert.NotNull(With(between).Nodes!.Warning);
 
-        NodeEntrances With(params Listener[] kafka) => new(Defaults with
+        NodeEndpoints With(params Listener[] kafka) => new(Defaults with
         {
             Kafka = kafka,
             Http = usual,
@@ -79,7 +79,7 @@ public sealed class EndpointTests
     {
         foreach (ChronikOptions options in Combinations().Where(one => one.Cluster!.TlsMode == PeerTlsMode.Off))
         {
-            HttpAccessPolicy policy = new NodeEntrances(options).HttpPolicy;
+            HttpAccessPolicy policy = new NodeEndpoints(options).HttpPolicy;
             bool isOpen = !options.Kafka.Any(AsksWho);
             bool hasWay = options.Kafka.Any(port => !IsLocal(port) && (port.Tls is null || options.Http.Tls is not null));
             Assert.Equal(isOpen, policy.DenialReason(new CallerOrigin(true, IPAddress.Loopback, false, null)) is null);

@@ -7,7 +7,7 @@ using Chronik.Server.Tests.Api;
 using Chronik.Server.Tests.Logins;
 using Chronik.Server.Tests.Tls;
 
-namespace Chronik.Server.Tests.Entrances;
+namespace Chronik.Server.Tests.Endpoints;
 
 /// <summary>The HTTP port gives a caller no more than the Kafka listeners do, and the log says who used it.</summary>
 public sealed class HttpEndpointTests : IDisposable

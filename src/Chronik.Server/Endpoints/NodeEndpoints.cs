@@ -4,13 +4,13 @@ using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Server.Configuration;
 
-namespace Chronik.Server.Entrances;
+namespace Chronik.Server.Endpoints;
 
 /// <summary>Every endpoint of a node: each Kafka listener, the HTTP port, and the port for nodes.</summary>
 /// <remarks>
 /// The Kafka listeners are the measure. An endpoint that other machines reach gets a warning if it asks for less than one of them.
 /// </remarks>
-internal sealed class NodeEntrances
+internal sealed class NodeEndpoints
 {
     /// <summary>The advice for an open port for nodes. Neither logins nor ACLs apply to a program that gets in there.</summary>
     public const string NodesAdvice = $"set {ClusterSettings.TlsKey} = require";
@@ -23,7 +23,7 @@ internal sealed class NodeEntrances
     private readonly bool _checksAcls;
     private readonly string _interBroker;
 
-    public NodeEntrances(ChronikOptions options)
+    public NodeEndpoints(ChronikOptions options)
     {
         NodeEndpoint[] kafka = [.. options.Kafka.Select(OfKafka)];
         _guarded = Array.Find(kafka, one => one.NeedsProof);
