@@ -33,7 +33,7 @@ internal static class Installed
     private static readonly Lazy<string?> NoGit = new(() =>
         Missing("git", "git", "--version") ?? (Path.Exists(Path.Combine(Shell.Repository, ".git")) ? null : "this is not a git checkout"));
 
-    public static string? WhyNot(Client client) => client switch
+    public static string? SkipReason(Client client) => client switch
     {
         Client.Kcat => NoKcat.Value,
         Client.KafkaJs => NoKafkaJs.Value,
@@ -74,14 +74,14 @@ public enum Client
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ClientFactAttribute : FactAttribute
 {
-    public ClientFactAttribute(Client client) => Skip = Installed.WhyNot(client);
+    public ClientFactAttribute(Client client) => Skip = Installed.SkipReason(client);
 }
 
 /// <summary>As <see cref="ClientFactAttribute"/>, with data.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class ClientTheoryAttribute : TheoryAttribute
 {
-    public ClientTheoryAttribute(Client client) => Skip = Installed.WhyNot(client);
+    public ClientTheoryAttribute(Client client) => Skip = Installed.SkipReason(client);
 }
 
 /// <summary>A test that reads /proc; skipped on other systems.</summary>

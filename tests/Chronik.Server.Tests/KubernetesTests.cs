@@ -139,14 +139,14 @@ public sealed class KubernetesTests
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class HelmTheoryAttribute : TheoryAttribute
 {
-    public HelmTheoryAttribute() => Skip = Helm.Tool.WhyNot;
+    public HelmTheoryAttribute() => Skip = Helm.Tool.SkipReason;
 }
 
 /// <summary>A test that needs Helm; skipped where it is missing.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class HelmFactAttribute : FactAttribute
 {
-    public HelmFactAttribute() => Skip = Helm.Tool.WhyNot;
+    public HelmFactAttribute() => Skip = Helm.Tool.SkipReason;
 }
 
 /// <summary>Helm, with values for a chart.</summary>

@@ -10,7 +10,7 @@ internal static class ChangedFiles
 
     private static string[] Find()
     {
-        if (Git.WhyNot is not null || !Repository.Exists(".git"))
+        if (Git.SkipReason is not null || !Repository.Exists(".git"))
         {
             return [];
         }

@@ -4,5 +4,5 @@ namespace Chronik.EndToEnd.Tests.Windows;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class WineFactAttribute : FactAttribute
 {
-    public WineFactAttribute() => Skip = WinePrefix.WhyNot;
+    public WineFactAttribute() => Skip = WinePrefix.SkipReason;
 }

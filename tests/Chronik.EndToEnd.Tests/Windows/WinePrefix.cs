@@ -16,12 +16,12 @@ public sealed class WinePrefix : IAsyncLifetime
     private DirectoryInfo? _folder;
 
     /// <summary>Why the tests cannot run here; null if they can.</summary>
-    public static string? WhyNot { get; } = string.IsNullOrEmpty(Build)
+    public static string? SkipReason { get; } = string.IsNullOrEmpty(Build)
         ? $"{BuildVariable} is not set"
         : Installed.Missing("wine", "wine", "--version")
             ?? Installed.Missing("script", "script", "--version")
             ?? Installed.Missing($"a working setarch {FixedAddresses}", "setarch", FixedAddresses, "true")
-            ?? Installed.WhyNot(Client.Kcat);
+            ?? Installed.SkipReason(Client.Kcat);
 
     public static string Chronik => Path.GetFullPath(Path.Combine(Build!, "chronik", "chronik.exe"));
 
@@ -33,7 +33,7 @@ public sealed class WinePrefix : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        if (WhyNot is not null) return;
+        if (SkipReason is not null) return;
         _folder = Directory.CreateTempSubdirectory("chronik-wine-");
         _folder.CreateSubdirectory("prefix");
 

@@ -33,7 +33,7 @@ internal sealed class KnotServer : IDisposable
     }
 
     /// <summary>Why the server cannot run here; null when it can.</summary>
-    public static string? WhyNot { get; } = Missing();
+    public static string? SkipReason { get; } = Missing();
 
     public IPEndPoint Endpoint { get; }
 
@@ -98,5 +98,5 @@ internal sealed class KnotServer : IDisposable
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class KnotFactAttribute : FactAttribute
 {
-    public KnotFactAttribute() => Skip = KnotServer.WhyNot;
+    public KnotFactAttribute() => Skip = KnotServer.SkipReason;
 }

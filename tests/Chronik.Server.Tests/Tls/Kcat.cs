@@ -6,7 +6,7 @@ namespace Chronik.Server.Tests.Tls;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class KcatFactAttribute : FactAttribute
 {
-    public KcatFactAttribute() => Skip = Kcat.Tool.WhyNot;
+    public KcatFactAttribute() => Skip = Kcat.Tool.SkipReason;
 }
 
 /// <summary>A client with OpenSSL, which ends a handshake with a reason. .NET only closes the connection.</summary>

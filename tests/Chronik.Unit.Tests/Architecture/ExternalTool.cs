@@ -20,12 +20,12 @@ internal sealed class ExternalTool
         }
         catch (Win32Exception)
         {
-            WhyNot = $"{name} is not installed ({installHint})";
+            SkipReason = $"{name} is not installed ({installHint})";
         }
     }
 
     /// <summary>Why the program cannot run; null where it can.</summary>
-    public string? WhyNot { get; }
+    public string? SkipReason { get; }
 
     /// <summary>Runs the program in the repository's root with a text as its input; returns the exit code and the output.</summary>
     public (int Code, string Said) Run(string input, params string[] arguments)

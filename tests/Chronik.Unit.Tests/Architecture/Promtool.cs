@@ -3,13 +3,13 @@ namespace Chronik.Architecture.Tests;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class PromtoolTheoryAttribute : Xunit.TheoryAttribute
 {
-    public PromtoolTheoryAttribute() => Skip = Promtool.Tool.WhyNot;
+    public PromtoolTheoryAttribute() => Skip = Promtool.Tool.SkipReason;
 }
 
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class PromtoolFactAttribute : Xunit.FactAttribute
 {
-    public PromtoolFactAttribute() => Skip = Promtool.Tool.WhyNot;
+    public PromtoolFactAttribute() => Skip = Promtool.Tool.SkipReason;
 }
 
 /// <summary>Prometheus' own tool, which checks the files that Prometheus reads.</summary>

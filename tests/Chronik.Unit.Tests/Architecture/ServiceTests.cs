@@ -26,6 +26,6 @@ public sealed class ServiceTests
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class SystemdFactAttribute : FactAttribute
     {
-        public SystemdFactAttribute() => Skip = Tool.WhyNot;
+        public SystemdFactAttribute() => Skip = Tool.SkipReason;
     }
 }

@@ -37,12 +37,12 @@ public sealed class WorkflowTests
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class BashFactAttribute : FactAttribute
     {
-        public BashFactAttribute() => Skip = OperatingSystem.IsWindows() ? "the scripts in .ci need Linux" : Bash.WhyNot;
+        public BashFactAttribute() => Skip = OperatingSystem.IsWindows() ? "the scripts in .ci need Linux" : Bash.SkipReason;
     }
 
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class ActionlintFactAttribute : FactAttribute
     {
-        public ActionlintFactAttribute() => Skip = Actionlint.WhyNot;
+        public ActionlintFactAttribute() => Skip = Actionlint.SkipReason;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class MotoServer : IDisposable
     }
 
     /// <summary>Why the server cannot run here; null when it can.</summary>
-    public static string? WhyNot { get; } = Missing();
+    public static string? SkipReason { get; } = Missing();
 
     public Uri Address { get; }
 
@@ -90,5 +90,5 @@ internal sealed class MotoServer : IDisposable
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class MotoFactAttribute : FactAttribute
 {
-    public MotoFactAttribute() => Skip = MotoServer.WhyNot;
+    public MotoFactAttribute() => Skip = MotoServer.SkipReason;
 }
