@@ -128,10 +128,10 @@ public sealed class KubernetesTests
         Assert.Equal(made, Repository.Read(Manifest));
     }
 
-    private static string Succeeds((int Code, string Said) run)
+    private static string Succeeds((int Code, string Output) run)
     {
-        Assert.True(run.Code == 0, run.Said);
-        return run.Said;
+        Assert.True(run.Code == 0, run.Output);
+        return run.Output;
     }
 }
 
@@ -154,6 +154,6 @@ internal static class Helm
 {
     public static ExternalTool Tool { get; } = new("helm", "version", "conda-forge's package kubernetes-helm has it");
 
-    public static (int Code, string Said) Run(string verb, string first, string second, string[] values) =>
+    public static (int Code, string Output) Run(string verb, string first, string second, string[] values) =>
         Tool.Run("", [verb, first, second, .. values.SelectMany(value => new[] { "--set", value })]);
 }

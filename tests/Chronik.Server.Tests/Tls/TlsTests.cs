@@ -128,7 +128,7 @@ public sealed class TlsTests : IDisposable
         Assert.NotEqual(0, List(foreign).Code);
         Assert.Contains("it does not trust this node's certificate (", Log, StringComparison.Ordinal);
 
-        (int Code, string Said) List(string authority) => Kcat.Tool.Run(
+        (int Code, string Output) List(string authority) => Kcat.Tool.Run(
             "", "-L", "-m", "5", "-b", $"localhost:{host.KafkaEndpoints[0].Port}", "-X", "security.protocol=ssl",
             "-X", $"ssl.ca.location={authority}");
     }

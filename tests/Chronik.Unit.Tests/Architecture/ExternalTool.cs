@@ -28,7 +28,7 @@ internal sealed class ExternalTool
     public string? SkipReason { get; }
 
     /// <summary>Runs the program in the repository's root with a text as its input; returns the exit code and the output.</summary>
-    public (int Code, string Said) Run(string input, params string[] arguments)
+    public (int Code, string Output) Run(string input, params string[] arguments)
     {
         ProcessStartInfo start = new(_name, arguments)
         {

@@ -18,5 +18,5 @@ internal static class Promtool
     public static ExternalTool Tool { get; } = new("promtool", "--version", "Debian's package prometheus has it");
 
     /// <summary>Runs promtool with a text as its input; returns the exit code and the output.</summary>
-    public static (int Code, string Said) Run(string input, params string[] arguments) => Tool.Run(input, arguments);
+    public static (int Code, string Output) Run(string input, params string[] arguments) => Tool.Run(input, arguments);
 }
