@@ -15,7 +15,7 @@ public sealed class PrivateFolderTests : IDisposable
     [Fact]
     public async Task New_folders_are_closed_and_open_ones_are_closed_at_the_start()
     {
-        if (OperatingSystem.IsWindows()) return; // Folders inherit the rights of their parent there.
+        if (OperatingSystem.IsWindows()) return; // Folders inherit the permissions of their parent there.
         string data = Path.Combine(_folder, "data");
         string[] folders = [data, Path.Combine(data, "wal"), Path.Combine(data, "checkpoints"), Path.Combine(data, "logs")];
         await using LoginHost broker = await LoginHost.StartAsync(("chronik.data", data));

@@ -31,12 +31,12 @@ public sealed partial class SecurityPageTests : IDisposable
 
     [ClientFact(Client.Java)]
     [Trait("Tier", "3")]
-    public async Task All_commands_work_as_printed_and_leave_no_entrance_open()
+    public async Task All_commands_work_as_printed_and_leave_no_endpoint_open()
     {
         await FollowAsync(Tools.ToDictionary(tool => tool.Key, tool => $"java '{string.Join("' '", Installed.JavaOptions)}' {tool.Value}"));
-        string[] entrances = [.. File.ReadLines(Path.Combine(_folder, "log")).Where(line => line.Contains("entrance"))];
-        Assert.Equal(4, entrances.Length);
-        Assert.All(entrances, line => Assert.Matches("with TLS, admits (clients|callers|nodes) with", line));
+        string[] endpoints = [.. File.ReadLines(Path.Combine(_folder, "log")).Where(line => line.Contains(" endpoint "))];
+        Assert.Equal(4, endpoints.Length);
+        Assert.All(endpoints, line => Assert.Matches("with TLS, admits (clients|callers|nodes) with", line));
     }
 
     [ClientFact(Client.Kcat)]
