@@ -52,11 +52,11 @@ NodeStorage Open()
 {
     NodeStorage opened = NodeStorage.Open(options, new NodeId(1), null, new FileDisk(), pool, TimeProvider.System);
     Dictionary<PartitionId, LogIndex> released = [];
-    opened.CheckpointWanted += group =>
+    opened.CheckpointWanted += partitionId =>
     {
         HardState hardState = new(new Term(1), new NodeId(1));
-        if (Load.Last.TryGetValue(group, out LogIndex last))
-            opened.Checkpoint(group, new Checkpoint(last, new Term(1), default, default, hardState, default), null);
+        if (Load.Last.TryGetValue(partitionId, out LogIndex last))
+            opened.Checkpoint(partitionId, new Checkpoint(last, new Term(1), default, default, hardState, default), null);
     };
     return opened;
 }
@@ -105,7 +105,7 @@ internal sealed class Load(NodeStorage storage, BufferPool pool, int payloadByte
 
     private PartitionId Group(int i) => new(new TopicId(new Guid(_id, 0, 0, new byte[8])), i);
 
-    private sealed class Lane(Load load, PartitionId group, int number) : IWalCompletion
+    private sealed class Lane(Load load, PartitionId partitionId, int number) : IWalCompletion
     {
         private readonly LogEntry[] _entries = new LogEntry[1];
         private readonly WalWrite _write = new();
@@ -117,11 +117,11 @@ internal sealed class Load(NodeStorage storage, BufferPool pool, int payloadByte
         {
             lock (Order)
             {
-                LogIndex index = Next.AddOrUpdate(group, new LogIndex(1), (_, last) => last.Next);
+                LogIndex index = Next.AddOrUpdate(partitionId, new LogIndex(1), (_, last) => last.Next);
                 PooledBuffer buffer = load.Pool.Rent(load.PayloadBytes);
                 buffer.Span.Fill((byte)number);
                 _entries[0] = new LogEntry(index, new Term(1), EntryKind.Batch, default, buffer.Slice(0, load.PayloadBytes));
-                _write.Group = group;
+                _write.Group = partitionId;
                 _write.Entries = _entries;
                 _write.Sync = sync;
                 _write.Completion = this;
@@ -133,7 +133,7 @@ internal sealed class Load(NodeStorage storage, BufferPool pool, int payloadByte
         public void Completed(WalWrite write, Exception? failure)
         {
             if (failure is not null) throw new InvalidOperationException("the WAL failed", failure);
-            Last[group] = write.Entries[0].Index;
+            Last[partitionId] = write.Entries[0].Index;
             bool sync = write.Sync;
             if (Done()) ThreadPool.UnsafeQueueUserWorkItem(static s => s.Item1.Append(s.sync), (this, sync), preferLocal: false);
         }

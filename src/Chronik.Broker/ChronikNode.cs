@@ -49,8 +49,8 @@ public sealed class ChronikNode : IBrokerNode
         NodeSetup setup = _parts.Setup(system, options);
         _root = system.ActorOf(Props.Create(() => new NodeActor(setup)), "chronik");
         if (setup.Bootstrap is { HasMembership: true }) GossipActor.Start(system);
-        storage.CheckpointWanted += group => _parts.Actors.ContinueWith(
-            actors => actors.Result.Partitions.Tell(new CheckpointNeeded(group), ActorRefs.NoSender),
+        storage.CheckpointWanted += partitionId => _parts.Actors.ContinueWith(
+            actors => actors.Result.Partitions.Tell(new CheckpointNeeded(partitionId), ActorRefs.NoSender),
             TaskContinuationOptions.ExecuteSynchronously);
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "chronik-leadership-transfer", async () =>
         {

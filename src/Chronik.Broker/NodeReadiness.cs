@@ -44,7 +44,7 @@ internal sealed class NodeReadiness(
         lock (_readyLock)
         {
             if (_missing is not null || !image.Brokers.ContainsKey(_self) || AwaitsFounders(image)) return;
-            _missing = [.. image.TopicsById.Values.SelectMany(HostedHere).Where(group => !IsSettled(group))];
+            _missing = [.. image.TopicsById.Values.SelectMany(HostedHere).Where(partitionId => !IsSettled(partitionId))];
             if (_missing.Count == 0) _ready.TrySetResult();
             else if (isCluster)
                 _ = Task.Delay(LeadersTimeout, time).ContinueWith(_ => _ready.TrySetResult(), TaskScheduler.Default);
@@ -52,17 +52,17 @@ internal sealed class NodeReadiness(
     }
 
     /// <summary>Call when a replica has a leader, or has failed.</summary>
-    public void Settle(PartitionId group)
+    public void Settle(PartitionId partitionId)
     {
-        if (group == PartitionId.Metadata && partitions.HasFailed(group))
+        if (partitionId == PartitionId.Metadata && partitions.HasFailed(partitionId))
         {
-            string reason = partitions.Find(group)?.View.Failure ?? "its log cannot be opened";
+            string reason = partitions.Find(partitionId)?.View.Failure ?? "its log cannot be opened";
             Fail(new InvalidOperationException($"the metadata is not available: {reason}"));
         }
 
         lock (_readyLock)
         {
-            if (_missing is null || !IsSettled(group) || !_missing.Remove(group) || _missing.Count > 0) return;
+            if (_missing is null || !IsSettled(partitionId) || !_missing.Remove(partitionId) || _missing.Count > 0) return;
             _ready.TrySetResult();
         }
     }
@@ -97,8 +97,8 @@ internal sealed class NodeReadiness(
                 yield return new PartitionId(topic.Id, i);
     }
 
-    private bool IsSettled(PartitionId group) => partitions.HasFailed(group) || IsLed(group);
+    private bool IsSettled(PartitionId partitionId) => partitions.HasFailed(partitionId) || IsLed(partitionId);
 
-    private bool IsLed(PartitionId group) =>
-        peers.Leaders.Locate(group) is not null || partitions.Find(group) is { View: { Leader.IsSome: true, Failure: null } };
+    private bool IsLed(PartitionId partitionId) =>
+        peers.Leaders.Locate(partitionId) is not null || partitions.Find(partitionId) is { View: { Leader.IsSome: true, Failure: null } };
 }

@@ -69,12 +69,12 @@ public static class RangeObject
         Fields fields = new(bytes[end..].ToArray());
         int version = fields.ReadInt32();
         if (version != Version) throw new InvalidDataException($"it has format {version}, this version reads {Version}");
-        PartitionId group = new(new TopicId(fields.ReadGuid()), fields.ReadInt32());
+        PartitionId partitionId = new(new TopicId(fields.ReadGuid()), fields.ReadInt32());
         RemoteRange found = new(
             new KafkaOffset(fields.ReadInt64()), new KafkaOffset(fields.ReadInt64()), new LeaderEpoch(fields.ReadInt32()),
             new KafkaOffset(fields.ReadInt64()));
-        if (group != partition || found != range with { Bytes = found.Bytes, MaxTimestamp = found.MaxTimestamp })
-            throw new InvalidDataException($"it holds {found.First} to {found.Next} of {group}");
+        if (partitionId != partition || found != range with { Bytes = found.Bytes, MaxTimestamp = found.MaxTimestamp })
+            throw new InvalidDataException($"it holds {found.First} to {found.Next} of {partitionId}");
         StoredAbort[] aborts = new StoredAbort[fields.ReadInt32()];
         for (int i = 0; i < aborts.Length; i++)
             aborts[i] = new StoredAbort(fields.ReadInt64(), new KafkaOffset(fields.ReadInt64()), new KafkaOffset(fields.ReadInt64()));

@@ -20,7 +20,7 @@ internal sealed class EventLog
 
     private readonly NodeStorage _storage;
     private readonly BufferPool _pool;
-    private readonly PartitionId _group;
+    private readonly PartitionId _partitionId;
     private readonly Lock _lock = new();
     private readonly SemaphoreSlim _turn = new(1);
     private byte[][] _checkpointEvents = []; // Events after _deleted, up to _checkpointed; empty for a number without an event.
@@ -30,11 +30,11 @@ internal sealed class EventLog
     private long _submitted;
     private Task _lastWrite = Task.CompletedTask;
 
-    public EventLog(NodeStorage storage, BufferPool pool, PartitionId group, RecoveredGroup? recovered)
+    public EventLog(NodeStorage storage, BufferPool pool, PartitionId partitionId, RecoveredGroup? recovered)
     {
         _storage = storage;
         _pool = pool;
-        _group = group;
+        _partitionId = partitionId;
         if (recovered is null) return;
         if (recovered.Checkpoint is { } checkpoint)
         {
@@ -74,7 +74,7 @@ internal sealed class EventLog
 
             _submitted = pending.Last;
             _lastWrite = pending.Task;
-            _storage.Wal.Append(new WalWrite { Group = _group, Entries = entries, Completion = pending });
+            _storage.Wal.Append(new WalWrite { Group = _partitionId, Entries = entries, Completion = pending });
             buffer.Release(); // The WAL has retained the buffer.
         }
 
@@ -136,7 +136,7 @@ internal sealed class EventLog
     private byte[] Read(long number)
     {
         if (number <= _checkpointed) return _checkpointEvents[number - _deleted - 1];
-        BufferSlice slice = _storage.Wal.Read(_group, new LogIndex(number));
+        BufferSlice slice = _storage.Wal.Read(_partitionId, new LogIndex(number));
         byte[] bytes = slice.Span.ToArray();
         slice.Release();
         return bytes;
@@ -158,7 +158,7 @@ internal sealed class EventLog
             writer.Write(bytes);
         }
 
-        await _storage.CheckpointAsync(_group, new LogIndex(written), state.ToArray()).ConfigureAwait(false);
+        await _storage.CheckpointAsync(_partitionId, new LogIndex(written), state.ToArray()).ConfigureAwait(false);
         _checkpointEvents = events;
         _checkpointed = written;
         _deleted = deleted;
@@ -169,7 +169,8 @@ internal sealed class EventLog
         using BinaryReader reader = new(new MemoryStream(state.ToArray()));
         byte version = reader.ReadByte();
         if (version > StateVersion)
-            throw new StorageException($"the events of group {_group} are of version {version}; this broker reads up to {StateVersion}");
+            throw new StorageException(
+                $"the events of group {_partitionId} are of version {version}; this broker reads up to {StateVersion}");
         _deleted = reader.ReadInt64();
         _checkpointEvents = new byte[_checkpointed - _deleted][];
         for (int i = 0; i < _checkpointEvents.Length; i++) _checkpointEvents[i] = reader.ReadBytes(reader.ReadInt32());

@@ -16,18 +16,19 @@ internal sealed class EventLogs
     {
         _storage = storage;
         _pool = pool;
-        foreach (PartitionId group in storage.Recovered.Keys.Where(group => group.Partition == PersistenceGroup.EventsPartition))
-            _logs[group] = new EventLog(storage, pool, group, storage.TakeRecovered(group));
+        foreach (PartitionId partitionId in storage.Recovered.Keys
+            .Where(partitionId => partitionId.Partition == PersistenceGroup.EventsPartition))
+            _logs[partitionId] = new EventLog(storage, pool, partitionId, storage.TakeRecovered(partitionId));
     }
 
     public EventLog Of(string persistenceId) => _logs.GetOrAdd(
         PersistenceGroup.Of(persistenceId, PersistenceGroup.EventsPartition),
-        static (group, logs) => new EventLog(logs._storage, logs._pool, group, null),
+        static (partitionId, logs) => new EventLog(logs._storage, logs._pool, partitionId, null),
         this);
 
     /// <summary>Called when the storage wants a group's entries out of the WAL; must not block.</summary>
-    public void CheckpointSoon(PartitionId group)
+    public void CheckpointSoon(PartitionId partitionId)
     {
-        if (_logs.TryGetValue(group, out EventLog? log)) _ = Task.Run(log.CheckpointAsync);
+        if (_logs.TryGetValue(partitionId, out EventLog? log)) _ = Task.Run(log.CheckpointAsync);
     }
 }

@@ -22,8 +22,10 @@ internal sealed class Snapshots
     public Snapshots(NodeStorage storage)
     {
         _storage = storage;
-        foreach (PartitionId group in storage.Recovered.Keys.Where(group => group.Partition == PersistenceGroup.SnapshotsPartition))
-            _sets[group] = new SnapshotSet { Stored = ReadState(group, storage.TakeRecovered(group)?.Checkpoint?.State ?? default) };
+        foreach (PartitionId partitionId in storage.Recovered.Keys
+            .Where(partitionId => partitionId.Partition == PersistenceGroup.SnapshotsPartition))
+            _sets[partitionId] =
+                new SnapshotSet { Stored = ReadState(partitionId, storage.TakeRecovered(partitionId)?.Checkpoint?.State ?? default) };
     }
 
     /// <summary>Oldest first.</summary>
@@ -41,14 +43,14 @@ internal sealed class Snapshots
 
     private async Task ChangeAsync(string persistenceId, Func<IReadOnlyList<StoredSnapshot>, StoredSnapshot[]> change)
     {
-        PartitionId group = PersistenceGroup.Of(persistenceId, PersistenceGroup.SnapshotsPartition);
-        SnapshotSet set = _sets.GetOrAdd(group, static _ => new SnapshotSet());
+        PartitionId partitionId = PersistenceGroup.Of(persistenceId, PersistenceGroup.SnapshotsPartition);
+        SnapshotSet set = _sets.GetOrAdd(partitionId, static _ => new SnapshotSet());
         await set.Turn.WaitAsync().ConfigureAwait(false);
         try
         {
             StoredSnapshot[] changed = change(set.Stored);
             if (changed.SequenceEqual(set.Stored)) return;
-            await _storage.CheckpointAsync(group, LogIndex.Zero, StateOf(changed)).ConfigureAwait(false);
+            await _storage.CheckpointAsync(partitionId, LogIndex.Zero, StateOf(changed)).ConfigureAwait(false);
             set.Stored = changed;
         }
         finally
@@ -74,12 +76,13 @@ internal sealed class Snapshots
         return state.ToArray();
     }
 
-    private static StoredSnapshot[] ReadState(PartitionId group, ReadOnlyMemory<byte> state)
+    private static StoredSnapshot[] ReadState(PartitionId partitionId, ReadOnlyMemory<byte> state)
     {
         using BinaryReader reader = new(new MemoryStream(state.ToArray()));
         byte version = reader.ReadByte();
         if (version > StateVersion)
-            throw new StorageException($"the snapshots of group {group} are of version {version}; this broker reads up to {StateVersion}");
+            throw new StorageException(
+                $"the snapshots of group {partitionId} are of version {version}; this broker reads up to {StateVersion}");
         StoredSnapshot[] snapshots = new StoredSnapshot[reader.ReadInt32()];
         for (int i = 0; i < snapshots.Length; i++)
             snapshots[i] = new StoredSnapshot(reader.ReadInt64(), reader.ReadInt64(), reader.ReadBytes(reader.ReadInt32()));

@@ -54,7 +54,7 @@ public sealed class NodeStorage : IDisposable
         foreach (PartitionId partitionId in DataDirectory.Logs(disk, options.DataDirectory)) FilesOf(partitionId).HasFolder = true;
         _latch.Failed += failure => Failed?.Invoke(failure);
         Wal.Writer.ShortageChanged += shortage => ShortageChanged?.Invoke(shortage);
-        Wal.Writer.CheckpointWanted += group => CheckpointWanted?.Invoke(group);
+        Wal.Writer.CheckpointWanted += partitionId => CheckpointWanted?.Invoke(partitionId);
         Wal.Writer.MaintenanceWanted += _maintenance.Wake;
         _meters.Observe("chronik.wal.queue", "By", "Bytes that wait to be written to the WAL.", () => Wal.QueueBytes);
         _meters.Observe("chronik.wal.size", "By", "Size of the WAL's files, in bytes.", () => Wal.SizeBytes);

@@ -37,8 +37,8 @@ public sealed class CoordinatorsActorTests : ActorTest
             Replicas = [One],
             Isr = [One],
         };
-        PartitionId group = new(new TopicId(Guid.NewGuid()), 0);
-        _partitions.Add(new Partition(new TopicPartition(Topic, 0), group, ActorRefs.Nobody, view, _lease));
+        PartitionId partitionId = new(new TopicId(Guid.NewGuid()), 0);
+        _partitions.Add(new Partition(new TopicPartition(Topic, 0), partitionId, ActorRefs.Nobody, view, _lease));
     }
 
     protected override void AfterAll()

@@ -222,7 +222,7 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
 
     private void Lead(int partition, int epoch, params NodeId[] isr)
     {
-        PartitionId group = new(Topic, partition);
+        PartitionId partitionId = new(Topic, partition);
         PartitionView view = new()
         {
             IsLeader = true,
@@ -231,13 +231,13 @@ public sealed class IsrReporterTests() : ActorTest("akka.loglevel = ERROR")
             LogStartOffset = KafkaOffset.Zero,
             HighWatermark = KafkaOffset.Zero,
             LogEndOffset = KafkaOffset.Zero,
-            Log = _node.Storage.OpenLog(group, LogOptions.Default),
+            Log = _node.Storage.OpenLog(partitionId, LogOptions.Default),
             Epochs = EpochHistory.Empty,
             Config = ReplicaCluster.Config(minInsyncReplicas: 1),
             Replicas = [One, Two, Three],
             Isr = isr,
         };
-        _partitions.Add(new Partition(new TopicPartition("t", partition), group, ActorRefs.Nobody, view));
+        _partitions.Add(new Partition(new TopicPartition("t", partition), partitionId, ActorRefs.Nobody, view));
     }
 
     private sealed record SubmittedChange(ChangeIsr Command, TaskCompletionSource<IReadOnlyList<ItemResult>> Answer);

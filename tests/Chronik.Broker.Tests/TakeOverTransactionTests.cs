@@ -49,7 +49,7 @@ public sealed class TakeOverTransactionTests
     private static async Task<(MemoryDisk Copy, long ProducerId)> LoseAllButACopyAsync(bool? isCommit, bool lacksMarker)
     {
         MemoryDisk disk;
-        PartitionId group;
+        PartitionId partitionId;
         InitProducerIdResponse producer;
         await using (NodeFixture old = await NodeFixture.StartAsync())
         {
@@ -57,13 +57,13 @@ public sealed class TakeOverTransactionTests
             producer = await InitAsync(old);
             Assert.Equal(KafkaError.None, (await WriteAsync(old, orders, producer, "first")).Error);
             if (isCommit is { } committed) await EndAsync(old, orders, producer, committed);
-            (disk, group) = (old.Disk, orders.Id);
+            (disk, partitionId) = (old.Disk, orders.Id);
         }
 
         using (NodeStorage storage = Open(disk))
         {
-            LogEntry last = storage.Recovered[group].Entries[^1];
-            if (lacksMarker) await WriteAsync(storage, new WalWrite { Group = group, TruncateFrom = last.Index });
+            LogEntry last = storage.Recovered[partitionId].Entries[^1];
+            if (lacksMarker) await WriteAsync(storage, new WalWrite { Group = partitionId, TruncateFrom = last.Index });
             storage.Owner.StandBy(true);
         }
 
@@ -79,7 +79,7 @@ public sealed class TakeOverTransactionTests
         return (disk, producer.ProducerId);
     }
 
-    private static bool IsPartition(PartitionId group) => !PersistenceGroup.Contains(group);
+    private static bool IsPartition(PartitionId partitionId) => !PersistenceGroup.Contains(partitionId);
 
     /// <summary>Ends a transaction, and waits until its coordinator knows that every partition has the marker.</summary>
     private static async Task EndAsync(NodeFixture node, Partition partition, InitProducerIdResponse producer, bool isCommit)

@@ -270,7 +270,7 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
 
     private void Make(TopicImage topic, int index)
     {
-        PartitionId group = new(topic.Id, index);
+        PartitionId partitionId = new(topic.Id, index);
         PartitionView view = new()
         {
             IsLeader = true,
@@ -279,14 +279,14 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
             LogStartOffset = KafkaOffset.Zero,
             HighWatermark = KafkaOffset.Zero,
             LogEndOffset = KafkaOffset.Zero,
-            Log = _storage.OpenLog(group, LogOptions.Default),
+            Log = _storage.OpenLog(partitionId, LogOptions.Default),
             Epochs = EpochHistory.Empty.With(new LeaderEpoch(3), KafkaOffset.Zero),
             Config = TopicConfigs.Parse(_image, topic, Id, Settings),
             Replicas = [Id],
             Isr = [Id],
         };
         IActorRef replica = _system.ActorOf(Props.Create(typeof(FakeReplica), this));
-        Partition partition = new(new TopicPartition(topic.Name, index), group, replica, view);
+        Partition partition = new(new TopicPartition(topic.Name, index), partitionId, replica, view);
         replica.Tell(partition, ActorRefs.NoSender);
         _partitions.Add(partition);
     }

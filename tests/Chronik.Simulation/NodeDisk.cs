@@ -51,7 +51,8 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
     }
 
     /// <summary>The files of a group were deleted, with their damage.</summary>
-    public void HasDropped(PartitionId group) => _flipped.RemoveAll(path => path.Contains($"/{group}", StringComparison.Ordinal));
+    public void HasDropped(PartitionId partitionId) =>
+        _flipped.RemoveAll(path => path.Contains($"/{partitionId}", StringComparison.Ordinal));
 
     /// <summary>Makes power fail at one of the next disk operations, in the middle of a write.</summary>
     public void TearWrite(long operations) => _failAt = operations;

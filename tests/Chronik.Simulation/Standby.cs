@@ -57,8 +57,8 @@ internal sealed class Standby(Simulation sim, SimRandom random)
     public static void KeepFilled(NodeStorage storage)
     {
         Exception? failed = null;
-        foreach ((PartitionId group, Checkpoint checkpoint) in Replication.TakeOver.Checkpoints(storage, _ => true))
-            storage.Checkpoint(group, checkpoint, failure => failed ??= failure);
+        foreach ((PartitionId partitionId, Checkpoint checkpoint) in Replication.TakeOver.Checkpoints(storage, _ => true))
+            storage.Checkpoint(partitionId, checkpoint, failure => failed ??= failure);
         storage.RunQueued();
         if (failed is not null) throw failed;
     }

@@ -257,7 +257,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         }
 
         // A move without a leader makes no progress, so it must not take the place of others.
-        int free = MovesAtOnce - _tracker.Groups.Count(group => _router.LeaderOf(group).IsSome);
+        int free = MovesAtOnce - _tracker.Groups.Count(partitionId => _router.LeaderOf(partitionId).IsSome);
         if (free <= 0) return;
         bool isQuiet = IsQuiet; // Read this before planning: if the quiet time ended in between, an unfinished plan would count as settled.
         IReadOnlyList<BalancerMove> next = Balancer.Next(Image, input, Scope(input).Scope, free, LeadersAtOnce);

@@ -94,7 +94,7 @@ internal sealed class CommandRouter(
     }
 
     /// <summary>The leader of a partition, or <see cref="NodeId.None"/> when unknown.</summary>
-    public NodeId LeaderOf(PartitionId group) => locator.LeaderOf(group);
+    public NodeId LeaderOf(PartitionId partitionId) => locator.LeaderOf(partitionId);
 
     /// <summary>Another node's answer; null when the node is unreachable, too old, or too slow.</summary>
     public async Task<object?> AskNodeAsync(NodeId node, IAdminMessage message, TimeSpan timeout)

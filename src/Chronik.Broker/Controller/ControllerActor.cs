@@ -99,10 +99,10 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
         if (partition.Id == PartitionId.Metadata) _self.Tell(new LogFound(partition), ActorRefs.NoSender);
     }
 
-    private void LeaderFound(PartitionId group)
+    private void LeaderFound(PartitionId partitionId)
     {
-        if (group == PartitionId.Metadata) _self.Tell(Check.Instance, ActorRefs.NoSender);
-        else if (_answers.Any) _self.Tell(new LeaderElected(group), ActorRefs.NoSender);
+        if (partitionId == PartitionId.Metadata) _self.Tell(Check.Instance, ActorRefs.NoSender);
+        else if (_answers.Any) _self.Tell(new LeaderElected(partitionId), ActorRefs.NoSender);
     }
 
     /// <summary>Applies new records of the log, and notices a new leader.</summary>

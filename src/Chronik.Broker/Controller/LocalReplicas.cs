@@ -115,23 +115,23 @@ internal sealed class LocalReplicas(ControllerSetup setup, IActorRef partitions,
         {
             PartitionImage partition = topic.Partitions[i];
             int at = partition.Replicas.IndexOf(setup.Node.Self);
-            PartitionId group = new(topic.Id, i);
+            PartitionId partitionId = new(topic.Id, i);
             TopicPartition name = new(topic.Name, i);
             if (at < 0)
             {
-                if (_isStandby) yield return ReplicaAssigned.Newcomer(group, name);
+                if (_isStandby) yield return ReplicaAssigned.Newcomer(partitionId, name);
                 continue;
             }
 
             // Partitions from before directories had ids have an empty one; no directory can have been lost there.
             bool isLost = partition.Directories[at] != Guid.Empty && partition.Directories[at] != setup.Node.Peers.Directory;
             if (partition.Adding.Contains(setup.Node.Self) || (partition.IsMoving && isLost))
-                yield return ReplicaAssigned.Newcomer(group, name);
+                yield return ReplicaAssigned.Newcomer(partitionId, name);
             else if (partition.IsMoving)
                 // The replica exists already, and reads its current members from its log.
-                yield return new ReplicaAssigned(group, name, []);
+                yield return new ReplicaAssigned(partitionId, name, []);
             else
-                yield return new ReplicaAssigned(group, name, partition.Replicas)
+                yield return new ReplicaAssigned(partitionId, name, partition.Replicas)
                 {
                     Directories = partition.Directories[at] == Guid.Empty ? [] : partition.Directories,
                 };

@@ -45,13 +45,13 @@ internal sealed class MoveTracker(TimeProvider time)
         }
 
         if (_moves.Count > 0) _movedAt = time.GetTimestamp();
-        foreach (PartitionId gone in _moves.Keys.Where(group => !now.Contains(group)).ToList())
+        foreach (PartitionId gone in _moves.Keys.Where(partitionId => !now.Contains(partitionId)).ToList())
         {
             _moves.Remove(gone);
             _completed++;
         }
 
-        foreach (PartitionId group in now) _moves.TryAdd(group, new Move());
+        foreach (PartitionId partitionId in now) _moves.TryAdd(partitionId, new Move());
         if (now.Count > 0) _movedAt = time.GetTimestamp();
     }
 
@@ -71,13 +71,15 @@ internal sealed class MoveTracker(TimeProvider time)
     public IReadOnlyList<MoveStatus> Moves(MetadataImage image)
     {
         List<MoveStatus> moves = [];
-        foreach ((PartitionId group, Move move) in _moves)
+        foreach ((PartitionId partitionId, Move move) in _moves)
         {
-            if (!image.TopicsById.TryGetValue(group.Topic, out TopicImage? topic) || group.Partition >= topic.Partitions.Length) continue;
-            PartitionImage partition = topic.Partitions[group.Partition];
+            if (!image.TopicsById.TryGetValue(partitionId.Topic, out TopicImage? topic) || partitionId.Partition >= topic.Partitions.Length)
+                continue;
+            PartitionImage partition = topic.Partitions[partitionId.Partition];
             long left = move.Last is { } last ? Math.Max(0, last.Total - last.Done) : -1;
             moves.Add(new MoveStatus(
-                topic.Name, group.Partition, partition.Origin, partition.Target, FractionDone(move.Last), left, SecondsOf(move, left)));
+                topic.Name, partitionId.Partition, partition.Origin, partition.Target, FractionDone(move.Last), left,
+                SecondsOf(move, left)));
         }
 
         return [.. moves.OrderBy(move => move.Topic, StringComparer.Ordinal).ThenBy(move => move.Partition)];

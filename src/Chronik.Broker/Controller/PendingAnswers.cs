@@ -19,7 +19,7 @@ internal sealed class PendingAnswers(ControllerSetup setup)
     /// <summary>Answers at once if all new partitions have leaders. Otherwise returns the waiting answer.</summary>
     public PendingAnswer? Add(IActorRef submitter, CommandDone done, IEnumerable<MetadataRecord> records)
     {
-        HashSet<PartitionId> leaderless = [.. records.SelectMany(NewPartitions).Where(group => !IsLed(group))];
+        HashSet<PartitionId> leaderless = [.. records.SelectMany(NewPartitions).Where(partitionId => !IsLed(partitionId))];
         if (leaderless.Count == 0)
         {
             submitter.Tell(done);
@@ -30,18 +30,18 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         _waiting.Add(answer);
         Interlocked.Increment(ref _count);
         // For leaders that were reported before _count changed.
-        foreach (PartitionId group in leaderless.Where(IsLed).ToList()) LeaderElected(group);
+        foreach (PartitionId partitionId in leaderless.Where(IsLed).ToList()) LeaderElected(partitionId);
         return answer;
     }
 
     /// <summary>Call when a partition may have a leader.</summary>
-    public void LeaderElected(PartitionId group)
+    public void LeaderElected(PartitionId partitionId)
     {
-        if (_waiting.Count == 0 || !IsLed(group)) return;
+        if (_waiting.Count == 0 || !IsLed(partitionId)) return;
         for (int i = _waiting.Count - 1; i >= 0; i--)
         {
             PendingAnswer answer = _waiting[i];
-            if (answer.Missing.Remove(group) && answer.Missing.Count == 0) Send(answer);
+            if (answer.Missing.Remove(partitionId) && answer.Missing.Count == 0) Send(answer);
         }
     }
 
@@ -65,9 +65,9 @@ internal sealed class PendingAnswers(ControllerSetup setup)
         _ => [],
     };
 
-    private bool IsLed(PartitionId group) =>
-        setup.Node.Peers.Leaders.Locate(group) is not null
-        || setup.Partitions.Find(group) is { View: { IsLeader: true } or { Failure: not null } };
+    private bool IsLed(PartitionId partitionId) =>
+        setup.Node.Peers.Leaders.Locate(partitionId) is not null
+        || setup.Partitions.Find(partitionId) is { View: { IsLeader: true } or { Failure: not null } };
 }
 
 /// <summary>An answer that waits for the leaders of new partitions.</summary>

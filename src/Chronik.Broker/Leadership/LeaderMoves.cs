@@ -18,7 +18,7 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
 
     public int Count => _inFlight.Count;
 
-    public bool Contains(PartitionId group) => _inFlight.ContainsKey(group);
+    public bool Contains(PartitionId partitionId) => _inFlight.ContainsKey(partitionId);
 
     /// <summary>Starts a transfer, or ends it at once with the reason why it cannot start.</summary>
     public void Begin(PendingMove move)
@@ -93,9 +93,9 @@ internal sealed class LeaderMoves(LeadershipsSetup setup, IActorRef self)
     }
 }
 
-internal sealed class PendingMove(PartitionId group, NodeId to, Action<KafkaError, string?> ended)
+internal sealed class PendingMove(PartitionId partitionId, NodeId to, Action<KafkaError, string?> ended)
 {
-    public PartitionId Group => group;
+    public PartitionId Group => partitionId;
 
     public NodeId To => to;
 

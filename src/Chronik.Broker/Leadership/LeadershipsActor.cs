@@ -96,9 +96,9 @@ internal sealed class LeadershipsActor : ReceiveActor, IWithTimers
         {
             int item = i;
             LeaderMove move = request.Moves[i];
-            PartitionId group = new(move.Topic, move.Partition);
+            PartitionId partitionId = new(move.Topic, move.Partition);
             batch.Waiting.Enqueue(
-                new PendingMove(group, move.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
+                new PendingMove(partitionId, move.To, (error, message) => batch.Results[item] ??= new ItemResult(error, message)));
         }
 
         Continue();

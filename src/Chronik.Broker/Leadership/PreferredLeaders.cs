@@ -38,14 +38,14 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
         NoteSlowDisks();
         Dictionary<PartitionId, NodeId> wanted = FindMisplacedLeaders();
         long now = setup.Node.Time.GetTimestamp();
-        foreach (PartitionId group in _readySince.Keys.ToArray())
-            if (!wanted.TryGetValue(group, out NodeId to) || to != _readySince[group].To) _readySince.Remove(group);
-        foreach ((PartitionId group, NodeId to) in wanted)
+        foreach (PartitionId partitionId in _readySince.Keys.ToArray())
+            if (!wanted.TryGetValue(partitionId, out NodeId to) || to != _readySince[partitionId].To) _readySince.Remove(partitionId);
+        foreach ((PartitionId partitionId, NodeId to) in wanted)
         {
             _backoff.Meet(to);
-            _readySince.TryAdd(group, (to, now));
-            if (setup.Node.Time.GetElapsedTime(_readySince[group].At, now) < setup.InSyncTime || !_backoff.IsSteady(to)) continue;
-            _toReturn.Enqueue((group, to));
+            _readySince.TryAdd(partitionId, (to, now));
+            if (setup.Node.Time.GetElapsedTime(_readySince[partitionId].At, now) < setup.InSyncTime || !_backoff.IsSteady(to)) continue;
+            _toReturn.Enqueue((partitionId, to));
         }
 
         return _toReturn.Count > 0;
@@ -63,8 +63,8 @@ internal sealed class PreferredLeaders(LeadershipsSetup setup, LeaderMoves moves
                 _returning--;
                 if (error is KafkaError.None or KafkaError.NotLeaderOrFollower) return;
                 logger.Info("{0} could not return to its preferred leader, node {1}: {2}", next.Group, next.To, message);
-                foreach ((PartitionId group, (NodeId to, _)) in _readySince)
-                    if (to == next.To) _readySince.Remove(group); // The node must prove itself again.
+                foreach ((PartitionId partitionId, (NodeId to, _)) in _readySince)
+                    if (to == next.To) _readySince.Remove(partitionId); // The node must prove itself again.
             }));
         }
     }

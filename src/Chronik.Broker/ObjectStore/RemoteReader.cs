@@ -88,12 +88,12 @@ public sealed class RemoteReader : IDisposable
     }
 
     /// <summary>Reads an object for a replica that is being filled, without keeping it in memory. Never fails.</summary>
-    internal Task<RangeRead> ReadForReplicaAsync(PartitionId group, RemoteRange range)
+    internal Task<RangeRead> ReadForReplicaAsync(PartitionId partitionId, RemoteRange range)
     {
         TaskCompletionSource<RangeRead> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         bool runs = _replicas.TryRun(() =>
         {
-            RangeRead read = Read($"{group}", group, range, () => false);
+            RangeRead read = Read($"{partitionId}", partitionId, range, () => false);
             _status.Restored(read.Bytes);
             result.SetResult(read);
         });
@@ -111,14 +111,14 @@ public sealed class RemoteReader : IDisposable
         reading.Result.Task is { IsCompletedSuccessfully: true, Result: { Content: null, At: var failed } }
         && _time.GetElapsedTime(failed) >= FailurePause;
 
-    private RangeRead Read(string name, PartitionId group, RemoteRange range, Func<bool> isDeleted)
+    private RangeRead Read(string name, PartitionId partitionId, RemoteRange range, Func<bool> isDeleted)
     {
-        string key = StoreKeys.Range(group, range);
+        string key = StoreKeys.Range(partitionId, range);
         using CancellationTokenSource deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         deadline.CancelAfter(_options.ReadDeadline);
         try
         {
-            if (_store.Read(key, deadline.Token) is { } bytes) return new RangeRead(RangeObject.Open(bytes, group, range), null, 0);
+            if (_store.Read(key, deadline.Token) is { } bytes) return new RangeRead(RangeObject.Open(bytes, partitionId, range), null, 0);
             return isDeleted()
                 ? new RangeRead(null, null, _time.GetTimestamp())
                 : Fail($"{name} lacks the records {range.First} to {range.Next}: {key} is not in {_store.Name}. Put it back.");
@@ -172,9 +172,9 @@ public sealed class RemoteReader : IDisposable
         }
     }
 
-    private sealed class Reading(PartitionId group, RemoteRange range)
+    private sealed class Reading(PartitionId partitionId, RemoteRange range)
     {
-        public PartitionId Group => group;
+        public PartitionId Group => partitionId;
 
         public RemoteRange Range => range;
 

@@ -27,13 +27,13 @@ internal sealed class CopyProgress(StandbyCopy? last)
         Dictionary<PartitionId, PartitionProgress> partitions = new(held.Count);
         DateTimeOffset? completeAt = askedAt;
         long missing = 0;
-        foreach ((PartitionId group, KafkaOffset end) in held)
+        foreach ((PartitionId partitionId, KafkaOffset end) in held)
         {
             // A new partition had no records before.
-            if (!_partitions.TryGetValue(group, out PartitionProgress? progress))
+            if (!_partitions.TryGetValue(partitionId, out PartitionProgress? progress))
                 progress = new PartitionProgress { CompleteAt = _copy.CompleteAt };
-            partitions.Add(group, progress);
-            if (ends.TryGetValue(group, out KafkaOffset said)) progress.Latest = (said, askedAt);
+            partitions.Add(partitionId, progress);
+            if (ends.TryGetValue(partitionId, out KafkaOffset said)) progress.Latest = (said, askedAt);
             missing += progress.Take(end);
             if (completeAt is not null && (progress.CompleteAt is null || progress.CompleteAt < completeAt))
                 completeAt = progress.CompleteAt;

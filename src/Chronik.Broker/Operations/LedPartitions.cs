@@ -20,11 +20,11 @@ internal sealed class LedPartitions(LocalPartitions partitions)
         ];
     }
 
-    public LedPartition? Describe(PartitionId group)
+    public LedPartition? Describe(PartitionId partitionId)
     {
-        if (partitions.Find(group) is not { View: { IsLeader: true } view } partition) return null;
+        if (partitions.Find(partitionId) is not { View: { IsLeader: true } view } partition) return null;
         return new LedPartition(
-            partition.Name, group, view.Replicas, view.Isr, partition.Statistics.Followers, view.LogStartOffset, view.HighWatermark,
+            partition.Name, partitionId, view.Replicas, view.Isr, partition.Statistics.Followers, view.LogStartOffset, view.HighWatermark,
             view.Log.SizeBytes);
     }
 

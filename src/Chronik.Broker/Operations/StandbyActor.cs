@@ -89,8 +89,8 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
             for (int i = 0; i < topic.Partitions.Count; i++)
             {
                 // Of two nodes that claim to lead, the replaced one has the lower end.
-                PartitionId group = new(topic.Topic, topic.Partitions[i]);
-                ends[group] = new KafkaOffset(Math.Max(topic.Ends[i], ends.GetValueOrDefault(group).Value));
+                PartitionId partitionId = new(topic.Topic, topic.Partitions[i]);
+                ends[partitionId] = new KafkaOffset(Math.Max(topic.Ends[i], ends.GetValueOrDefault(partitionId).Value));
             }
         }
 
@@ -106,14 +106,14 @@ internal sealed class StandbyActor : ReceiveActor, IWithTimers
         {
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
-                PartitionId group = new(topic.Id, i);
-                yield return (group, EndOf(group));
+                PartitionId partitionId = new(topic.Id, i);
+                yield return (partitionId, EndOf(partitionId));
             }
         }
     }
 
-    private KafkaOffset EndOf(PartitionId group) =>
-        _partitions.Find(group)?.Published is { IsRecovering: false, Failure: null } view ? view.HighWatermark : KafkaOffset.Unknown;
+    private KafkaOffset EndOf(PartitionId partitionId) =>
+        _partitions.Find(partitionId)?.Published is { IsRecovering: false, Failure: null } view ? view.HighWatermark : KafkaOffset.Unknown;
 
     private void Remember(StandbyCopy? copy)
     {

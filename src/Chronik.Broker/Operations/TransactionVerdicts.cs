@@ -36,7 +36,8 @@ public static class TransactionVerdicts
         return new(
             [.. open.Select(one => one with { IsCommitted = outcomes.IsCommitted(one.ProducerId, NameOf(one.Partition)) })], logs);
 
-        TopicPartition NameOf(PartitionId group) => new(image.TopicsById.GetValueOrDefault(group.Topic)?.Name ?? "", group.Partition);
+        TopicPartition NameOf(PartitionId partitionId) =>
+            new(image.TopicsById.GetValueOrDefault(partitionId.Topic)?.Name ?? "", partitionId.Partition);
     }
 
     private static void Read(NodeStorage storage, PartitionId log, CommittedRecords.Reader reader) =>

@@ -15,12 +15,12 @@ internal interface IReplicaRepairs
     /// <summary>
     /// Deletes the files of a replica that has ended. If the replica is still assigned to this node, it then starts empty.
     /// </summary>
-    void Drop(PartitionId group);
+    void Drop(PartitionId partitionId);
 
     void Start(ReplicaAssigned replica);
 
     /// <summary>Asks a replica after a delay to report its damage again.</summary>
-    void LookAgain(PartitionId group, string reason, TimeSpan after);
+    void LookAgain(PartitionId partitionId, string reason, TimeSpan after);
 }
 
 /// <summary>Decides which damaged replicas start again empty and which keep their files.</summary>
@@ -96,10 +96,10 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     }
 
     /// <summary>Notes that a replica's actor has ended. Returns true when its files must be deleted because they are damaged.</summary>
-    public bool End(PartitionId group)
+    public bool End(PartitionId partitionId)
     {
-        _suspected.Remove(group); // The next replica of this partition may log its damage again.
-        return _damaged.Remove(group);
+        _suspected.Remove(partitionId); // The next replica of this partition may log its damage again.
+        return _damaged.Remove(partitionId);
     }
 
     /// <summary>
@@ -132,19 +132,19 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     /// Returns whether the node must wait for the metadata before it decides about a replica. The metadata's own replica cannot wait: it
     /// must run before the metadata are known, so it relies on the voters that it knew last.
     /// </summary>
-    private bool IsYetUnknown(PartitionId group) => !_isReconciled && group != PartitionId.Metadata;
+    private bool IsYetUnknown(PartitionId partitionId) => !_isReconciled && partitionId != PartitionId.Metadata;
 
     /// <summary>Decides about the replicas that had to wait for the metadata.</summary>
     public void Decide()
     {
         _isReconciled = true;
-        foreach ((PartitionId group, ReplicaDamaged? damaged) in _undecided)
+        foreach ((PartitionId partitionId, ReplicaDamaged? damaged) in _undecided)
         {
             if (damaged is not null)
             {
                 Replace(damaged);
             }
-            else if (replicas.Assigned.TryGetValue(group, out ReplicaAssigned? assigned) && replicas.ActorOf(group) is null)
+            else if (replicas.Assigned.TryGetValue(partitionId, out ReplicaAssigned? assigned) && replicas.ActorOf(partitionId) is null)
             {
                 repairs.Start(assigned);
             }
@@ -172,5 +172,6 @@ internal sealed class DamagedReplicas(NodeContext node, HostedReplicas replicas,
     /// Returns a partition from the metadata; null while they are not known. The published image comes first: the in-sync replicas change
     /// without a message to this actor.
     /// </summary>
-    private PartitionImage? ImageOf(PartitionId group) => node.Metadata.Image.Find(group) ?? replicas.Images.GetValueOrDefault(group);
+    private PartitionImage? ImageOf(PartitionId partitionId) =>
+        node.Metadata.Image.Find(partitionId) ?? replicas.Images.GetValueOrDefault(partitionId);
 }

@@ -21,26 +21,29 @@ internal sealed class HostedReplicas
 
     public IEnumerable<IActorRef> Running => _running.Keys;
 
-    public IActorRef? ActorOf(PartitionId group) =>
-        _actors.TryGetValue(group.Topic, out Dictionary<int, IActorRef>? replicas) ? replicas.GetValueOrDefault(group.Partition) : null;
+    public IActorRef? ActorOf(PartitionId partitionId) =>
+        _actors.TryGetValue(partitionId.Topic, out Dictionary<int, IActorRef>? replicas)
+            ? replicas.GetValueOrDefault(partitionId.Partition)
+            : null;
 
     public IEnumerable<IActorRef> ActorsOf(TopicId topic) =>
         _actors.TryGetValue(topic, out Dictionary<int, IActorRef>? replicas) ? replicas.Values : [];
 
-    public void Add(PartitionId group, IActorRef actor)
+    public void Add(PartitionId partitionId, IActorRef actor)
     {
-        _running.Add(actor, group);
-        if (!_actors.TryGetValue(group.Topic, out Dictionary<int, IActorRef>? replicas)) _actors.Add(group.Topic, replicas = []);
-        replicas.Add(group.Partition, actor);
+        _running.Add(actor, partitionId);
+        if (!_actors.TryGetValue(partitionId.Topic, out Dictionary<int, IActorRef>? replicas))
+            _actors.Add(partitionId.Topic, replicas = []);
+        replicas.Add(partitionId.Partition, actor);
     }
 
     /// <summary>Removes an actor that has ended. Returns false when it was not a replica's.</summary>
-    public bool Remove(IActorRef actor, out PartitionId group)
+    public bool Remove(IActorRef actor, out PartitionId partitionId)
     {
-        if (!_running.Remove(actor, out group)) return false;
-        Dictionary<int, IActorRef> replicas = _actors[group.Topic];
-        replicas.Remove(group.Partition);
-        if (replicas.Count == 0) _actors.Remove(group.Topic);
+        if (!_running.Remove(actor, out partitionId)) return false;
+        Dictionary<int, IActorRef> replicas = _actors[partitionId.Topic];
+        replicas.Remove(partitionId.Partition);
+        if (replicas.Count == 0) _actors.Remove(partitionId.Topic);
         return true;
     }
 }

@@ -17,7 +17,7 @@ internal sealed class LocalPartitions
     /// <summary>How often a replica has started here.</summary>
     public long Additions => Volatile.Read(ref _additions);
 
-    public Partition? Find(PartitionId group) => _partitions.GetValueOrDefault(group);
+    public Partition? Find(PartitionId partitionId) => _partitions.GetValueOrDefault(partitionId);
 
     /// <summary>Raised on the replica's thread when a replica has started here.</summary>
     public event Action<Partition>? Added;
@@ -32,15 +32,15 @@ internal sealed class LocalPartitions
     /// <summary>
     /// Returns whether a replica that belongs here has stopped with a failure. A replica that failed early has no <see cref="Partition"/>.
     /// </summary>
-    public bool HasFailed(PartitionId group) => _failed.ContainsKey(group);
+    public bool HasFailed(PartitionId partitionId) => _failed.ContainsKey(partitionId);
 
     public int FailedCount => _failed.Count;
 
-    public void AddFailed(PartitionId group) => _failed[group] = true;
+    public void AddFailed(PartitionId partitionId) => _failed[partitionId] = true;
 
-    public void Remove(PartitionId group)
+    public void Remove(PartitionId partitionId)
     {
-        _partitions.TryRemove(group, out _);
-        _failed.TryRemove(group, out _);
+        _partitions.TryRemove(partitionId, out _);
+        _failed.TryRemove(partitionId, out _);
     }
 }

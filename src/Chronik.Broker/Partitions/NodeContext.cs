@@ -45,7 +45,7 @@ internal sealed record NodeContext(
         LeaseTimestamps = (long)(Ticker.Options.Lease.TotalSeconds * Time.TimestampFrequency),
         Snapshots = Snapshots,
         Level = () => Level,
-        Recorded = group => Metadata.Image.Find(group)?.ToRecorded(),
+        Recorded = partitionId => Metadata.Image.Find(partitionId)?.ToRecorded(),
     };
 
     /// <summary>The metadata as far as this node has applied them.</summary>

@@ -16,11 +16,11 @@ public sealed class Partition
     private IActorRef? _readIndex;
 
     internal Partition(
-        TopicPartition name, PartitionId group, IActorRef replica, PartitionView view, LeaderLease? lease = null,
+        TopicPartition name, PartitionId partitionId, IActorRef replica, PartitionView view, LeaderLease? lease = null,
         ReplicaStatistics? statistics = null)
     {
         Name = name;
-        Id = group;
+        Id = partitionId;
         Replica = replica;
         Lease = lease;
         Statistics = statistics ?? new ReplicaStatistics();

@@ -22,25 +22,25 @@ public sealed record PartitionLocation(
 /// </summary>
 internal sealed class PartitionLocator(NodeId self, LocalPartitions partitions, LeaderTable leaders)
 {
-    public NodeId LeaderOf(PartitionId group) => Lead(group).Leader;
+    public NodeId LeaderOf(PartitionId partitionId) => Lead(partitionId).Leader;
 
     /// <summary>Returns the location of a partition; null when the metadata do not contain it.</summary>
     public PartitionLocation? Locate(MetadataImage image, TopicId topic, int partition)
     {
-        PartitionId group = new(topic, partition);
-        if (image.Find(group) is not { } known) return null;
+        PartitionId partitionId = new(topic, partition);
+        if (image.Find(partitionId) is not { } known) return null;
         IReadOnlyList<NodeId> replicas = known.Replicas;
-        (NodeId leader, LeaderEpoch epoch, IReadOnlyList<NodeId>? isr) = Lead(group);
+        (NodeId leader, LeaderEpoch epoch, IReadOnlyList<NodeId>? isr) = Lead(partitionId);
         IReadOnlyList<NodeId> offline = replicas.All(IsLive) ? [] : [.. replicas.Where(replica => !IsLive(replica))];
         return new PartitionLocation(leader, epoch, replicas, isr ?? known.Isr, offline);
 
         bool IsLive(NodeId node) => image.Brokers.TryGetValue(node, out BrokerImage? broker) && broker.IsLive;
     }
 
-    private (NodeId Leader, LeaderEpoch Epoch, IReadOnlyList<NodeId>? Isr) Lead(PartitionId group)
+    private (NodeId Leader, LeaderEpoch Epoch, IReadOnlyList<NodeId>? Isr) Lead(PartitionId partitionId)
     {
-        PartitionView? view = partitions.Find(group)?.View;
-        LeaderLocation? announced = leaders.Locate(group);
+        PartitionView? view = partitions.Find(partitionId)?.View;
+        LeaderLocation? announced = leaders.Locate(partitionId);
         if (view is { IsLeader: true, Failure: null } && view.Epoch.Value >= (announced?.Epoch.Value ?? -1))
             return (self, view.Epoch, view.Isr);
 

@@ -68,7 +68,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Command<UnassignReplicas>(unassign => Unassign(unassign.Groups, unassign.AreElsewhere));
         Command<PartitionsMoved>(moved =>
         {
-            foreach ((PartitionId group, PartitionImage image) in moved.Partitions) Follow(group, image);
+            foreach ((PartitionId partitionId, PartitionImage image) in moved.Partitions) Follow(partitionId, image);
         });
         Command<ReconcileReplicas>(Reconcile);
         Command<MetadataFollowed>(followed => _node.Peers.Followed = followed.End);
@@ -153,7 +153,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
 
     private void Unassign(IReadOnlyList<PartitionId> groups, bool areElsewhere = false)
     {
-        List<ReplicaUnassigned> removed = [.. groups.Where(_replicas.Assigned.ContainsKey).Select(group => new ReplicaUnassigned(group))];
+        List<ReplicaUnassigned> removed =
+            [.. groups.Where(_replicas.Assigned.ContainsKey).Select(partitionId => new ReplicaUnassigned(partitionId))];
         if (removed.Count == 0) return;
         foreach (ReplicaUnassigned unassigned in removed)
         {
@@ -182,11 +183,11 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     /// Tells the replica which members the metadata want, in case it leads. When no move is under way, it also saves the voters, because
     /// the next start needs them before the metadata are known.
     /// </summary>
-    private void Follow(PartitionId group, PartitionImage image)
+    private void Follow(PartitionId partitionId, PartitionImage image)
     {
-        if (!_replicas.Assigned.TryGetValue(group, out ReplicaAssigned? assigned)) return;
-        _replicas.Images[group] = image;
-        _replicas.ActorOf(group)?.Tell(image.ToWanted(_replicas.Standbys));
+        if (!_replicas.Assigned.TryGetValue(partitionId, out ReplicaAssigned? assigned)) return;
+        _replicas.Images[partitionId] = image;
+        _replicas.ActorOf(partitionId)?.Tell(image.ToWanted(_replicas.Standbys));
         if (!image.Replicas.Contains(_node.Self)) return; // This is a standby's copy; it learns the group's members from its leader.
         if (image.IsMoving || assigned.Voters.SequenceEqual(image.Replicas)) return;
         bool isLost = assigned.IsLostBy(_node.Self, _node.Peers.Directory);
@@ -200,15 +201,15 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     {
         foreach ((TopicId topic, TopicConfig config) in truth.Configs) Configure(new ConfigureTopic(topic, config));
         HashSet<PartitionId> wanted = [PartitionId.Metadata, .. truth.Replicas.Select(replica => replica.Group)];
-        List<PartitionId> orphans = [.. _node.Storage.Recovered.Keys.Where(group =>
-            !PersistenceGroup.Contains(group) && !wanted.Contains(group)
-            && !_replicas.Assigned.ContainsKey(group) && !_leaving.Contains(group))];
+        List<PartitionId> orphans = [.. _node.Storage.Recovered.Keys.Where(partitionId =>
+            !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
+            && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
         HashSet<TopicId> topics = [.. truth.Configs.Select(config => config.Key)];
-        Unassign([.. _replicas.Assigned.Keys.Where(group => !wanted.Contains(group) && !topics.Contains(group.Topic))]);
-        Unassign([.. _replicas.Assigned.Keys.Where(group => !wanted.Contains(group))], areElsewhere: true);
+        Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
+        Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId))], areElsewhere: true);
         _replicas.Standbys = truth.Standbys;
         Assign(truth.Replicas);
-        foreach ((PartitionId group, PartitionImage image) in truth.Partitions) Follow(group, image);
+        foreach ((PartitionId partitionId, PartitionImage image) in truth.Partitions) Follow(partitionId, image);
         _damage.Decide();
         foreach (PartitionId orphan in orphans)
         {
@@ -249,20 +250,21 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     /// Asks a replica that holds too much of the WAL for a checkpoint. A replica that has failed cannot write one, so its entries are
     /// copied to the end of the WAL for the next start.
     /// </summary>
-    private void Checkpoint(PartitionId group)
+    private void Checkpoint(PartitionId partitionId)
     {
-        if (_replicas.ActorOf(group) is { } replica)
+        if (_replicas.ActorOf(partitionId) is { } replica)
         {
             replica.Tell(StartCheckpoint.Instance);
             return;
         }
 
-        if (PersistenceGroup.Contains(group)) return; // The journal has its own checkpoints and was asked as well.
+        if (PersistenceGroup.Contains(partitionId)) return; // The journal has its own checkpoints and was asked as well.
         ILoggingAdapter logger = _logger;
-        _node.Storage.CarryOver(group, failure =>
+        _node.Storage.CarryOver(partitionId, failure =>
         {
             if (failure is null) return;
-            logger.Warning("{0} has no replica here, and its entries keep the write-ahead log from shrinking: {1}", group, failure.Message);
+            logger.Warning(
+                "{0} has no replica here, and its entries keep the write-ahead log from shrinking: {1}", partitionId, failure.Message);
         });
     }
 
@@ -272,21 +274,21 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     /// <summary>Handles the end of a replica's actor, after a request to stop or after a failure.</summary>
     private void Ended(Terminated terminated)
     {
-        if (!_replicas.Remove(terminated.ActorRef, out PartitionId group)) return;
-        Timers.Cancel((nameof(RetryRepair), group));
-        bool isReplaced = _damage.End(group) && !_leaving.Contains(group);
-        if (_leaving.Remove(group) || isReplaced) Drop(group);
-        else _partitions.AddFailed(group);
-        Context.System.EventStream.Publish(new ReplicaEnded(group));
+        if (!_replicas.Remove(terminated.ActorRef, out PartitionId partitionId)) return;
+        Timers.Cancel((nameof(RetryRepair), partitionId));
+        bool isReplaced = _damage.End(partitionId) && !_leaving.Contains(partitionId);
+        if (_leaving.Remove(partitionId) || isReplaced) Drop(partitionId);
+        else _partitions.AddFailed(partitionId);
+        Context.System.EventStream.Publish(new ReplicaEnded(partitionId));
     }
 
     /// <summary>Deletes the files of a replica. If the replica is still assigned to this node, it then starts empty.</summary>
-    private void Drop(PartitionId group)
+    private void Drop(PartitionId partitionId)
     {
         IActorRef self = Self;
-        _partitions.Remove(group);
-        if (!_dropping.Add(group)) return; // A second deletion would delete the files of the replica that starts after the first.
-        _node.Storage.DeleteGroup(group, failure => self.Tell(new ReplicaDropped(group, failure), ActorRefs.NoSender));
+        _partitions.Remove(partitionId);
+        if (!_dropping.Add(partitionId)) return; // A second deletion would delete the files of the replica that starts after the first.
+        _node.Storage.DeleteGroup(partitionId, failure => self.Tell(new ReplicaDropped(partitionId, failure), ActorRefs.NoSender));
     }
 
     private void StartDropped(ReplicaDropped dropped)
@@ -298,9 +300,9 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     }
 
     /// <summary>Saves that a replica has its records again, so that it has its vote after a restart.</summary>
-    private void Found(PartitionId group)
+    private void Found(PartitionId partitionId)
     {
-        if (!_replicas.Assigned.TryGetValue(group, out ReplicaAssigned? assigned)) return;
+        if (!_replicas.Assigned.TryGetValue(partitionId, out ReplicaAssigned? assigned)) return;
         Remember(assigned.FoundBy(_node.Self, _node.Peers.Directory));
     }
 
@@ -316,7 +318,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
 
     void IReplicaRepairs.Remember(ReplicaAssigned replica, Action then) => Remember(replica, then);
 
-    void IReplicaRepairs.Drop(PartitionId group) => Drop(group);
+    void IReplicaRepairs.Drop(PartitionId partitionId) => Drop(partitionId);
 
     void IReplicaRepairs.Start(ReplicaAssigned replica)
     {
@@ -324,8 +326,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         Start(replica);
     }
 
-    void IReplicaRepairs.LookAgain(PartitionId group, string reason, TimeSpan after) =>
-        Timers.StartSingleTimer((nameof(RetryRepair), group), new RetryRepair(group, reason), after);
+    void IReplicaRepairs.LookAgain(PartitionId partitionId, string reason, TimeSpan after) =>
+        Timers.StartSingleTimer((nameof(RetryRepair), partitionId), new RetryRepair(partitionId, reason), after);
 
     /// <summary>A snapshot lists all replicas, so more replicas need more events. Otherwise creation takes quadratic time.</summary>
     private void SnapshotNowAndThen()

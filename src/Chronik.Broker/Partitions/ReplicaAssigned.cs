@@ -20,7 +20,8 @@ internal sealed record ReplicaAssigned(PartitionId Group, TopicPartition Name, I
     /// Creates a replica that joins an existing group. The node may have been a member before and may have lost its votes, so the replica
     /// has no vote until the leader has seen that it has all records.
     /// </summary>
-    public static ReplicaAssigned Newcomer(PartitionId group, TopicPartition name) => new(group, name, []) { Directories = [Lost] };
+    public static ReplicaAssigned Newcomer(PartitionId partitionId, TopicPartition name) =>
+        new(partitionId, name, []) { Directories = [Lost] };
 
     /// <summary>
     /// The voters before the log's first entry. No entry names the founders of the metadata's group, so a founder that is filled again

@@ -77,10 +77,10 @@ internal sealed class ReplicaEventSerializer(ExtendedActorSystem system) : Seria
         foreach (Guid directory in assigned.Directories) writer.Write(directory.ToByteArray());
     }
 
-    private static void Write(BinaryWriter writer, PartitionId group)
+    private static void Write(BinaryWriter writer, PartitionId partitionId)
     {
-        writer.Write(group.Topic.Value.ToByteArray());
-        writer.Write(group.Partition);
+        writer.Write(partitionId.Topic.Value.ToByteArray());
+        writer.Write(partitionId.Partition);
     }
 
     private static ReplicaAssignments ReadAll(BinaryReader reader, bool hasDirectories) =>
@@ -88,13 +88,13 @@ internal sealed class ReplicaEventSerializer(ExtendedActorSystem system) : Seria
 
     private static ReplicaAssigned ReadAssigned(BinaryReader reader, bool hasDirectories)
     {
-        PartitionId group = ReadGroup(reader);
+        PartitionId partitionId = ReadGroup(reader);
         string topic = reader.ReadString();
         NodeId[] voters = new NodeId[reader.ReadInt32()];
         for (int i = 0; i < voters.Length; i++) voters[i] = new NodeId(reader.ReadInt32());
         Guid[] directories = new Guid[hasDirectories ? reader.ReadInt32() : 0];
         for (int i = 0; i < directories.Length; i++) directories[i] = new Guid(reader.ReadBytes(16));
-        return new ReplicaAssigned(group, new TopicPartition(topic, group.Partition), voters) { Directories = directories };
+        return new ReplicaAssigned(partitionId, new TopicPartition(topic, partitionId.Partition), voters) { Directories = directories };
     }
 
     private static PartitionId ReadGroup(BinaryReader reader) => new(new TopicId(new Guid(reader.ReadBytes(16))), reader.ReadInt32());

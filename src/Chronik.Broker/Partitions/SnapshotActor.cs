@@ -23,16 +23,17 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
 
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly NodeContext _node;
-    private readonly PartitionId _group;
+    private readonly PartitionId _partitionId;
     private readonly Func<TokenBucket?> _throttle;
     private readonly IActorRef _self;
     private readonly SnapshotEndpoint _endpoint;
     private ITimer? _goOn; // Uses the clock of the node's transfers.
 
-    public SnapshotActor(NodeContext node, PartitionId group, Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
+    public SnapshotActor(
+        NodeContext node, PartitionId partitionId, Func<TokenBucket?> throttle, Func<ISnapshotEffects, SnapshotEndpoint> make)
     {
         _node = node;
-        _group = group;
+        _partitionId = partitionId;
         _throttle = throttle;
         _self = Self;
         _endpoint = make(this);
@@ -71,7 +72,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
 
     bool ISnapshotEffects.HasStore => _node.ObjectStore is not null;
 
-    void ISnapshotEffects.ReadStored(RemoteRange range) => _node.ObjectStore!.Reader.ReadForReplicaAsync(_group, range)
+    void ISnapshotEffects.ReadStored(RemoteRange range) => _node.ObjectStore!.Reader.ReadForReplicaAsync(_partitionId, range)
         .PipeTo(_self, success: read => new StoredBatches(read.Content?.Batches ?? default));
 
     bool ISnapshotEffects.Send(NodeId to, SnapshotMessage message) =>

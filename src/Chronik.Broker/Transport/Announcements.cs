@@ -30,15 +30,15 @@ internal sealed class Announcements
     }
 
     /// <summary>Records that this node leads a group, or with null, that it no longer does. False when nothing changed.</summary>
-    public bool Set(PartitionId group, LeaderLocation? location)
+    public bool Set(PartitionId partitionId, LeaderLocation? location)
     {
         lock (_lock)
         {
-            bool isKnown = _current.TryGetValue(group, out Announcement? known);
+            bool isKnown = _current.TryGetValue(partitionId, out Announcement? known);
             if (isKnown ? known!.Location is null && location is null : location is null) return false;
             if (isKnown) Forget(known!);
-            Announcement announcement = new(++_change, group, location);
-            _current.Add(group, announcement);
+            Announcement announcement = new(++_change, partitionId, location);
+            _current.Add(partitionId, announcement);
             _byChange.Add(announcement);
             if (location is null) _renounced++;
             return true;
@@ -118,11 +118,12 @@ internal sealed record LeaderChanges(long From, long Through, ImmutableArray<Ann
         ImmutableArray<Announcement>.Builder changes = ImmutableArray.CreateBuilder<Announcement>(count);
         for (int i = 0; i < count; i++)
         {
-            PartitionId group = reader.Group();
+            PartitionId partitionId = reader.Group();
             LeaderEpoch epoch = new(reader.Int());
             NodeId[] isr = new NodeId[reader.Byte()];
             for (int n = 0; n < isr.Length; n++) isr[n] = new NodeId(reader.Int());
-            changes.Add(new Announcement(0, group, epoch == LeaderEpoch.Unknown ? null : new LeaderLocation(leader, epoch, [.. isr])));
+            changes.Add(
+                new Announcement(0, partitionId, epoch == LeaderEpoch.Unknown ? null : new LeaderLocation(leader, epoch, [.. isr])));
         }
 
         return reader.Failed ? null : new LeaderChanges(from, through, changes.MoveToImmutable());

@@ -130,11 +130,11 @@ internal ref struct FrameWriter(Span<byte> destination)
         _left = _left[sizeof(long)..];
     }
 
-    public void Group(PartitionId group)
+    public void Group(PartitionId partitionId)
     {
-        MemoryMarshal.Write(_left, group.Topic.Value);
+        MemoryMarshal.Write(_left, partitionId.Topic.Value);
         _left = _left[16..];
-        Int(group.Partition);
+        Int(partitionId.Partition);
     }
 
     public void Bytes(ReadOnlySpan<byte> bytes)

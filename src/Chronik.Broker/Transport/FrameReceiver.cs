@@ -43,11 +43,11 @@ internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool
         switch (kind)
         {
             case FrameRecord.Raft:
-                if (!RaftMessageCodec.TryRead(ref record, hub.Self, frame, position, out PartitionId group, out RaftMessage message))
+                if (!RaftMessageCodec.TryRead(ref record, hub.Self, frame, position, out PartitionId partitionId, out RaftMessage message))
                     return false;
                 hub.Detector.Used(link.Contact, hub.Now);
                 PeerMessage received = new(message);
-                if (message.From == link.Node && hosted.Find(group) is { } member) member.Tell(received, ActorRefs.NoSender);
+                if (message.From == link.Node && hosted.Find(partitionId) is { } member) member.Tell(received, ActorRefs.NoSender);
                 else received.Release();
                 return true;
             case FrameRecord.Snapshot or FrameRecord.SnapshotStep:

@@ -10,11 +10,12 @@ internal sealed class HostedGroups
 {
     private readonly ConcurrentDictionary<PartitionId, Hosted> _hosted = new();
 
-    public void Set(PartitionId group, IActorRef replica, ImmutableArray<NodeId> members) => _hosted[group] = new Hosted(replica, members);
+    public void Set(PartitionId partitionId, IActorRef replica, ImmutableArray<NodeId> members) =>
+        _hosted[partitionId] = new Hosted(replica, members);
 
-    public void Remove(PartitionId group) => _hosted.TryRemove(group, out _);
+    public void Remove(PartitionId partitionId) => _hosted.TryRemove(partitionId, out _);
 
-    public IActorRef? Find(PartitionId group) => _hosted.TryGetValue(group, out Hosted? hosted) ? hosted.Replica : null;
+    public IActorRef? Find(PartitionId partitionId) => _hosted.TryGetValue(partitionId, out Hosted? hosted) ? hosted.Replica : null;
 
     /// <summary>Tells every replica that has a member on the node.</summary>
     public void Tell(PeerStatus status)

@@ -23,42 +23,42 @@ internal sealed class LeaderTable
     /// <summary>How often a partition has lost its leader. While this number stays the same, every known leader stays known.</summary>
     public long Removals => Volatile.Read(ref _removals);
 
-    public LeaderLocation? Locate(PartitionId group) => _leaders.GetValueOrDefault(group);
+    public LeaderLocation? Locate(PartitionId partitionId) => _leaders.GetValueOrDefault(partitionId);
 
-    public void Set(PartitionId group, LeaderLocation location)
+    public void Set(PartitionId partitionId, LeaderLocation location)
     {
         while (true)
         {
-            if (!_leaders.TryGetValue(group, out LeaderLocation? known))
+            if (!_leaders.TryGetValue(partitionId, out LeaderLocation? known))
             {
-                if (_leaders.TryAdd(group, location)) break;
+                if (_leaders.TryAdd(partitionId, location)) break;
                 continue;
             }
 
             if (known.Epoch.Value > location.Epoch.Value || Same(known, location)) return;
-            if (_leaders.TryUpdate(group, location, known)) break;
+            if (_leaders.TryUpdate(partitionId, location, known)) break;
         }
 
-        Changed?.Invoke(group);
+        Changed?.Invoke(partitionId);
     }
 
     /// <summary>Does nothing when another node leads the group by now.</summary>
-    public void Remove(PartitionId group, NodeId leader)
+    public void Remove(PartitionId partitionId, NodeId leader)
     {
-        while (_leaders.TryGetValue(group, out LeaderLocation? known) && known.Leader == leader)
+        while (_leaders.TryGetValue(partitionId, out LeaderLocation? known) && known.Leader == leader)
         {
-            if (!_leaders.TryRemove(KeyValuePair.Create(group, known))) continue;
+            if (!_leaders.TryRemove(KeyValuePair.Create(partitionId, known))) continue;
             Interlocked.Increment(ref _removals);
-            Changed?.Invoke(group);
+            Changed?.Invoke(partitionId);
             return;
         }
     }
 
     public void RemoveAll(NodeId leader)
     {
-        foreach ((PartitionId group, LeaderLocation known) in _leaders)
+        foreach ((PartitionId partitionId, LeaderLocation known) in _leaders)
             if (known.Leader == leader)
-                Remove(group, leader);
+                Remove(partitionId, leader);
     }
 
     private static bool Same(LeaderLocation a, LeaderLocation b) =>

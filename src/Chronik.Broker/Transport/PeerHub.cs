@@ -172,26 +172,26 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     /// <summary>
     /// Adds a replica of this node. It receives its group's messages, and learns which of the members are lost and found.
     /// </summary>
-    public void Register(PartitionId group, IActorRef replica, ImmutableArray<NodeId> members) =>
-        _hosted.Set(group, replica, members);
+    public void Register(PartitionId partitionId, IActorRef replica, ImmutableArray<NodeId> members) =>
+        _hosted.Set(partitionId, replica, members);
 
-    public void Unregister(PartitionId group)
+    public void Unregister(PartitionId partitionId)
     {
-        _hosted.Remove(group);
-        Renounce(group);
+        _hosted.Remove(partitionId);
+        Renounce(partitionId);
     }
 
     /// <summary>
     /// Sends a message to a member on another node; its entries must be loaded. Payloads are retained until the message is sent. False when
     /// it was dropped; true does not promise that it arrives.
     /// </summary>
-    public bool Send(NodeId to, PartitionId group, in RaftMessage message)
+    public bool Send(NodeId to, PartitionId partitionId, in RaftMessage message)
     {
         Invariant.Require(message.LoadCount == 0);
         if (!_links.TryGetValue(to, out PeerLink? link)) return false;
         bool isBulk = message.Entries is { Count: > 0 };
-        Urgency urgency = UrgencyOf(message, Options.IsCrowded() && group != PartitionId.Metadata);
-        return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(group, message, null), urgency);
+        Urgency urgency = UrgencyOf(message, Options.IsCrowded() && partitionId != PartitionId.Metadata);
+        return link.Send(isBulk ? PeerLane.Bulk : PeerLane.Control, new Outgoing(partitionId, message, null), urgency);
     }
 
     /// <summary>Sends a step of a snapshot transfer. False when it was dropped.</summary>
@@ -199,12 +199,12 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
         _links.TryGetValue(to, out PeerLink? link) && link.Send(lane, new Outgoing(default, default, record));
 
     /// <summary>Tells every peer that this node leads a partition. Each node's <see cref="LeaderTable"/> leads clients here.</summary>
-    public void Announce(PartitionId group, LeaderEpoch epoch, ImmutableArray<NodeId> isr)
+    public void Announce(PartitionId partitionId, LeaderEpoch epoch, ImmutableArray<NodeId> isr)
     {
         LeaderLocation location = new(Self, epoch, isr);
-        Leaders.Set(group, location);
-        Announcements.Set(group, location);
-        bool mayWait = Options.IsCrowded() && group != PartitionId.Metadata;
+        Leaders.Set(partitionId, location);
+        Announcements.Set(partitionId, location);
+        bool mayWait = Options.IsCrowded() && partitionId != PartitionId.Metadata;
         foreach ((_, PeerLink link) in _links)
         {
             if (mayWait) _ = link.AnnounceLaterAsync();
@@ -213,10 +213,10 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     }
 
     /// <summary>Tells every peer that this node leads a partition no longer.</summary>
-    public void Renounce(PartitionId group)
+    public void Renounce(PartitionId partitionId)
     {
-        Leaders.Remove(group, Self);
-        if (!Announcements.Set(group, null)) return;
+        Leaders.Remove(partitionId, Self);
+        if (!Announcements.Set(partitionId, null)) return;
         if (_links.IsEmpty) Announcements.Heard(long.MaxValue);
         foreach (PeerLink link in _links.Values) link.Announce();
     }

@@ -19,9 +19,9 @@ internal static class RaftMessageCodec
         return bytes;
     }
 
-    public static void Write(ref FrameWriter writer, PartitionId group, in RaftMessage message)
+    public static void Write(ref FrameWriter writer, PartitionId partitionId, in RaftMessage message)
     {
-        writer.Group(group);
+        writer.Group(partitionId);
         writer.Byte((byte)message.Kind);
         writer.Byte((byte)message.Flags);
         writer.Int(message.From.Value);
@@ -53,12 +53,12 @@ internal static class RaftMessageCodec
     /// <param name="to">This node.</param>
     /// <param name="frame">The frame of the message.</param>
     /// <param name="position">Position of the reader's start in the frame.</param>
-    /// <param name="group">The group.</param>
+    /// <param name="partitionId">The group.</param>
     /// <param name="message">The message.</param>
     public static bool TryRead(
-        ref FrameReader reader, NodeId to, ReceivedFrame frame, int position, out PartitionId group, out RaftMessage message)
+        ref FrameReader reader, NodeId to, ReceivedFrame frame, int position, out PartitionId partitionId, out RaftMessage message)
     {
-        group = reader.Group();
+        partitionId = reader.Group();
         MessageKind kind = (MessageKind)reader.Byte();
         MessageFlags flags = (MessageFlags)reader.Byte();
         message = new RaftMessage
@@ -78,7 +78,7 @@ internal static class RaftMessageCodec
         int count = reader.Count(EntryBytes);
         if (count > 0) message = message with { Entries = ReadEntries(ref reader, count, message.Index, frame, position) };
         if (!reader.Failed && reader.Left == 0 && Enum.IsDefined(kind) && IsPossible(message)) return true;
-        new Outgoing(group, message, null).Release();
+        new Outgoing(partitionId, message, null).Release();
         return false;
     }
 

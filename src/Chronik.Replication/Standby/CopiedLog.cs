@@ -26,12 +26,12 @@ public static class CopiedLog
         ForEachNewBatch(storage, group, found, reader);
     }
 
-    internal static void ForEachNewBatch(NodeStorage storage, PartitionId group, RecoveredGroup found, BatchReader reader)
+    internal static void ForEachNewBatch(NodeStorage storage, PartitionId partitionId, RecoveredGroup found, BatchReader reader)
     {
         foreach (LogEntry entry in found.Entries)
         {
             if (entry.Kind != EntryKind.Batch) continue;
-            BufferSlice payload = storage.Wal.Read(group, entry.Index);
+            BufferSlice payload = storage.Wal.Read(partitionId, entry.Index);
             try
             {
                 reader(new RecordBatchView(payload.Span));

@@ -34,9 +34,9 @@ public static class TakeOver
         NodeStorage storage, Func<PartitionId, bool> isPartition)
     {
         List<(PartitionId, Checkpoint)> filled = [];
-        foreach ((PartitionId group, RecoveredGroup found) in storage.Recovered)
-            if (isPartition(group) && found.Checkpoint is { } checkpoint && checkpoint.LogEndOffset > checkpoint.NextOffset)
-                filled.Add((group, Covering(found, checkpoint)));
+        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
+            if (isPartition(partitionId) && found.Checkpoint is { } checkpoint && checkpoint.LogEndOffset > checkpoint.NextOffset)
+                filled.Add((partitionId, Covering(found, checkpoint)));
         return filled;
     }
 
@@ -44,18 +44,18 @@ public static class TakeOver
     public static IReadOnlyList<CopiedTransaction> FindOpenTransactions(NodeStorage storage, Func<PartitionId, bool> isPartition)
     {
         List<CopiedTransaction> open = [];
-        foreach ((PartitionId group, RecoveredGroup found) in storage.Recovered)
+        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
         {
-            if (!isPartition(group)) continue;
+            if (!isPartition(partitionId)) continue;
             ProducerStates producers = new(int.MaxValue);
             ReplicaState.Read(found.Checkpoint?.State ?? default, producers);
-            CopiedLog.ForEachNewBatch(storage, group, found, (in RecordBatchView batch) =>
+            CopiedLog.ForEachNewBatch(storage, partitionId, found, (in RecordBatchView batch) =>
             {
                 ProducerBatch producer = ProducerBatch.Of(batch, nowMs: 0);
                 if (producer.IsIdempotent) producers.Apply(producer, batch.BaseOffset, batch.NextOffset);
             });
             open.AddRange(producers.Transactions.Open.Select(one =>
-                new CopiedTransaction(group, one.ProducerId, one.Epoch, producers.LastMarkerMs(one.ProducerId))));
+                new CopiedTransaction(partitionId, one.ProducerId, one.Epoch, producers.LastMarkerMs(one.ProducerId))));
         }
 
         return open;
@@ -71,24 +71,24 @@ public static class TakeOver
         Membership alone = new([storage.Identity.NodeId]);
         ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(one => one.Partition);
         List<WalWrite> writes = [];
-        foreach ((PartitionId group, RecoveredGroup found) in storage.Recovered)
+        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
         {
-            if (!isPartition(group) || MembersOf(storage, group, found) == alone) continue;
+            if (!isPartition(partitionId) || MembersOf(storage, partitionId, found) == alone) continue;
             EntryWriter entries = new(found, NextTerm(found));
             entries.Add(EntryKind.Membership, alone.ToBytes());
-            if (group != PartitionId.Metadata) // Metadata records are counted, and no consumer continues in them.
+            if (partitionId != PartitionId.Metadata) // Metadata records are counted, and no consumer continues in them.
             {
                 entries.AddHole(OffsetsLeftOut);
-                foreach (CopiedTransaction one in open[group])
+                foreach (CopiedTransaction one in open[partitionId])
                     entries.AddBatch(TransactionMarkers.Build(one.ProducerId, one.Epoch, one.IsCommitted, coordinatorEpoch: 0, nowMs), 1);
             }
 
             // All transactions have ended, so the transaction log can start empty. A producer with an unknown transactional id gets a new
             // producer id, which no partition has seen. An old copy could give it an epoch below the one that the partitions know.
-            if (transactions.Logs.Contains(group)) entries.AddLogStart();
+            if (transactions.Logs.Contains(partitionId)) entries.AddLogStart();
             writes.Add(new WalWrite
             {
-                Group = group,
+                Group = partitionId,
                 HardState = new HardState(NextTerm(found), NodeId.None),
                 Entries = entries.Entries,
             });
@@ -119,12 +119,12 @@ public static class TakeOver
     }
 
     /// <summary>The group's members, committed or not; null if this node's copy does not name them.</summary>
-    private static Membership? MembersOf(NodeStorage storage, PartitionId group, RecoveredGroup found)
+    private static Membership? MembersOf(NodeStorage storage, PartitionId partitionId, RecoveredGroup found)
     {
         foreach (LogEntry entry in found.Entries.Reverse())
         {
             if (entry.Kind != EntryKind.Membership) continue;
-            BufferSlice payload = storage.Wal.Read(group, entry.Index);
+            BufferSlice payload = storage.Wal.Read(partitionId, entry.Index);
             Membership members = Membership.Read(payload.Span);
             payload.Release();
             return members;

@@ -30,9 +30,9 @@ internal sealed class TakeOverWrites : IWalCompletion
         }
 
         IReadOnlyList<(PartitionId Group, Checkpoint Checkpoint)> filled =
-            TakeOver.Checkpoints(storage, group => !PersistenceGroup.Contains(group));
+            TakeOver.Checkpoints(storage, partitionId => !PersistenceGroup.Contains(partitionId));
         TakeOverWrites all = new(filled.Count);
-        foreach ((PartitionId group, Checkpoint checkpoint) in filled) storage.Checkpoint(group, checkpoint, all.Done);
+        foreach ((PartitionId partitionId, Checkpoint checkpoint) in filled) storage.Checkpoint(partitionId, checkpoint, all.Done);
         all.Wait();
     }
 
@@ -40,9 +40,9 @@ internal sealed class TakeOverWrites : IWalCompletion
     /// <exception cref="StorageException">Writing failed.</exception>
     public static void Write(NodeStorage storage, TimeProvider time)
     {
-        CopiedTransactions transactions = TransactionVerdicts.Find(storage, group => !PersistenceGroup.Contains(group));
+        CopiedTransactions transactions = TransactionVerdicts.Find(storage, partitionId => !PersistenceGroup.Contains(partitionId));
         IReadOnlyList<WalWrite> writes = TakeOver.Writes(
-            storage, group => !PersistenceGroup.Contains(group), transactions, time.GetUtcNow().ToUnixTimeMilliseconds());
+            storage, partitionId => !PersistenceGroup.Contains(partitionId), transactions, time.GetUtcNow().ToUnixTimeMilliseconds());
         TakeOverWrites all = new(writes.Count);
         foreach (WalWrite write in writes)
         {

@@ -22,10 +22,10 @@ internal sealed class CheckpointMonitor : IDisposable
     private long _next = -1;
     private long _logEnd = -1;
 
-    public CheckpointMonitor(MemoryDisk disk, PartitionId group)
+    public CheckpointMonitor(MemoryDisk disk, PartitionId partitionId)
     {
         _disk = disk;
-        _path = $"{Folder}/{group}.checkpoint";
+        _path = $"{Folder}/{partitionId}.checkpoint";
         _fault = disk.Fault;
         disk.Fault = OnOperation;
     }

@@ -57,7 +57,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         };
         _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local)));
         if (Context.ObjectStore is { } used) _worker = new ObjectStoreWorker(Context, _local, used, _system);
-        Storage.CheckpointWanted += group => _partitions.Tell(new CheckpointNeeded(group), ActorRefs.NoSender);
+        Storage.CheckpointWanted += partitionId => _partitions.Tell(new CheckpointNeeded(partitionId), ActorRefs.NoSender);
         _releaser = _system.ActorOf(Props.Create(() => new Releaser()));
         _system.EventStream.Subscribe(_releaser, typeof(SuppressedDeadLetter));
         IActorRef reader = _system.ActorOf(Props.Create(() => new LineReader(Lines)));
@@ -94,7 +94,7 @@ internal sealed class ClusterNode : IAsyncDisposable
 
     public IActorRef ActorOf(Props props) => _system.ActorOf(props);
 
-    public Partition? Find(PartitionId group) => _local.Find(group);
+    public Partition? Find(PartitionId partitionId) => _local.Find(partitionId);
 
     /// <summary>Assigns a replica to this node, unless it has one. Returns when the replica exists.</summary>
     public async Task<Partition> StartAsync(ReplicaAssigned replica, TopicConfig config)
@@ -111,8 +111,8 @@ internal sealed class ClusterNode : IAsyncDisposable
     /// <summary>Returns when /partitions has processed all earlier messages, and saved the result.</summary>
     public Task BarrierAsync()
     {
-        PartitionId group = new(new TopicId(Guid.NewGuid()), 0);
-        return StartAsync(new ReplicaAssigned(group, new TopicPartition("barrier", 0), [Id]), ReplicaCluster.Config(1));
+        PartitionId partitionId = new(new TopicId(Guid.NewGuid()), 0);
+        return StartAsync(new ReplicaAssigned(partitionId, new TopicPartition("barrier", 0), [Id]), ReplicaCluster.Config(1));
     }
 
     public void Tell(object message) => _partitions.Tell(message, ActorRefs.NoSender);

@@ -101,8 +101,8 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     }
 
     /// <summary>Metadata with one topic, t, for this partition.</summary>
-    public static MetadataImage Saying(PartitionId group, PartitionImage partition) => MetadataImage.Empty.Apply(
-        new TopicCreated("t", group.Topic, [partition], ImmutableSortedDictionary<string, string>.Empty));
+    public static MetadataImage Saying(PartitionId partitionId, PartitionImage partition) => MetadataImage.Empty.Apply(
+        new TopicCreated("t", partitionId.Topic, [partition], ImmutableSortedDictionary<string, string>.Empty));
 
     /// <summary>A node's replica, or null.</summary>
     public Partition? TryAt(NodeId id) => _nodes[id].Find(Group);
@@ -260,11 +260,11 @@ internal sealed class ReplicaCluster : IAsyncDisposable
     /// <param name="first">The preferred leader.</param>
     public async Task<PartitionId> AddPartitionAsync(int partition, NodeId first)
     {
-        PartitionId group = new(Group.Topic, partition);
+        PartitionId partitionId = new(Group.Topic, partition);
         IReadOnlyList<NodeId> voters = [first, .. _ids.Where(id => id != first)];
-        ReplicaAssigned replica = new(group, new TopicPartition("t", partition), voters);
+        ReplicaAssigned replica = new(partitionId, new TopicPartition("t", partition), voters);
         foreach (ClusterNode node in _nodes.Values) await node.StartAsync(replica, _options.Config(Config(_options.MinInsyncReplicas)));
-        return group;
+        return partitionId;
     }
 
     private async Task<Partition> StartReplicaAsync(NodeId id)

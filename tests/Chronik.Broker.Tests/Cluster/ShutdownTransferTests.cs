@@ -28,7 +28,7 @@ public sealed class ShutdownTransferTests
         List<PartitionId> groups = [world.Cluster.Group];
         for (int i = 1; i <= 30; i++) groups.Add(await world.Cluster.AddPartitionAsync(i, world.Cluster.Ids[i % 3]));
         await world.LedAsync(groups);
-        List<PartitionId> led = groups.FindAll(group => world.Leads(One, group));
+        List<PartitionId> led = groups.FindAll(partitionId => world.Leads(One, partitionId));
         Assert.NotEmpty(led);
 
         TransferReport report = await world.TransferAllAsync(One);
@@ -41,7 +41,7 @@ public sealed class ShutdownTransferTests
 
         await world.Cluster.KillAsync(One);
         await Eventually.TrueAsync(() => !world.Cluster[Two].Hub.IsStopping(One));
-        await Eventually.TrueAsync(() => led.TrueForAll(group => world.Leads(Two, group) || world.Leads(Three, group)));
+        await Eventually.TrueAsync(() => led.TrueForAll(partitionId => world.Leads(Two, partitionId) || world.Leads(Three, partitionId)));
     }
 
     [Fact]
@@ -330,12 +330,12 @@ public sealed class ShutdownTransferTests
 
         public PeerHub Peers(NodeId node) => cluster[node].Hub;
 
-        public bool Leads(NodeId node, PartitionId group) => cluster[node].Find(group) is { Published.IsLeader: true };
+        public bool Leads(NodeId node, PartitionId partitionId) => cluster[node].Find(partitionId) is { Published.IsLeader: true };
 
-        public NodeId LeaderAsSeenBy(NodeId node, PartitionId group) => _nodes[node].Setup.Locator.LeaderOf(group);
+        public NodeId LeaderAsSeenBy(NodeId node, PartitionId partitionId) => _nodes[node].Setup.Locator.LeaderOf(partitionId);
 
         public Task LedAsync(List<PartitionId> groups) =>
-            Eventually.TrueAsync(() => groups.TrueForAll(group => cluster.Ids.Any(id => Leads(id, group))));
+            Eventually.TrueAsync(() => groups.TrueForAll(partitionId => cluster.Ids.Any(id => Leads(id, partitionId))));
 
         public Task<TransferReport> TransferAllAsync(NodeId node) =>
             _nodes[node].Leaderships.Ask<TransferReport>(new TransferAll((_, _) => { }), Eventually.Timeout);

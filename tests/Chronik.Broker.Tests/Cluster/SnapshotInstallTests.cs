@@ -20,7 +20,7 @@ public sealed class SnapshotInstallTests
     private static readonly NodeId Self = new(1);
     private static readonly Term First = new(1);
 
-    private readonly PartitionId _group = new(new TopicId(Guid.NewGuid()), 0);
+    private readonly PartitionId _partitionId = new(new TopicId(Guid.NewGuid()), 0);
     private readonly ClusterOptions _options = new() { TickInterval = TimeSpan.FromHours(1) };
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class SnapshotInstallTests
 
     private Task<Partition> StartAsync(ClusterNode node, Guid directory)
     {
-        ReplicaAssigned replica = new(_group, new TopicPartition("t", 0), [Self, Leader, new NodeId(3)])
+        ReplicaAssigned replica = new(_partitionId, new TopicPartition("t", 0), [Self, Leader, new NodeId(3)])
         {
             Directories = [directory, default, default],
         };
@@ -109,7 +109,7 @@ public sealed class SnapshotInstallTests
         void Tell(SnapshotPart part, byte[] bytes) => partition.Replica.Tell(
             new PeerSnapshot(new SnapshotMessage
             {
-                Group = _group,
+                Group = _partitionId,
                 Part = part,
                 From = new NodeId(3), // The former leader.
                 Transfer = 1,

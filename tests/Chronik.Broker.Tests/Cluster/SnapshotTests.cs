@@ -140,16 +140,16 @@ public sealed class SnapshotTests
     {
         await using ReplicaCluster cluster = await ReplicaCluster.StartAsync(nodes: 1);
         NodeId one = cluster.Ids[0];
-        PartitionId group = new(new TopicId(Guid.NewGuid()), 0);
-        ReplicaAssigned lost = new(group, new TopicPartition("u", 0), [one]) { Directories = [Guid.NewGuid()] };
+        PartitionId partitionId = new(new TopicId(Guid.NewGuid()), 0);
+        ReplicaAssigned lost = new(partitionId, new TopicPartition("u", 0), [one]) { Directories = [Guid.NewGuid()] };
         cluster[one].Tell(new AssignReplicas([lost]));
-        await Eventually.TrueAsync(() => cluster[one].Replicas.HasFailed(group));
+        await Eventually.TrueAsync(() => cluster[one].Replicas.HasFailed(partitionId));
         PartitionImage known = new([one, new NodeId(2)]);
-        cluster[one].Metadata.Set(ReplicaCluster.Saying(group, known), new KafkaOffset(1));
+        cluster[one].Metadata.Set(ReplicaCluster.Saying(partitionId, known), new KafkaOffset(1));
         cluster[one].Tell(new ReconcileReplicas(
-            [lost], [KeyValuePair.Create(group.Topic, ReplicaCluster.Config(1))], [KeyValuePair.Create(group, known)]));
-        await Eventually.TrueAsync(() => cluster[one].Find(group) is { View.IsRecovering: true });
-        Assert.False(cluster[one].Replicas.HasFailed(group));
+            [lost], [KeyValuePair.Create(partitionId.Topic, ReplicaCluster.Config(1))], [KeyValuePair.Create(partitionId, known)]));
+        await Eventually.TrueAsync(() => cluster[one].Find(partitionId) is { View.IsRecovering: true });
+        Assert.False(cluster[one].Replicas.HasFailed(partitionId));
     }
 
     [Fact]
@@ -182,10 +182,10 @@ public sealed class SnapshotTests
         await cluster.ProduceAllAsync(values, 5);
         await cluster.AllShowAsync(values);
         await cluster.CheckpointAsync();
-        PartitionId group = cluster.Group;
-        MetadataImage image = ReplicaCluster.Saying(group, new PartitionImage([Third]))
+        PartitionId partitionId = cluster.Group;
+        MetadataImage image = ReplicaCluster.Saying(partitionId, new PartitionImage([Third]))
             .Apply(new ReassignmentChanged(
-                group.Topic, group.Partition, [new NodeId(1), Third], [Guid.Empty, Guid.Empty], [new NodeId(1)], [Third]));
+                partitionId.Topic, partitionId.Partition, [new NodeId(1), Third], [Guid.Empty, Guid.Empty], [new NodeId(1)], [Third]));
         cluster.Inform(Third);
         cluster[Third].Metadata.Set(image, new KafkaOffset(2));
         Partition third = cluster.At(Third);
@@ -255,11 +255,11 @@ public sealed class SnapshotTests
         }
     }
 
-    private static string SegmentOf(PartitionId group) => $"/data/logs/{group}/{0:D20}.log";
+    private static string SegmentOf(PartitionId partitionId) => $"/data/logs/{partitionId}/{0:D20}.log";
 
-    private static void CutSegment(MemoryDisk disk, PartitionId group)
+    private static void CutSegment(MemoryDisk disk, PartitionId partitionId)
     {
-        using IDiskFile segment = disk.Open(SegmentOf(group), DiskOpen.ReadWrite);
+        using IDiskFile segment = disk.Open(SegmentOf(partitionId), DiskOpen.ReadWrite);
         segment.Truncate(segment.Length / 2);
         segment.Sync();
     }

@@ -19,11 +19,11 @@ internal static class ReferenceChecker
     public static long ReadAll(NodeStorage storage)
     {
         long bytes = 0;
-        foreach ((PartitionId group, RecoveredGroup found) in storage.Recovered)
+        foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
         {
             foreach (LogEntry entry in found.Entries)
             {
-                BufferSlice payload = storage.Wal.Read(group, entry.Index);
+                BufferSlice payload = storage.Wal.Read(partitionId, entry.Index);
                 bytes += payload.Length;
                 payload.Release();
             }

@@ -170,7 +170,7 @@ public sealed class MoveTests
     public void The_ISR_is_recorded_and_reports_of_earlier_leaders_are_refused() => Scenario.Each(10, seed =>
     {
         using Scenario scenario = new(Parameters.Calm(seed) with { IsPlaced = true, ProduceEvery = 20_000 });
-        PartitionId group = scenario.Sim.Groups[Scenario.Partition].Id;
+        PartitionId partitionId = scenario.Sim.Groups[Scenario.Partition].Id;
         NodeId[] all = [.. scenario.Placement().Replicas];
         ReplicaHost first = scenario.AwaitLeader();
         scenario.Sim.Clients.Begin();
@@ -198,16 +198,16 @@ public sealed class MoveTests
         scenario.Finish();
 
         void AwaitInSync(IEnumerable<NodeId> expected) => scenario.Until(
-            () => scenario.Sim.Leader(0)?.Metadata!.Image.Find(group)!.Isr.SequenceEqual(expected) == true,
+            () => scenario.Sim.Leader(0)?.Metadata!.Image.Find(partitionId)!.Isr.SequenceEqual(expected) == true,
             $"record that {string.Join(' ', expected)} are in sync");
     });
 
     private static void Move(Scenario scenario, int partition, NodeId[] target)
     {
-        PartitionId group = scenario.Sim.Groups[1 + partition].Id;
+        PartitionId partitionId = scenario.Sim.Groups[1 + partition].Id;
         scenario.Ask(
             new AlterReassignments([new Reassignment(Simulation.TopicName, partition, target)]),
-            image => image.Find(group) is { } found && (found.IsMoving || found.Replicas.SequenceEqual(target)),
+            image => image.Find(partitionId) is { } found && (found.IsMoving || found.Replicas.SequenceEqual(target)),
             Long);
     }
 

@@ -30,7 +30,7 @@ internal sealed class StoreWorker : IReplicaCalls
 
     public void Add(Partition partition) => _partitions.Add(partition);
 
-    public void Remove(PartitionId group) => _partitions.Remove(group);
+    public void Remove(PartitionId partitionId) => _partitions.Remove(partitionId);
 
     public void Follow(MetadataImage image, KafkaOffset end) => _metadata.Set(image, end);
 

@@ -87,7 +87,7 @@ public sealed class ChronikJournalTests : JournalSpec, IAsyncLifetime
         byte[] bytes = new byte[1000];
         long wanted = 0;
         TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        node.Storage.CheckpointWanted += group =>
+        node.Storage.CheckpointWanted += partitionId =>
         {
             if (Interlocked.Increment(ref wanted) == 1) done.SetResult();
         };

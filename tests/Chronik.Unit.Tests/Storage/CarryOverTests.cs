@@ -23,10 +23,10 @@ public sealed class CarryOverTests
         MemoryDisk disk = new();
         NodeStorage storage = Make.Open(disk, options, _pool);
         Dictionary<PartitionId, GroupWriter> writers = [];
-        storage.CheckpointWanted += group =>
+        storage.CheckpointWanted += partitionId =>
         {
-            if (writers.TryGetValue(group, out GroupWriter? writer)) CheckpointAt(storage, group, writer.Next - 1);
-            else storage.CarryOver(group);
+            if (writers.TryGetValue(partitionId, out GroupWriter? writer)) CheckpointAt(storage, partitionId, writer.Next - 1);
+            else storage.CarryOver(partitionId);
         };
         PartitionId stopped = Make.GroupB;
         Stop(storage, stopped);
@@ -137,33 +137,34 @@ public sealed class CarryOverTests
     }
 
     /// <summary>Writes 20 entries and a hard state of a group, which then stops.</summary>
-    private void Stop(NodeStorage storage, PartitionId group)
+    private void Stop(NodeStorage storage, PartitionId partitionId)
     {
-        storage.Wal.Append(new WalWrite { Group = group, HardState = HardState });
-        GroupWriter writer = new(storage, _pool, group);
+        storage.Wal.Append(new WalWrite { Group = partitionId, HardState = HardState });
+        GroupWriter writer = new(storage, _pool, partitionId);
         for (byte i = 1; i <= 20; i++) writer.Append(3, [i, i, i]);
         storage.RunQueued();
     }
 
-    private static void AssertStopped(NodeStorage storage, PartitionId group)
+    private static void AssertStopped(NodeStorage storage, PartitionId partitionId)
     {
-        RecoveredGroup found = storage.Recovered[group];
+        RecoveredGroup found = storage.Recovered[partitionId];
         Assert.Equal(HardState, found.HardState);
         Assert.Equal(Enumerable.Range(1, 20).Select(i => (long)i), found.Entries.Select(entry => entry.Index.Value));
         Assert.All(found.Entries, entry => Assert.Equal(new Term(3), entry.Term));
-        AssertReads(storage, group);
+        AssertReads(storage, partitionId);
     }
 
-    private static void AssertReads(NodeStorage storage, PartitionId group)
+    private static void AssertReads(NodeStorage storage, PartitionId partitionId)
     {
         for (byte i = 1; i <= 20; i++)
         {
-            BufferSlice payload = storage.Wal.Read(group, new LogIndex(i));
+            BufferSlice payload = storage.Wal.Read(partitionId, new LogIndex(i));
             Assert.Equal([i, i, i], payload.Span.ToArray());
             payload.Release();
         }
     }
 
-    private static void CheckpointAt(NodeStorage storage, PartitionId group, long index) => storage.Checkpoint(
-        group, new Checkpoint(new LogIndex(index), new Term(1), default, default, new HardState(Term.Zero, NodeId.None), default), null);
+    private static void CheckpointAt(NodeStorage storage, PartitionId partitionId, long index) => storage.Checkpoint(
+        partitionId, new Checkpoint(new LogIndex(index), new Term(1), default, default, new HardState(Term.Zero, NodeId.None), default),
+        null);
 }

@@ -30,11 +30,11 @@ public sealed class FileDiskTests : IDisposable
         Assert.Empty(failures);
         using NodeStorage again = Make.Open(new FileDisk(), Options, _pool);
         Assert.Equal(Groups, again.Recovered.Count);
-        foreach ((PartitionId group, RecoveredGroup found) in again.Recovered)
+        foreach ((PartitionId partitionId, RecoveredGroup found) in again.Recovered)
         {
             Assert.Equal(Entries, found.Entries.Count);
-            BufferSlice payload = again.Wal.Read(group, new LogIndex(Entries));
-            Assert.Equal(Payload(group.Partition, Entries), payload.Span.ToArray());
+            BufferSlice payload = again.Wal.Read(partitionId, new LogIndex(Entries));
+            Assert.Equal(Payload(partitionId.Partition, Entries), payload.Span.ToArray());
             payload.Release();
         }
 

@@ -130,7 +130,7 @@ internal sealed class Outcome(Action? onDone = null) : IWalCompletion
 }
 
 /// <summary>Appends entries with the given payloads.</summary>
-internal sealed class GroupWriter(NodeStorage storage, BufferPool pool, PartitionId group)
+internal sealed class GroupWriter(NodeStorage storage, BufferPool pool, PartitionId partitionId)
 {
     public long Next { get; set; } = 1;
 
@@ -144,7 +144,7 @@ internal sealed class GroupWriter(NodeStorage storage, BufferPool pool, Partitio
             entries.Add(new LogEntry(index, new Term(term), EntryKind.Batch, new KafkaOffset(Next), pool.Copy(payload)));
         }
 
-        storage.Wal.Append(new WalWrite { Group = group, Entries = entries, Completion = outcome });
+        storage.Wal.Append(new WalWrite { Group = partitionId, Entries = entries, Completion = outcome });
         foreach (LogEntry entry in entries) entry.Payload.Release();
         return outcome;
     }

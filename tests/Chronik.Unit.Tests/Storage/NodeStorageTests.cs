@@ -348,13 +348,13 @@ public class NodeStorageTests
         Assert.Equal(expected, actual with { MetadataVoters = expected.MetadataVoters });
     }
 
-    private static void Checkpoint(NodeStorage storage, PartitionId group, long index, string state, long next = 0)
+    private static void Checkpoint(NodeStorage storage, PartitionId partitionId, long index, string state, long next = 0)
     {
         Exception? failure = new InvalidOperationException("not done");
         HardState hardState = new(Term.Zero, NodeId.None);
         Checkpoint checkpoint = new(
             new LogIndex(index), new Term(1), new KafkaOffset(next), KafkaOffset.Zero, hardState, Encoding.UTF8.GetBytes(state));
-        storage.Checkpoint(group, checkpoint, e => failure = e);
+        storage.Checkpoint(partitionId, checkpoint, e => failure = e);
         storage.RunQueued();
         Assert.Null(failure);
     }

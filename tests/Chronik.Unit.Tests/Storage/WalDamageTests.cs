@@ -146,10 +146,10 @@ public class WalDamageTests
     public void Damage_at_the_start_of_the_oldest_file_is_reported()
     {
         MemoryDisk disk = new();
-        foreach (PartitionId group in (PartitionId[])[Make.GroupA, Make.GroupB])
+        foreach (PartitionId partitionId in (PartitionId[])[Make.GroupA, Make.GroupB])
         {
             NodeStorage storage = Make.Open(disk, pool: _pool);
-            new GroupWriter(storage, _pool, group).Append(1, [1]);
+            new GroupWriter(storage, _pool, partitionId).Append(1, [1]);
             storage.RunQueued();
             disk = disk.Kill();
             storage.Dispose();

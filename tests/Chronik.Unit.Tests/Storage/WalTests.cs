@@ -156,7 +156,7 @@ public class WalTests
     {
         using NodeStorage storage = Make.Open(new MemoryDisk(), Make.Small() with { CheckpointBytes = 1 << 30 }, _pool);
         HashSet<PartitionId> wanted = [];
-        storage.CheckpointWanted += group => wanted.Add(group);
+        storage.CheckpointWanted += partitionId => wanted.Add(partitionId);
         new GroupWriter(storage, _pool, Make.GroupB).Append(1, [1]);
         GroupWriter writer = new(storage, _pool, Make.GroupA);
         for (int i = 0; i < 40; i++)
