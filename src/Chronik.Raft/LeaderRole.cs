@@ -35,7 +35,7 @@ internal sealed class LeaderRole(
         timer.Restart();
     }
 
-    public void Tick(bool isCrowded)
+    public void Tick()
     {
         if (rounds.HasLostQuorum)
         {
@@ -49,7 +49,7 @@ internal sealed class LeaderRole(
         {
             if (rounds.IsDue) quiescence.AskAgain();
         }
-        else if (quiescence.MaySleep(isCrowded)) quiescence.AskToSleep();
+        else if (quiescence.MaySleep()) quiescence.AskToSleep();
         else if (rounds.IsDue) rounds.Begin();
     }
 

@@ -36,9 +36,7 @@ internal sealed class Quiescence(
     private int TicksOfWoken => Math.Max(0, state.Options.QuiesceTicks - (WokenRounds * state.Options.HeartbeatTicks));
 
     /// <summary>True if the group has been idle for long enough, and every reachable member has everything.</summary>
-    /// <param name="isCrowded">True: a group that was woken without work skips its heartbeats, because thousands may do the same.</param>
-    public bool MaySleep(bool isCrowded) => state.Options.QuiesceTicks > 0
-        && state.Now - state.WorkedAt >= (isCrowded ? TicksOfWoken : state.Options.QuiesceTicks) && IsSettled();
+    public bool MaySleep() => state.Options.QuiesceTicks > 0 && state.Now - state.WorkedAt >= state.Options.QuiesceTicks && IsSettled();
 
     public void AskToSleep()
     {

@@ -53,7 +53,7 @@ public readonly struct RaftInput
 
     internal bool IsInstalled { get; private init; }
 
-    /// <summary>For a tick: true while many groups of this node are awake. A leader without work then sleeps as soon as it can.</summary>
+    /// <summary>Has no effect. It stays because programs may set it.</summary>
     public bool IsCrowded { get; init; }
 
     /// <summary>

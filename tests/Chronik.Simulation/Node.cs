@@ -87,10 +87,6 @@ internal sealed class Node
     /// <summary>Copies records to the object store; null without a store, and while the node is down.</summary>
     public StoreWorker? Store { get; private set; }
 
-    public int AwakeGroups { get; set; }
-
-    public bool IsCrowded => AwakeGroups > _sim.Liveness.CrowdedGroups;
-
     public bool IsUp => Storage is not null;
 
     /// <summary>The size of the entries that the last start has found. Only known with direct writes.</summary>

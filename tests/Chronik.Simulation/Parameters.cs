@@ -19,9 +19,6 @@ internal sealed record Parameters
     /// <summary>The first number of voters in each partition's group. The metadata group has all nodes.</summary>
     public int Replicas { get; init; } = 3;
 
-    /// <summary>A node is crowded while more groups are awake. Runs with few groups lower this, so that their nodes cross it.</summary>
-    public int CrowdedGroups { get; init; } = LivenessOptions.Default.CrowdedGroups;
-
     public long TickMicros { get; init; } = 50_000;
 
     public int ElectionTicks { get; init; } = 10;
@@ -279,7 +276,6 @@ internal sealed record Parameters
             },
             PingInterval = TimeSpan.FromMicroseconds(TickMicros),
             MaxSilenceTimeout = HasFixedSilence ? usual.SilenceTimeout : usual.MaxSilenceTimeout,
-            CrowdedGroups = CrowdedGroups,
         };
     }
 
@@ -324,7 +320,6 @@ internal sealed record Parameters
         Parameters idle = this with
         {
             Duration = 2 * Duration,
-            CrowdedGroups = random.Chance(0.6) ? random.Next(Partitions + 1) : CrowdedGroups,
             ProduceEvery = random.Logarithmic(2_000_000, 20_000_000),
             ReadEvery = random.Logarithmic(500_000, 5_000_000),
             CommandEvery = 10_000_000,

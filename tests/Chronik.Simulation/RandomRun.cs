@@ -1,4 +1,3 @@
-using Chronik.Broker.Liveness;
 
 namespace Chronik.Simulation;
 
@@ -80,7 +79,6 @@ internal static class RandomRun
             CompactEvery = Maybe(0.4, 200_000, 4_000_000),
             Keys = (int)random.Logarithmic(4, 100),
             HasFixedSilence = random.Chance(0.3),
-            CrowdedGroups = random.Chance(0.4) ? random.Next(3) : LivenessOptions.Default.CrowdedGroups,
             WorkDuringSyncs = random.Chance(0.5) ? random.Unit() * 0.3 : 0,
             HangEvery = Maybe(0.3, 3_000_000, 20_000_000),
             BrokenLinkEvery = Maybe(0.2, 2_000_000, 15_000_000),

@@ -29,7 +29,6 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     private Queue<Action>? _mailbox; // Set while the replica hangs.
     private bool _needsTicks;
     private bool _hasTick;
-    private long _ticks;
 
     public ReplicaHost(Simulation sim, Node node, int group, bool recovering)
     {
@@ -48,7 +47,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         _tick = () =>
         {
             _hasTick = false;
-            if (_needsTicks) Input(() => _replica!.Tick(_node.IsCrowded));
+            if (_needsTicks) Input(_replica!.Tick);
         };
         _replica = new Replica(ReplicaSettings.Of(sim, node, group, recovering), node.Context!, this);
         _check.Restarted(node.Id, _observer.Applied, AppliedNext);
@@ -152,7 +151,6 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     public void Tick()
     {
         if (!_needsTicks || _hasTick) return;
-        if (_node.IsCrowded && Replica.SkipsCalm(++_ticks) && _replica is { Core.IsCalm: true }) return;
         _hasTick = true;
         Take(_tick);
     }
@@ -205,7 +203,6 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         Snapshots.End();
         Reads.End();
         _replica.End(KafkaError.NotLeaderOrFollower, failure: null);
-        NeedTicks(false);
     }
 
     public void Line(string what) => _sim.Trace.Line(
@@ -350,11 +347,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         });
     }
 
-    public void NeedTicks(bool areNeeded)
-    {
-        if (areNeeded != _needsTicks) _node.AwakeGroups += areNeeded ? 1 : -1;
-        _needsTicks = areNeeded;
-    }
+    void IReplicaEffects.NeedTicks(bool areNeeded) => _needsTicks = areNeeded;
 
     void IReplicaEffects.Register(ImmutableArray<NodeId> others) => _others = others;
 

@@ -79,8 +79,6 @@ internal sealed record LivenessOptions(TimeSpan ElectionTimeout)
     /// <summary>If a round of pings is so long after the last, this node has paused, and blames no peer for the silence: 500 ms.</summary>
     public TimeSpan OwnPause => SilenceTimeout / 2;
 
-    /// <summary>
-    /// A node is crowded while more groups are awake. Ticks, votes and heartbeats are then much of its work, so it saves some.
-    /// </summary>
+    /// <summary>While more groups are awake, the node is crowded: their votes and heartbeats wait 5 ms to share a frame.</summary>
     public int CrowdedGroups { get; init; } = 200;
 }

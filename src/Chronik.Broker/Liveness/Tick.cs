@@ -7,9 +7,6 @@ internal sealed class Tick
 {
     private int _isUnderWay;
 
-    /// <summary>The replica sets this after each message, and the ticker reads it: see <see cref="Raft.RaftCore.IsCalm"/>.</summary>
-    public bool IsCalm { get; set; }
-
     /// <summary>Returns true when the replica has taken the last tick, and marks the next one as sent.</summary>
     public bool TrySend() => Interlocked.Exchange(ref _isUnderWay, 1) == 0;
 

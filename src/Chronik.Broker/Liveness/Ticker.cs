@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Chronik.Replication;
 
 namespace Chronik.Broker.Liveness;
 
@@ -20,7 +19,6 @@ internal sealed class Ticker : IDisposable
     private readonly TimeProvider _time;
     private KeyValuePair<IActorRef, Tick>[]? _told; // The awake groups, kept until the set changes.
     private volatile int _awakeCount;
-    private long _rounds;
     private long _notBefore; // The earliest time of the next tick.
 
     public Ticker(TimeProvider time, LivenessOptions options)
@@ -63,7 +61,6 @@ internal sealed class Ticker : IDisposable
     private void TellTick()
     {
         KeyValuePair<IActorRef, Tick>[] awake;
-        bool skipsCalm;
         long interval = (long)(Options.Tick.TotalSeconds * _time.TimestampFrequency);
         lock (_gate)
         {
@@ -71,10 +68,9 @@ internal sealed class Ticker : IDisposable
             if (now < _notBefore) return;
             _notBefore = Math.Max(_notBefore + interval, now + (interval / 2));
             awake = _told ??= [.. _awake];
-            skipsCalm = IsCrowded && Replica.SkipsCalm(++_rounds);
         }
 
         foreach ((IActorRef group, Tick tick) in awake)
-            if (!(skipsCalm && tick.IsCalm) && tick.TrySend()) group.Tell(tick, ActorRefs.NoSender);
+            if (tick.TrySend()) group.Tell(tick, ActorRefs.NoSender);
     }
 }

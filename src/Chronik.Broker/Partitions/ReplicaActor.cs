@@ -70,8 +70,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _replica.Start();
-        _effects.Tick.IsCalm = _replica.Core.IsCalm;
-        if (!_effects.Tick.IsCalm) _self.Tell(new Tick(), ActorRefs.NoSender); // A first or only voter starts its election at once.
+        if (!_replica.Core.IsCalm) _self.Tell(new Tick(), ActorRefs.NoSender); // A first or only voter starts its election at once.
     }
 
     /// <summary>A restarted child would not have the reference to its snapshot.</summary>
@@ -82,7 +81,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         try
         {
             Handle(message);
-            _effects.Tick.IsCalm = _replica.Core.IsCalm;
         }
         catch (Exception failure)
         {
@@ -123,7 +121,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Tick tick:
                 tick.Taken();
-                _replica.Tick(_node.Ticker.IsCrowded);
+                _replica.Tick();
                 break;
             case PeerStatus { HasEnded: true } ended:
                 _replica.PeerEnded(ended.Node);

@@ -31,23 +31,14 @@ public sealed class TickerTests
         Assert.Equal(2, busy.Ticks.Count);
     }
 
-    [Theory]
-    [InlineData(200, 20)]
-    [InlineData(201, 5)]
-    public void Only_a_crowded_node_gives_calm_followers_fewer_ticks(int awake, int ticksOfCalm)
+    [Fact]
+    public void A_node_is_crowded_while_more_than_200_groups_are_awake()
     {
-        FakeTimeProvider time = new();
-        using Ticker ticker = new(time, LivenessOptions.Default);
-        Replica[] replicas = [.. Enumerable.Range(0, awake).Select(_ => new Replica())];
-        foreach (Replica replica in replicas) ticker.Wake(replica, new Tick { IsCalm = replica == replicas[0] });
-        for (int i = 0; i < 20; i++)
-        {
-            time.Advance(Interval);
-            foreach (Replica replica in replicas) replica.Ticks.LastOrDefault()?.Taken();
-        }
-
-        Assert.Equal((ticksOfCalm, 20), (replicas[0].Ticks.Count, replicas[1].Ticks.Count));
-        ticker.Sleep(replicas[1]);
+        using Ticker ticker = new(new FakeTimeProvider(), LivenessOptions.Default);
+        Replica[] replicas = [.. Enumerable.Range(0, 201).Select(_ => new Replica())];
+        foreach (Replica replica in replicas) ticker.Wake(replica, new Tick());
+        Assert.True(ticker.IsCrowded);
+        ticker.Sleep(replicas[0]);
         Assert.False(ticker.IsCrowded);
     }
 

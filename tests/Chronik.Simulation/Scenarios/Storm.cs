@@ -1,4 +1,3 @@
-using Chronik.Broker.Liveness;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -22,7 +21,6 @@ internal sealed class Storm : IDisposable
         {
             Speed = new Speed { IsShared = isOneMachine },
             NoticesDeath = true,
-            CrowdedGroups = LivenessOptions.Default.CrowdedGroups / Slowness,
             WalFileBytes = 8 << 20,
             CheckpointBytes = 1 << 20,
             DiskMin = 500,

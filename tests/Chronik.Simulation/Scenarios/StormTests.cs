@@ -88,13 +88,15 @@ public sealed class StormTests
     /// <summary>As when a virtual machine is moved, or a laptop with a local cluster is closed.</summary>
     [Fact]
     [Trait("Tier", "2")]
-    public void When_all_nodes_are_suspended_together_no_partition_has_an_election()
+    public void When_all_nodes_are_suspended_together_no_group_wakes()
     {
         using Storm storm = new();
         long elections = storm.Elections;
         foreach (Node node in storm.Nodes) node.Pause();
         storm.Sim.RunFor(3_000_000);
         foreach (Node node in storm.Nodes) node.Resume();
+        storm.Sim.RunFor(100_000);
+        Assert.True(storm.IsAsleep);
         storm.Sim.RunFor(Afterwards);
         Assert.Equal(elections, storm.Elections);
     }

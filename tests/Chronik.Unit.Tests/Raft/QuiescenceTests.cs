@@ -239,19 +239,6 @@ public sealed class QuiescenceTests
         Assert.True(leader.Core.IsAsleep);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Only_on_a_crowded_node_a_woken_group_sleeps_with_its_next_tick(bool isCrowded)
-    {
-        Network network = Asleep();
-        network[1].Step(RaftInput.Wake());
-        network.Settle();
-        network[1].Step(RaftInput.Tick() with { IsCrowded = isCrowded });
-        network.Settle();
-        Assert.All(network.Members.Values, member => Assert.Equal(isCrowded, member.Core.IsAsleep));
-    }
-
     [Fact]
     public void A_follower_is_calm_only_while_its_leader_has_just_spoken()
     {
@@ -265,7 +252,7 @@ public sealed class QuiescenceTests
     }
 
     [Fact]
-    public void In_a_new_group_only_the_first_voter_needs_every_tick()
+    public void In_a_new_group_only_the_first_voter_needs_its_first_tick_at_once()
     {
         Network network = new(3);
         Assert.Equal([false, true, true], network.Members.Values.Select(member => member.Core.IsCalm));
