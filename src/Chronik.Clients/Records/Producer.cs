@@ -83,7 +83,7 @@ internal sealed class Producer
         {
             await Task.Delay(delay, _cluster.Stop);
             if (failed.Length > 0) _producer.Update(Topic with { Leaders = LeadersOf(await _cluster.TopicAsync(Topic.Name, failed)) });
-            IReadOnlyList<BatchResult> results = await _producer.SendAsync();
+            IReadOnlyList<BatchResult> results = await SendAsync();
             Account(results);
             failed = [.. results.Where(one => one.Outcome == BatchOutcome.Retrying).Select(one => one.Partition)];
         }
@@ -115,6 +115,19 @@ internal sealed class Producer
         int count = Topic.PartitionCount;
         _keyless = Enumerable.Range(_keyless + 1, count).Select(next => next % count)
             .FirstOrDefault(next => Topic.Leaders!.GetValueOrDefault(next, -1) >= 0, (_keyless + 1) % count);
+    }
+
+    private async Task<IReadOnlyList<BatchResult>> SendAsync()
+    {
+        try
+        {
+            return await _producer.SendAsync();
+        }
+        catch (ClientException)
+        {
+            _isInDoubt = true; // One leader has refused this client, but the others may have written their batches.
+            throw;
+        }
     }
 
     private void Account(IReadOnlyList<BatchResult> results)
