@@ -121,6 +121,7 @@ internal sealed class FailureDetector(LivenessOptions options, long timestampsPe
             case ContactChange.Found or ContactChange.Renewed when !_contacts.Contains(contact):
                 break; // A late input about a removed peer.
             case ContactChange.Found:
+                lock (_lock) _lostAt.Remove(contact.Peer); // Or it would be the answer while the next loss is being reported.
                 effects.Ping(contact.Peer);
                 effects.PeerBack(contact.Peer);
                 break;

@@ -19,6 +19,7 @@ internal sealed class Ticker : IDisposable
     private readonly TimeProvider _time;
     private KeyValuePair<IActorRef, Tick>[]? _told; // The awake groups, kept until the set changes.
     private volatile int _awakeCount;
+    private bool _isTelling;
     private long _notBefore; // The earliest time of the next tick.
 
     public Ticker(TimeProvider time, LivenessOptions options)
@@ -64,13 +65,19 @@ internal sealed class Ticker : IDisposable
         long interval = (long)(Options.Tick.TotalSeconds * _time.TimestampFrequency);
         lock (_gate)
         {
-            long now = _time.GetTimestamp();
-            if (now < _notBefore) return;
-            _notBefore = Math.Max(_notBefore + interval, now + (interval / 2));
+            if (_isTelling || _time.GetTimestamp() < _notBefore) return;
+            _isTelling = true;
             awake = _told ??= [.. _awake];
         }
 
         foreach ((IActorRef group, Tick tick) in awake)
             if (tick.TrySend()) group.Tell(tick, ActorRefs.NoSender);
+
+        // The wait counts from the last tick that was sent, because this process may have paused in between.
+        lock (_gate)
+        {
+            _notBefore = Math.Max(_notBefore + interval, _time.GetTimestamp() + (interval / 2));
+            _isTelling = false;
+        }
     }
 }

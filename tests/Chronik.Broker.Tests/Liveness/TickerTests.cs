@@ -32,6 +32,26 @@ public sealed class TickerTests
     }
 
     [Fact]
+    public void Ten_ticks_outlast_a_lease_although_the_process_pauses_while_it_sends_the_first()
+    {
+        FakeTimeProvider time = new();
+        using Ticker ticker = new(time, LivenessOptions.Default);
+        List<DateTimeOffset> arrivals = [];
+        Replica voter = new()
+        {
+            OnTick = tick =>
+            {
+                if (arrivals.Count == 0) time.Advance(20 * Interval);
+                arrivals.Add(time.GetUtcNow());
+                tick.Taken();
+            },
+        };
+        ticker.Wake(voter, new Tick());
+        for (int i = 0; i < 12; i++) time.Advance(Interval);
+        Assert.InRange(arrivals[9] - arrivals[0], 8.5 * Interval, 10 * Interval);
+    }
+
+    [Fact]
     public void A_node_is_crowded_while_more_than_200_groups_are_awake()
     {
         using Ticker ticker = new(new FakeTimeProvider(), LivenessOptions.Default);
@@ -46,10 +66,16 @@ public sealed class TickerTests
     {
         public List<Tick> Ticks { get; } = [];
 
+        public Action<Tick>? OnTick { get; init; }
+
         public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / Guid.NewGuid().ToString("N");
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
 
-        protected override void TellInternal(object message, IActorRef sender) => Ticks.Add((Tick)message);
+        protected override void TellInternal(object message, IActorRef sender)
+        {
+            Ticks.Add((Tick)message);
+            OnTick?.Invoke((Tick)message);
+        }
     }
 }
