@@ -35,10 +35,15 @@ namespace Chronik.Broker.Liveness;
 /// <item><b>A leader that transfers its leadership</b> releases the voters. It ends its lease before that message leaves.</item>
 /// <item>
 /// <b>A process that has ended</b> serves no reads, so voters do not wait for its lease. They conclude that when its connection was
-/// closed and its port refuses a new one. A proxy between the nodes can fake both; docs/guarantees.md names that limit.
+/// closed and its port refuses a new one.
 /// </item>
 /// <item><b>Followers</b> have no lease. They ask the leader, which first has a majority confirm that it leads (ReadIndex).</item>
 /// </list>
+/// <para>
+/// <b>The argument fails</b> in three cases, which docs/guarantees.md names. A node has a longer election timeout than the others. A
+/// virtual machine is paused together with all its clocks. A proxy between the nodes ends, which looks like the end of a process. A former
+/// leader may then serve old reads for one more lease. No write is lost, because commits depend on no clock.
+/// </para>
 /// <para>
 /// Only <see cref="Tick"/> and <see cref="Lease"/> matter for safety. The other values decide how soon a node is given up. A wrong guess
 /// there costs an election or a wait, never an old read. docs/decisions/liveness.md lists these rules.
