@@ -138,7 +138,7 @@ public sealed class ChronikNode : IBrokerNode
 
     public BrokerSettings Settings => _parts.Settings;
 
-    public RemoteReader? RemoteReader => _parts.Node.ObjectStore?.Reader;
+    public RemoteReader? RemoteReader => _parts.RemoteReader;
 
     public StorageStatus Storage => _parts.Storage;
 

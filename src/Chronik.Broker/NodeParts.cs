@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
@@ -59,6 +60,12 @@ internal sealed class NodeParts : IDisposable
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, storage.Meters, time, system) : null,
             Metadata = Published,
         };
+        if (Node.ObjectStore is { } shared)
+        {
+            ILoggingAdapter logger = Logging.GetLogger(system, typeof(RemoteReader));
+            RemoteReader = new RemoteReader(shared.Options, shared.Store, shared.Status, time, logger);
+        }
+
         _registration = new RegisterBroker(identity.NodeId, EndpointsOf(system, options), options.Rack)
         {
             Directory = identity.DirectoryId,
@@ -100,6 +107,9 @@ internal sealed class NodeParts : IDisposable
     }
 
     public NodeContext Node { get; }
+
+    /// <summary>Null without an object store.</summary>
+    public RemoteReader? RemoteReader { get; }
 
     public BrokerSettings Settings { get; }
 
@@ -173,6 +183,7 @@ internal sealed class NodeParts : IDisposable
         Node.Meters.Dispose();
         Node.Snapshots.Dispose();
         Node.Compaction.Dispose();
+        RemoteReader?.Dispose();
         Node.ObjectStore?.Dispose();
     }
 

@@ -7,15 +7,20 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.ObjectStore;
 
-/// <summary>The object store of a running node, with the reader and the metrics that all its users share.</summary>
+/// <summary>The object store of a running node, with the metrics that all its users share.</summary>
 internal sealed class NodeObjectStore : IDisposable
 {
+    private const int ReplicaThreads = 2;
+
+    private readonly ObjectStoreThreads _threads = new("chronik-remote-fill", ReplicaThreads);
+    private readonly RangeReader _ranges;
+
     public NodeObjectStore(ObjectStoreOptions options, NodeMeters meters, TimeProvider time, ActorSystem system)
     {
         Options = options;
         Status = new ObjectStoreStatus(meters);
         Store = new MeteredStore(options.Store, Status);
-        Reader = new RemoteReader(options, Store, Status, time, Logging.GetLogger(system, typeof(RemoteReader)));
+        _ranges = new RangeReader(options, Store, time, Logging.GetLogger(system, typeof(RangeReader)));
     }
 
     public ObjectStoreOptions Options { get; }
@@ -25,12 +30,23 @@ internal sealed class NodeObjectStore : IDisposable
     /// <summary>The store, with its requests counted.</summary>
     public IObjectStore Store { get; }
 
-    /// <summary>Reads records from the store for clients.</summary>
-    public RemoteReader Reader { get; }
+    /// <summary>Reads an object for a replica that is being filled, without keeping it in memory. Never fails.</summary>
+    public Task<RangeRead> ReadForReplicaAsync(PartitionId partitionId, RemoteRange range)
+    {
+        TaskCompletionSource<RangeRead> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool runs = _threads.TryRun(() =>
+        {
+            RangeRead read = _ranges.Read($"{partitionId}", partitionId, range, isDeleted: () => false);
+            Status.Restored(read.Bytes);
+            result.SetResult(read);
+        });
+        return runs ? result.Task : Task.FromResult(new RangeRead(null, "the node is stopping", 0));
+    }
 
     public void Dispose()
     {
-        Reader.Dispose();
+        _ranges.Dispose();
+        _threads.Dispose();
         Status.Dispose();
     }
 }

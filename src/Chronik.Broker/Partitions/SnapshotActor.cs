@@ -72,7 +72,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers, ISnapshotEffect
 
     bool ISnapshotEffects.HasStore => _node.ObjectStore is not null;
 
-    void ISnapshotEffects.ReadStored(RemoteRange range) => _node.ObjectStore!.Reader.ReadForReplicaAsync(_partitionId, range)
+    void ISnapshotEffects.ReadStored(RemoteRange range) => _node.ObjectStore!.ReadForReplicaAsync(_partitionId, range)
         .PipeTo(_self, success: read => new StoredBatches(read.Content?.Batches ?? default));
 
     bool ISnapshotEffects.Send(NodeId to, SnapshotMessage message) =>

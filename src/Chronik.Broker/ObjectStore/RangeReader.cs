@@ -1,0 +1,66 @@
+using Akka.Event;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.ObjectStore;
+
+/// <summary>Reads one whole object with records from the store, and logs why that fails. Thread-safe.</summary>
+internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store, TimeProvider time, ILoggingAdapter logger) : IDisposable
+{
+    private const int MostReported = 100;
+
+    // The same problem is logged at most once in this time.
+    private static readonly TimeSpan ReportPause = TimeSpan.FromMinutes(1);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, long> _reported = []; // Logged problems, with the time.
+
+    /// <summary>Blocks. Never fails.</summary>
+    /// <param name="name">The partition, for the log.</param>
+    /// <param name="isDeleted">True if the records were deleted meanwhile, so that a missing object is no problem.</param>
+    public RangeRead Read(string name, PartitionId partitionId, RemoteRange range, Func<bool> isDeleted)
+    {
+        string key = StoreKeys.Range(partitionId, range);
+        using CancellationTokenSource deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        deadline.CancelAfter(options.ReadDeadline);
+        try
+        {
+            if (store.Read(key, deadline.Token) is { } bytes) return new RangeRead(RangeObject.Open(bytes, partitionId, range), null, 0);
+            return isDeleted()
+                ? new RangeRead(null, null, time.GetTimestamp())
+                : Fail($"{name} lacks the records {range.First} to {range.Next}: {key} is not in {store.Name}. Put it back.");
+        }
+        catch (InvalidDataException damage)
+        {
+            return Fail($"{name}: {key} in {store.Name} is damaged: {damage.Message}. Put an intact copy in its place.");
+        }
+        catch (OperationCanceledException)
+        {
+            return Fail($"{store.Name} did not answer within {options.ReadDeadline.TotalSeconds:0} s: old records cannot be read now");
+        }
+        catch (Exception failure)
+        {
+            return Fail($"old records cannot be read now: {failure.Message}");
+        }
+    }
+
+    public void Dispose() => _stop.Cancel();
+
+    private RangeRead Fail(string trouble)
+    {
+        long now = time.GetTimestamp();
+        bool isNews;
+        lock (_lock)
+        {
+            isNews = !_reported.TryGetValue(trouble, out long at) || time.GetElapsedTime(at, now) >= ReportPause;
+            if (_reported.Count >= MostReported) _reported.Clear();
+            if (isNews) _reported[trouble] = now;
+        }
+
+        if (isNews && !_stop.IsCancellationRequested) logger.Warning("{0}", trouble);
+        return new RangeRead(null, trouble, now);
+    }
+}
