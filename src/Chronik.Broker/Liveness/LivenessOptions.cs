@@ -21,31 +21,31 @@ namespace Chronik.Broker.Liveness;
 /// </para>
 /// <list type="bullet">
 /// <item>
-/// <b>Clocks</b> need not agree on the time, only on its speed. Voters count ticks, and the <see cref="Ticker"/> never sends ten in less
-/// than 8.5 intervals. The lease lasts 7.5, which leaves 10 % for clocks that run at different speeds. A late tick only lengthens a
-/// promise.
+/// <b>Clocks</b> need not agree on the time, only on its speed. A voter counts its promise as ten ticks of 50 ms. Late ticks lengthen it.
+/// After a delay ticks may also come early, but the <see cref="Ticker"/> never sends ten in less than 425 ms. The rest above 375 ms allows
+/// for clocks whose speeds differ by 10 %.
 /// </item>
 /// <item>
-/// <b>A sleeping group</b> has no heartbeats. A voter that agrees to sleep promises for as long as its node keeps the contact with the
-/// leader's node, and for an election timeout after that. Pings then take the place of heartbeats. Each ping carries the number of the
-/// contact, which changes before any voter is released. The leader counts only voters that agreed, and only pings with the number from
-/// that time (<see cref="FailureDetector.ConfirmedAt"/>).
+/// <b>An idle partition sleeps</b>: it has no heartbeats, and the pings between the nodes renew its lease instead. A voter that agrees to
+/// sleep keeps its promise until its node gives up the contact with the leader's node, and for an election timeout after that. Whenever a
+/// node gives up a contact, it changes a number that all its pings carry (<see cref="PeerContact"/>). The leader counts only voters that
+/// have agreed, and only while their nodes still send the same number as before (<see cref="FailureDetector.ConfirmedAt"/>).
 /// </item>
 /// <item><b>A voter that restarts</b> has forgotten whom it heard, so it votes for nobody for an election timeout.</item>
-/// <item><b>A leader that transfers its leadership</b> releases the voters. It ends its lease before that message leaves.</item>
+/// <item><b>In a transfer of leadership</b>, the successor may be elected at once. The leader ends its lease before it says so.</item>
 /// <item>
-/// <b>A process that has ended</b> serves no reads, so voters do not wait for its lease. They conclude that when its connection was
-/// closed and its port refuses a new one.
+/// <b>A process that has ended</b> serves no reads, so voters do not wait for its lease. They know that it has ended when its connection
+/// was closed and its port refuses a new one.
 /// </item>
 /// <item><b>Followers</b> have no lease. They ask the leader, which first has a majority confirm that it leads (ReadIndex).</item>
 /// </list>
 /// <para>
-/// <b>The argument fails</b> in three cases, which docs/guarantees.md names. A node has a longer election timeout than the others. A
-/// virtual machine is paused together with all its clocks. A proxy between the nodes ends, which looks like the end of a process. A former
-/// leader may then serve old reads for one more lease. No write is lost, because commits depend on no clock.
+/// <b>The argument fails</b> if a node has a longer election timeout than the others, or if a virtual machine is paused together with all
+/// its clocks. It also fails if a proxy between the nodes ends, because that closes and refuses connections like the end of a process. A
+/// former leader may then serve old reads for one more lease (docs/guarantees.md). No write is lost, because commits depend on no clock.
 /// </para>
 /// <para>
-/// Only <see cref="Tick"/> and <see cref="Lease"/> matter for safety. The other values decide how soon a node is given up. A wrong guess
+/// Only <see cref="Tick"/> and <see cref="Lease"/> matter for safety. The other values decide how soon a node counts as lost. A wrong guess
 /// there costs an election or a wait, never an old read. docs/decisions/liveness.md lists these rules.
 /// </para>
 /// </remarks>
@@ -78,7 +78,7 @@ internal sealed record LivenessOptions(TimeSpan ElectionTimeout)
     /// <summary>A peer that is silent for so long is lost, unless it has paused lately: 1 s.</summary>
     public TimeSpan SilenceTimeout { get; init; } = 2 * ElectionTimeout;
 
-    /// <summary>The longest silence that a peer's pauses can earn it: 5 s.</summary>
+    /// <summary>A peer that has paused lately may be silent for longer, but at most for this time: 5 s.</summary>
     public TimeSpan MaxSilenceTimeout { get; init; } = 10 * ElectionTimeout;
 
     /// <summary>If a round of pings is so long after the last, this node has paused, and blames no peer for the silence: 500 ms.</summary>

@@ -11,7 +11,7 @@ internal static class HostHttp
 {
     private const string NotFound = "There are / for people, /api/v1, /health/live, /health/ready, /metrics and /cluster/status.";
 
-    /// <summary>All families of routes. A new one needs a line here, and nothing else.</summary>
+    /// <summary>All families of routes. A new one needs a line here.</summary>
     public static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)
     {
         RouteFamily[] families =
