@@ -84,8 +84,15 @@ internal static class FrameFormat
         BinaryPrimitives.WriteUInt32LittleEndian(frame, Crc32C.Compute(frame.AsSpan(sizeof(uint))));
     }
 
-    public static PeerLane LaneOf(ReadOnlySpan<byte> frame) =>
-        frame.Length < HeaderBytes ? PeerLane.Control : MemoryMarshal.Read<FrameHeader>(frame).Lane;
+    /// <summary>The same for a frame in parts. The first part has room for the header.</summary>
+    public static void Seal(ReadOnlySpan<BufferSlice> parts, FrameHeader header)
+    {
+        header.Version = Version;
+        MemoryMarshal.Write(parts[0].Span, in header);
+        uint crc = Crc32C.Compute(parts[0].Span[sizeof(uint)..]);
+        foreach (ref readonly BufferSlice part in parts[1..]) crc = Crc32C.Append(crc, part.Span);
+        BinaryPrimitives.WriteUInt32LittleEndian(parts[0].Span, crc);
+    }
 
     /// <summary>The version of an undamaged frame that is newer than this node can read; otherwise null.</summary>
     public static byte? NewerVersion(ReadOnlySpan<byte> frame)
@@ -106,11 +113,17 @@ internal static class FrameFormat
 }
 
 /// <summary>Writes the records of a frame. The caller has computed the size.</summary>
-internal ref struct FrameWriter(Span<byte> destination)
+/// <param name="loans">Gets the payloads that a <see cref="LentFrame"/> borrows. Null: all are copied.</param>
+internal ref struct FrameWriter(Span<byte> destination, List<Loan>? loans = null)
 {
+    private readonly int _length = destination.Length;
     private Span<byte> _left = destination;
+    private int _borrowed;
 
-    public readonly int Left => _left.Length;
+    /// <summary>The bytes so far, copied or borrowed.</summary>
+    public readonly int Written => Copied + _borrowed;
+
+    private readonly int Copied => _length - _left.Length;
 
     public void Byte(byte value)
     {
@@ -141,6 +154,18 @@ internal ref struct FrameWriter(Span<byte> destination)
     {
         bytes.CopyTo(_left);
         _left = _left[bytes.Length..];
+    }
+
+    public void Payload(in BufferSlice payload)
+    {
+        if (loans is null || !LentFrame.Borrows(payload))
+        {
+            Bytes(payload.Span);
+            return;
+        }
+
+        loans.Add(new Loan(Copied, payload));
+        _borrowed += payload.Length;
     }
 
     public void Zeros(int count)

@@ -5,14 +5,13 @@ using Chronik.Raft;
 namespace Chronik.Broker.Transport;
 
 /// <summary>Decodes frames of other nodes. Messages for a replica go to its actor, the rest to the hub.</summary>
-internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted, BufferPool buffers)
+internal sealed class FrameReceiver(PeerHub hub, HostedGroups hosted)
 {
     /// <summary>Takes a frame from any sender. Never throws because of its content.</summary>
-    public void Receive(PeerFrame frame)
+    public void Receive(ReceivedFrame received)
     {
-        if (Open(frame.Bytes) is not { } link) return;
-        using ReceivedFrame received = new(frame.Bytes, buffers);
-        FrameReader reader = new(frame.Bytes.AsSpan(FrameFormat.HeaderBytes));
+        if (Open(received.Bytes) is not { } link) return;
+        FrameReader reader = new(received.Bytes[FrameFormat.HeaderBytes..]);
         while (reader.Left > 0)
         {
             int position = FrameFormat.HeaderBytes + reader.Position + FrameFormat.RecordHeaderBytes;

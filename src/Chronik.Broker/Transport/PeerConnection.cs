@@ -16,6 +16,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     private readonly SendQueue _queue;
     private readonly long _limit;
     private readonly BareFrames _bare;
+    private readonly FrameBuffers _buffers;
     private readonly Action _tooLarge;
     private readonly Action<PeerConnection, Exception?> _ended;
     private readonly List<ArraySegment<byte>> _write = [];
@@ -27,10 +28,11 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     /// <param name="socket">The connection; this object disposes it.</param>
     /// <param name="limit">The largest envelope or frame, and the bytes of each kind that may wait.</param>
     /// <param name="bare">Receives the bare frames.</param>
+    /// <param name="buffers">For the frames that arrive.</param>
     /// <param name="tooLarge">Called for each received envelope or frame above the limit; it is dropped.</param>
     /// <param name="ended">Called once when the connection has ended, with the error if there was one.</param>
     public PeerConnection(
-        Address local, Address remote, PeerSocket socket, long limit, BareFrames bare, Action tooLarge,
+        Address local, Address remote, PeerSocket socket, long limit, BareFrames bare, FrameBuffers buffers, Action tooLarge,
         Action<PeerConnection, Exception?> ended)
         : base(local, remote)
     {
@@ -38,6 +40,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
         _limit = limit;
         _queue = new SendQueue(limit);
         _bare = bare;
+        _buffers = buffers;
         _tooLarge = tooLarge;
         _ended = ended;
         ReadHandlerSource.Task.ContinueWith(
@@ -53,7 +56,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
     /// </summary>
     public override bool Write(ByteString payload)
     {
-        byte[]? frame = SideFrames.Take(payload, out int ticketAt);
+        LentFrame? frame = SideFrames.Take(payload, out int ticketAt);
         return Add(payload, frame, frame is null ? 0 : ticketAt);
     }
 
@@ -71,7 +74,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => _ = SendAsync();
 
-    private bool Add(ByteString envelope, byte[]? frame, int ticketAt)
+    private bool Add(ByteString envelope, LentFrame? frame, int ticketAt)
     {
         SendResult result = _queue.Add(envelope, frame, ticketAt);
         if (result == SendResult.WaitsForSender) SameThreadExecutor.Queue(this);
@@ -87,7 +90,7 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
         }
         catch (Exception)
         {
-            _queue.Close();
+            _queue.Abort();
             _socket.Dispose(); // The reading side reports the error.
             _sent.TrySetResult();
         }
@@ -105,7 +108,8 @@ internal sealed class PeerConnection : AssociationHandle, IThreadPoolWorkItem
         ArrivedFrames arrived = SideFrames.Open();
         try
         {
-            PieceReader pieces = new(_limit, arrived, envelope => listener.Notify(new InboundPayload(envelope)), _bare.Receive, _tooLarge);
+            using PieceReader pieces =
+                new(_limit, _buffers.Rent, arrived, envelope => listener.Notify(new InboundPayload(envelope)), _bare.Receive, _tooLarge);
             for (int inRow = 0; ;)
             {
                 ValueTask<int> receiving = _socket.ReceiveAsync(pieces.Free);

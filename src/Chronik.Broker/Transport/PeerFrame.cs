@@ -19,8 +19,8 @@ internal enum PeerLane : byte
 internal sealed record PeerFrame(byte[] Bytes);
 
 /// <summary>
-/// Passes the bytes of frames through unchanged; the receiver validates them. Frames of the bulk lane travel beside Akka.Remote's envelopes
-/// (<see cref="SideFrames"/>).
+/// Passes the bytes of frames through unchanged; the receiver validates them. A <see cref="LentFrame"/> travels beside Akka.Remote's
+/// envelope, and arrives as a <see cref="FrameTicket"/>.
 /// </summary>
 internal sealed class PeerFrameSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
@@ -30,15 +30,13 @@ internal sealed class PeerFrameSerializer(ExtendedActorSystem system) : Serializ
     public override int Identifier => 9_203;
 
     public override string Manifest(object o) =>
-        o is PeerFrame ? FrameManifest : throw new ArgumentException($"{o.GetType()} is not a frame", nameof(o));
+        o is PeerFrame or LentFrame ? FrameManifest : throw new ArgumentException($"{o.GetType()} is not a frame", nameof(o));
 
-    public override byte[] ToBinary(object obj)
+    public override byte[] ToBinary(object obj) => obj is LentFrame lent ? SideFrames.Offer(system, lent) : ((PeerFrame)obj).Bytes;
+
+    public override object FromBinary(byte[] bytes, string manifest)
     {
-        byte[] bytes = ((PeerFrame)obj).Bytes;
-        return FrameFormat.LaneOf(bytes) == PeerLane.Bulk ? SideFrames.Offer(system, bytes) : bytes;
+        if (manifest == FrameManifest) return bytes.Length == FrameTicket.Bytes ? FrameTicket.Read(bytes) : new PeerFrame(bytes);
+        throw new ArgumentException($"this version does not know frames of the kind '{manifest}', but {FrameManifest}", nameof(manifest));
     }
-
-    public override object FromBinary(byte[] bytes, string manifest) => manifest == FrameManifest
-        ? new PeerFrame(SideFrames.Collect(bytes) ?? [])
-        : throw new ArgumentException($"this version does not know frames of the kind '{manifest}', but {FrameManifest}", nameof(manifest));
 }

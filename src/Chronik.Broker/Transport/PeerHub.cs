@@ -36,14 +36,15 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     private long _followed = KafkaOffset.Unknown.Value;
 
     /// <param name="directory">The id of this node's data directory.</param>
-    /// <param name="buffers">Counts the frames whose payloads are still used.</param>
+    /// <param name="buffers">For the frames of the bulk lane, in both directions.</param>
     public PeerHub(NodeId self, Guid directory, TimeProvider time, BufferPool buffers, PeerOptions options)
     {
         Self = self;
         Directory = directory;
         Options = options;
         _time = time;
-        _receiver = new FrameReceiver(this, _hosted, buffers);
+        _receiver = new FrameReceiver(this, _hosted);
+        Buffers = buffers;
         Detector = new FailureDetector(options.Liveness, time.TimestampFrequency, this);
         Meters = new PeerMeters(options.Meters, () => _links.Values.Count(link => link.IsAlive));
         _timer = options.HasPingThread
@@ -73,6 +74,8 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     public TimeProvider Time => _time;
 
     public PeerOptions Options { get; }
+
+    public BufferPool Buffers { get; }
 
     public PeerMeters Meters { get; }
 
@@ -123,6 +126,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     public void Disconnect(NodeId node)
     {
         if (!_links.TryRemove(node, out PeerLink? link)) return;
+        link.Close();
         RunTimer();
         Detector.Remove(link.Contact, Now);
     }
@@ -222,13 +226,25 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     }
 
     /// <summary>Takes a frame from any sender. Never throws because of its content.</summary>
-    public void Receive(PeerFrame frame) => _receiver.Receive(frame);
+    public void Receive(PeerFrame frame)
+    {
+        using ReceivedFrame received = new(frame.Bytes, Buffers);
+        _receiver.Receive(received);
+    }
+
+    /// <summary>The same for a frame in a pooled buffer, which this releases.</summary>
+    public void Receive(PooledBuffer frame)
+    {
+        using ReceivedFrame received = new(frame);
+        _receiver.Receive(received);
+    }
 
     public PeerLink? LinkTo(NodeId node) => _links.GetValueOrDefault(node);
 
     public void Dispose()
     {
         _timer.Dispose();
+        foreach ((_, PeerLink link) in _links) link.Close();
         Meters.Dispose();
     }
 
@@ -274,7 +290,12 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     {
         Detector.Round(Now);
         long heardByAll = long.MaxValue;
-        foreach ((_, PeerLink link) in _links) heardByAll = Math.Min(heardByAll, link.HeardByPeer);
+        foreach ((_, PeerLink link) in _links)
+        {
+            link.RevokeLostFrames();
+            heardByAll = Math.Min(heardByAll, link.HeardByPeer);
+        }
+
         Announcements.Heard(heardByAll);
     }
 

@@ -32,8 +32,8 @@ internal sealed class PeerLink
         _hub = hub;
         Contact = contact;
         Directory = directory;
-        _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes, hub.Time) { Peer = control };
-        _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes, hub.Time) { Peer = bulk };
+        _control = new SendLane(this, PeerLane.Control, hub.Options.FrameBytes, hub.Time, hub.Buffers) { Peer = control };
+        _bulk = new SendLane(this, PeerLane.Bulk, hub.Options.FrameBytes, hub.Time, hub.Buffers) { Peer = bulk };
     }
 
     public NodeId Node => Contact.Peer;
@@ -68,6 +68,12 @@ internal sealed class PeerLink
         _bulk.Peer = bulk;
         Volatile.Write(ref _bulkCredited, _bulk.SentBytes);
     }
+
+    /// <summary>Frees the frames that Akka.Remote has not passed to a connection in time: it may have dropped them.</summary>
+    public void RevokeLostFrames() => _bulk.Lent.RevokeOlderThan(_hub.Options.Liveness.SilenceTimeout);
+
+    /// <summary>Frees the frames that have not reached a connection, now and later.</summary>
+    public void Close() => _bulk.Lent.Close();
 
     /// <summary>False when the message was dropped: the peer is not heard, or its send window is full.</summary>
     public bool Send(PeerLane lane, in Outgoing message, Urgency urgency = Urgency.Now)

@@ -37,7 +37,7 @@ internal sealed record PeerSnapshot(SnapshotMessage Message) : IPeerRecord, IDea
         }
 
         writer.Int(Payload.Length);
-        writer.Bytes(Payload.Span);
+        writer.Payload(Payload);
     }
 
     /// <summary>The payload is a retained part of the frame. Null when the record is damaged.</summary>

@@ -28,6 +28,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
     private readonly RejectedPeerLog _rejectedPeers;
     private readonly BrokenLinks _broken;
     private readonly BareFrames _bare;
+    private readonly FrameBuffers _buffers;
     private readonly TimeSpan _connectionTimeout;
     private readonly PeerTls? _tls;
     private TaskCompletionSource _greeted = new(); // Completes, and is replaced, when another node connects.
@@ -46,6 +47,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         SideFrames.Enable(system);
         _tls = system.Settings.Setup.Get<PeerTls>() is { HasValue: true } given ? given.Value : null;
         _bare = BareFrames.Of(system);
+        _buffers = FrameBuffers.Of(system);
         _broken = BrokenLinks.Of(system);
         _broken.Broken += Disconnect;
     }
@@ -166,7 +168,7 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         string tooLarge = $"sent a message that is larger than the {MaximumPayloadBytes} bytes that this node accepts, so it was dropped: "
             + "set chronik.gateway.max-request-bytes to the same value on all nodes";
         PeerConnection connection = new(
-            _self, remote, socket, MaximumPayloadBytes, _bare, () => _rejectedPeers.Report(node, tooLarge), Ended);
+            _self, remote, socket, MaximumPayloadBytes, _bare, _buffers, () => _rejectedPeers.Report(node, tooLarge), Ended);
         lock (_connections)
         {
             _connections.Add((connection, node));

@@ -10,7 +10,7 @@ namespace Chronik.Broker.Transport;
 /// <remarks>
 /// <code>
 ///   another node's hub -- PeerFrame --> peers/control --|
-///   another node's hub -- PeerFrame --> peers/bulk -----|-- Receive --> hub
+///   another node's hub -- LentFrame --> peers/bulk -----|-- Receive --> hub
 ///   hub -- PeerStatus ----------------> peers, which logs it
 /// </code>
 /// </remarks>
@@ -43,6 +43,7 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
     {
         _hub.LivenessChanged += Noticed;
         _bare.Receiver = _hub.Receive;
+        FrameBuffers.Of(Context.System).Pool = _hub.Buffers;
     }
 
     protected override void PostStop()
@@ -70,18 +71,29 @@ internal sealed class PeersActor : ReceiveActor, IWithTimers
         private readonly ILoggingAdapter _logger = Context.GetLogger();
         private byte _said; // The newest version that was logged, so that each is logged once.
 
-        public Inbox(PeerHub hub) => Receive<PeerFrame>(frame =>
+        public Inbox(PeerHub hub)
         {
-            if (frame.Bytes.Length == 0) return; // The frame was lost with its connection.
-            if (FrameFormat.NewerVersion(frame.Bytes) is { } version && version > _said)
+            Receive<PeerFrame>(frame =>
             {
-                _said = version;
-                _logger.Warning(
-                    "another node sent a frame of version {0}; this node supports versions up to {1}, and drops it",
-                    version, FrameFormat.Version);
-            }
+                if (frame.Bytes.Length == 0) return; // The sender has revoked the frame.
+                LogNewerVersion(frame.Bytes);
+                hub.Receive(frame);
+            });
+            Receive<FrameTicket>(ticket =>
+            {
+                if (SideFrames.Collect(ticket) is not { } frame) return;
+                LogNewerVersion(frame.Span);
+                hub.Receive(frame);
+            });
+        }
 
-            hub.Receive(frame);
-        });
+        private void LogNewerVersion(ReadOnlySpan<byte> frame)
+        {
+            if (FrameFormat.NewerVersion(frame) is not { } version || version <= _said) return;
+            _said = version;
+            _logger.Warning(
+                "another node sent a frame of version {0}; this node supports versions up to {1}, and drops it",
+                version, FrameFormat.Version);
+        }
     }
 }

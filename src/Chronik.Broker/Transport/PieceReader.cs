@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Google.Protobuf;
 
 namespace Chronik.Broker.Transport;
@@ -8,12 +9,14 @@ namespace Chronik.Broker.Transport;
 /// different limits can still exchange smaller messages. For one thread at a time.
 /// </summary>
 /// <param name="limit">The largest envelope or frame.</param>
-/// <param name="arrived">Keeps whole frames until the serializer collects them.</param>
+/// <param name="rent">Lends the buffer for a frame.</param>
+/// <param name="arrived">Keeps whole frames until they are collected.</param>
 /// <param name="received">Called for every whole envelope, in the order of its kind.</param>
 /// <param name="receivedBare">Called for every bare frame.</param>
 /// <param name="tooLarge">Called for each envelope or frame that is skipped.</param>
 internal sealed class PieceReader(
-    long limit, ArrivedFrames arrived, Action<ByteString> received, Action<byte[]> receivedBare, Action tooLarge)
+    long limit, Func<int, PooledBuffer> rent, ArrivedFrames arrived, Action<ByteString> received, Action<byte[]> receivedBare,
+    Action tooLarge) : IDisposable
 {
     private const int Direct = 8 << 10; // If at least so many bytes are missing, they are received in their final place, without a copy.
 
@@ -26,7 +29,7 @@ internal sealed class PieceReader(
     private int _envelopeFilled;
     private int _pieceFilled;
     private int _frameBytes; // Size of the frame that is being received; 0 without one.
-    private byte[]? _frame; // Null also while the frame is skipped.
+    private PooledBuffer? _frame; // Null also while the frame is skipped.
     private byte[]? _frameEnvelope;
     private int _frameTicketAt;
     private int _frameFilled;
@@ -49,13 +52,20 @@ internal sealed class PieceReader(
         }
     }
 
+    /// <summary>Releases a frame that is not complete.</summary>
+    public void Dispose()
+    {
+        _frame?.Release();
+        _frame = null;
+    }
+
     /// <summary>
     /// The envelope or frame that the next bytes belong to (null when it is skipped), how much of it is filled, and how much of this piece
     /// is missing.
     /// </summary>
     private (byte[]? Whole, int Filled, int Left) Part => _envelopeFilled < _head.Envelope
         ? (_envelope, _envelopeFilled, _head.Envelope - _envelopeFilled)
-        : (_frame, _frameFilled, _head.Piece - _pieceFilled);
+        : (_frame?.Array, _frameFilled, _head.Piece - _pieceFilled);
 
     private Memory<byte> Missing =>
         _isInPiece && Part is { Whole: { } whole, Filled: var filled, Left: var left } ? whole.AsMemory(filled, left) : default;
@@ -97,7 +107,7 @@ internal sealed class PieceReader(
         _head = PieceHeader.Read(_buffer.AsSpan(_from));
         _from += PieceHeader.Bytes;
         bool isPossible = _head is { Envelope: >= 0, Frame: >= 0, Piece: >= 0, TicketAt: >= 0 } && (_head.Envelope > 0 || _head.Piece > 0)
-            && (_head.Frame == 0 || (_frameBytes == 0 && (long)_head.TicketAt + SideFrames.TicketBytes <= _head.Envelope));
+            && (_head.Frame == 0 || (_frameBytes == 0 && (long)_head.TicketAt + FrameTicket.Bytes <= _head.Envelope));
         int open = _head.Frame > 0 ? _head.Frame : _head.Envelope > 0 ? 0 : _frameBytes - _frameFilled;
         if (!isPossible || _head.Piece > open)
         {
@@ -107,20 +117,20 @@ internal sealed class PieceReader(
 
         _isInPiece = true;
         _envelopeFilled = _pieceFilled = 0;
-        _envelope = Place(_head.Envelope);
+        _envelope = IsWanted(_head.Envelope) ? GC.AllocateUninitializedArray<byte>(_head.Envelope) : null;
         if (_head.Frame > 0)
         {
-            _frame = Place(_head.Frame);
+            _frame = IsWanted(_head.Frame) ? rent(_head.Frame) : null;
             (_frameBytes, _frameEnvelope, _frameTicketAt, _frameFilled) = (_head.Frame, _envelope, _head.TicketAt, 0);
         }
 
         return true;
     }
 
-    private byte[]? Place(int bytes)
+    private bool IsWanted(int bytes)
     {
         if (bytes > limit) tooLarge();
-        return bytes == 0 || bytes > limit ? null : GC.AllocateUninitializedArray<byte>(bytes);
+        return bytes > 0 && bytes <= limit;
     }
 
     private void End()
@@ -129,10 +139,17 @@ internal sealed class PieceReader(
         if (_head.IsBare && _envelope is not null) receivedBare(_envelope);
         else if (_head.Frame == 0 && _envelope is not null) received(UnsafeByteOperations.UnsafeWrap(_envelope));
         if (_frameBytes == 0 || _frameFilled < _frameBytes) return;
-        (byte[]? frame, byte[]? envelope) = (_frame, _frameEnvelope);
-        _frame = _frameEnvelope = null;
+        PooledBuffer? frame = _frame;
+        byte[]? envelope = _frameEnvelope;
+        _frame = null;
+        _frameEnvelope = null;
         _frameBytes = _frameFilled = 0;
-        if (frame is null || envelope is null) return;
+        if (frame is null || envelope is null)
+        {
+            frame?.Release();
+            return;
+        }
+
         arrived.Add(frame, envelope.AsSpan(_frameTicketAt));
         received(UnsafeByteOperations.UnsafeWrap(envelope));
     }

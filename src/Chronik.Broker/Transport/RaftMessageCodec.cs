@@ -41,7 +41,7 @@ internal static class RaftMessageCodec
             writer.Long(entry.Term.Value);
             writer.Long(entry.NextOffset.Value);
             writer.Int(entry.Payload.Length);
-            writer.Bytes(entry.Payload.Span);
+            writer.Payload(entry.Payload);
         }
     }
 
@@ -117,15 +117,4 @@ internal static class RaftMessageCodec
 
         return message.Kind == MessageKind.Append;
     }
-}
-
-/// <summary>A received frame. It becomes a pooled buffer when the first part of it is kept. For one thread.</summary>
-internal sealed class ReceivedFrame(byte[] bytes, BufferPool pool) : IDisposable
-{
-    private PooledBuffer? _buffer;
-
-    /// <summary>A part of the frame. Retain it to keep it.</summary>
-    public BufferSlice Slice(int start, int length) => (_buffer ??= pool.Wrap(bytes)).Slice(start, length);
-
-    public void Dispose() => _buffer?.Release();
 }

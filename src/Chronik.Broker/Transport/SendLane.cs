@@ -14,6 +14,18 @@ internal readonly record struct Outgoing(PartitionId Group, RaftMessage Message,
     /// <summary>Size in the frame, with the record's header.</summary>
     public int Bytes => FrameFormat.RecordHeaderBytes + (Record?.Bytes ?? RaftMessageCodec.Bytes(Message));
 
+    /// <summary>The part of <see cref="Bytes"/> that a <see cref="LentFrame"/> does not copy.</summary>
+    public int BorrowedBytes
+    {
+        get
+        {
+            int bytes = Record is null ? 0 : BorrowedOf(Record.Payload);
+            if (Message.Entries is not { } entries) return bytes;
+            for (int i = 0; i < entries.Count; i++) bytes += BorrowedOf(entries[i].Payload);
+            return bytes;
+        }
+    }
+
     public void Retain()
     {
         Record?.Payload.Retain();
@@ -32,11 +44,13 @@ internal readonly record struct Outgoing(PartitionId Group, RaftMessage Message,
     {
         int bytes = Bytes - FrameFormat.RecordHeaderBytes;
         writer.Record(Record?.Kind ?? FrameRecord.Raft, bytes);
-        int before = writer.Left;
+        int before = writer.Written;
         if (Record is null) RaftMessageCodec.Write(ref writer, Group, Message);
         else Record.Write(ref writer);
-        Invariant.Require(before - writer.Left == bytes);
+        Invariant.Require(writer.Written - before == bytes);
     }
+
+    private static int BorrowedOf(in BufferSlice payload) => LentFrame.Borrows(payload) ? payload.Length : 0;
 }
 
 /// <summary>How long a message may wait for others to share its frame.</summary>
@@ -56,7 +70,7 @@ internal enum Urgency
 /// meanwhile. So a frame holds everything that gathered while the previous one was made. Less urgent messages are left to the thread
 /// pool or to a timer. Thread-safe.
 /// </summary>
-internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, TimeProvider time) : IThreadPoolWorkItem
+internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, TimeProvider time, BufferPool buffers) : IThreadPoolWorkItem
 {
     private const int RoundsAtOnce = 8; // Frames that one thread sends for others before the thread pool continues.
 
@@ -67,6 +81,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
     private List<Outgoing> _queue = [];
     private List<Outgoing> _taken = [];
     private readonly Queue<Outgoing> _yielding = new(); // Sent one at a time, when no other message waits.
+    private readonly List<Loan> _loans = []; // Of the frame that is being made.
     private long _queuedBytes;
     private long _yieldingBytes;
     private long _sentBytes;
@@ -75,6 +90,8 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
     private bool _isTimed;
 
     public required ICanTell Peer { get; set; }
+
+    public LentFrames Lent { get; } = new(time);
 
     public long SentBytes => Volatile.Read(ref _sentBytes);
 
@@ -197,12 +214,20 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
             int bytes = FrameFormat.HeaderBytes + _taken[first].Bytes;
             int end = first + 1;
             while (end < _taken.Count && bytes + _taken[end].Bytes <= frameBytes) bytes += _taken[end++].Bytes;
-            byte[] frame = FrameOf(CollectionsMarshal.AsSpan(_taken)[first..end], bytes);
+            ReadOnlySpan<Outgoing> messages = CollectionsMarshal.AsSpan(_taken)[first..end];
+            object frame = lane == PeerLane.Bulk ? Lend(messages, bytes) : new PeerFrame(FrameOf(messages, bytes));
             first = end;
             Volatile.Write(ref _sentBytes, _sentBytes + bytes);
-            Peer.Tell(new PeerFrame(frame), ActorRefs.NoSender);
+            Peer.Tell(frame, ActorRefs.NoSender);
             link.Meters.Sent(lane, bytes);
         }
+    }
+
+    private LentFrame Lend(ReadOnlySpan<Outgoing> messages, int bytes)
+    {
+        LentFrame frame = LentFrame.Of(messages, bytes, link.Header(lane, SentBytes), buffers, _loans);
+        Lent.Add(frame);
+        return frame;
     }
 
     private byte[] FrameOf(ReadOnlySpan<Outgoing> messages, int bytes)

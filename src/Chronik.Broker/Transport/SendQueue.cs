@@ -31,6 +31,7 @@ internal sealed class SendQueue(long limit)
     private readonly Lock _lock = new();
     private readonly Queue<(ByteString Bytes, int TicketAt)> _envelopes = new();
     private readonly Queue<SideFrame> _frames = new();
+    private readonly List<LentFrame> _written = []; // Those whose last piece is in the current write.
     private readonly byte[] _heads = new byte[32 << 10];
     private long _envelopeBytes;
     private long _frameBytes;
@@ -38,29 +39,13 @@ internal sealed class SendQueue(long limit)
     private bool _isSending;
     private bool _isClosed;
 
+    /// <param name="frame">A claimed frame, or null. The queue releases it, also if it is not sent.</param>
     /// <param name="ticketAt">Without a frame: 0, or <see cref="PieceHeader.BareMark"/>.</param>
-    public SendResult Add(ByteString envelope, byte[]? frame, int ticketAt)
+    public SendResult Add(ByteString envelope, LentFrame? frame, int ticketAt)
     {
-        lock (_lock)
-        {
-            if (_isClosed) return SendResult.Closed;
-            if (frame is null)
-            {
-                if (_envelopeBytes > 0 && _envelopeBytes + envelope.Length > limit) return SendResult.Dropped;
-                _envelopes.Enqueue((envelope, ticketAt));
-                _envelopeBytes += envelope.Length;
-            }
-            else
-            {
-                if (_frameBytes > 0 && _frameBytes + frame.Length > limit) return SendResult.Dropped;
-                _frames.Enqueue(new SideFrame(envelope, frame, ticketAt));
-                _frameBytes += frame.Length;
-            }
-
-            if (_isSending) return SendResult.Waits;
-            _isSending = true;
-            return SendResult.WaitsForSender;
-        }
+        SendResult result = Enqueue(envelope, frame, ticketAt);
+        if (result is SendResult.Dropped or SendResult.Closed) frame?.Release();
+        return result;
     }
 
     /// <summary>Accepts nothing more. True while a thread is still sending.</summary>
@@ -73,12 +58,24 @@ internal sealed class SendQueue(long limit)
         }
     }
 
-    /// <summary>Collects the next write. False when the queue is empty: then the caller stops sending.</summary>
+    /// <summary>For the sending thread, after a write has failed: closes the queue, and releases its frames.</summary>
+    public void Abort()
+    {
+        lock (_lock)
+        {
+            _isClosed = true;
+            ReleaseWritten();
+            while (_frames.Count > 0) _frames.Dequeue().Bytes.Release();
+        }
+    }
+
+    /// <summary>Collects the next write; the last one must be complete. False when the queue is empty: the caller stops sending.</summary>
     public bool Take(List<ArraySegment<byte>> write)
     {
         write.Clear();
         lock (_lock)
         {
+            ReleaseWritten();
             WriteBuilder writing = new(write, _heads);
             while (writing.HasRoom && _envelopes.TryDequeue(out (ByteString Bytes, int TicketAt) envelope))
             {
@@ -103,11 +100,12 @@ internal sealed class SendQueue(long limit)
                         frame.Envelope);
                 }
 
-                writing.Add(new ArraySegment<byte>(frame.Bytes, _sentOfFrame, piece));
+                writing.End();
+                frame.Bytes.AddTo(write, _sentOfFrame, piece);
                 left -= piece;
                 _sentOfFrame += piece;
                 if (_sentOfFrame < frame.Bytes.Length) continue;
-                _frames.Dequeue();
+                _written.Add(_frames.Dequeue().Bytes);
                 _frameBytes -= frame.Bytes.Length;
                 _sentOfFrame = 0;
             }
@@ -118,7 +116,37 @@ internal sealed class SendQueue(long limit)
         }
     }
 
-    private readonly record struct SideFrame(ByteString Envelope, byte[] Bytes, int TicketAt);
+    private SendResult Enqueue(ByteString envelope, LentFrame? frame, int ticketAt)
+    {
+        lock (_lock)
+        {
+            if (_isClosed) return SendResult.Closed;
+            if (frame is null)
+            {
+                if (_envelopeBytes > 0 && _envelopeBytes + envelope.Length > limit) return SendResult.Dropped;
+                _envelopes.Enqueue((envelope, ticketAt));
+                _envelopeBytes += envelope.Length;
+            }
+            else
+            {
+                if (_frameBytes > 0 && _frameBytes + frame.Length > limit) return SendResult.Dropped;
+                _frames.Enqueue(new SideFrame(envelope, frame, ticketAt));
+                _frameBytes += frame.Length;
+            }
+
+            if (_isSending) return SendResult.Waits;
+            _isSending = true;
+            return SendResult.WaitsForSender;
+        }
+    }
+
+    private void ReleaseWritten()
+    {
+        foreach (LentFrame frame in _written) frame.Release();
+        _written.Clear();
+    }
+
+    private readonly record struct SideFrame(ByteString Envelope, LentFrame Bytes, int TicketAt);
 
     /// <summary>Joins headers and small envelopes into one buffer, and adds large parts between them without a copy.</summary>
     private ref struct WriteBuilder(List<ArraySegment<byte>> write, byte[] heads)
@@ -141,7 +169,7 @@ internal sealed class SendQueue(long limit)
             else Add(new ArraySegment<byte>(envelope.ToByteArray()));
         }
 
-        public void Add(ArraySegment<byte> large)
+        private void Add(ArraySegment<byte> large)
         {
             End();
             write.Add(large);

@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Akka.Event;
+using Chronik.Model;
 using Google.Protobuf;
 
 namespace Chronik.Broker.Transport;
@@ -9,14 +11,11 @@ namespace Chronik.Broker.Transport;
 /// <summary>
 /// Sends a frame beside the envelope that Akka.Remote makes for its message; inside, the frame would be copied eight times. The serializer
 /// offers the frame and returns a ticket. Akka.Remote puts the ticket into the envelope and passes that to the connection on the same
-/// thread, so the connection can take the frame. The receiving connection writes the frame's place on the ticket, and the receiving
-/// serializer collects the frame.
+/// thread, so the connection can take the frame. The receiving connection writes the frame's place on the ticket, and the actor
+/// that gets the ticket collects the frame.
 /// </summary>
 internal static class SideFrames
 {
-    /// <summary>Size of a ticket: the number of the receiving connection, and the number of the frame on it.</summary>
-    public const int TicketBytes = 2 * sizeof(long);
-
     /// <summary>The content of a ticket until the receiving connection writes on it.</summary>
     private static readonly byte[] BlankTicket = new Guid("b7f0c2d5-93a1-4e86-8c5d-2f61ee0a9b34").ToByteArray();
 
@@ -26,7 +25,7 @@ internal static class SideFrames
     private static volatile bool _isFutile;
 
     [ThreadStatic]
-    private static byte[]? _offered;
+    private static LentFrame? _offered;
 
     /// <summary>
     /// True after an offered frame was not taken, because Akka.Remote did not write on the thread that serializes. From then on frames
@@ -38,7 +37,7 @@ internal static class SideFrames
     public static void Enable(ActorSystem system) => Systems.TryAdd(system, BlankTicket);
 
     /// <summary>For a serializer. Returns the content for the envelope: a ticket, or the frame itself.</summary>
-    public static byte[] Offer(ActorSystem system, byte[] frame)
+    public static byte[] Offer(ActorSystem system, LentFrame frame)
     {
         if (_offered is not null)
         {
@@ -46,19 +45,19 @@ internal static class SideFrames
             _isFutile = true;
         }
 
-        if (_isFutile || !Systems.TryGetValue(system, out _)) return frame;
+        if (_isFutile || !Systems.TryGetValue(system, out _)) return frame.TakeCopy();
         _offered = frame;
         return BlankTicket;
     }
 
-    /// <summary>Takes the frame that this thread has offered for an envelope; null without one.</summary>
-    public static byte[]? Take(ByteString envelope, out int ticketAt)
+    /// <summary>Claims the frame that this thread has offered for an envelope; null without one.</summary>
+    public static LentFrame? Take(ByteString envelope, out int ticketAt)
     {
         ticketAt = 0;
         if (_offered is not { } frame) return null;
         _offered = null;
         ticketAt = envelope.Span.IndexOf(BlankTicket);
-        return ticketAt < 0 ? null : frame;
+        return ticketAt >= 0 && frame.TryClaim() ? frame : null;
     }
 
     /// <summary>Adds a connection that receives frames.</summary>
@@ -69,45 +68,61 @@ internal static class SideFrames
         return arrived;
     }
 
-    public static void Close(ArrivedFrames arrived) => Connections.TryRemove(arrived.Connection, out _);
-
-    /// <summary>For a serializer, with the content of the envelope. Null when the frame was lost with its connection.</summary>
-    public static byte[]? Collect(byte[] content)
+    /// <summary>Removes a connection, and releases its frames that nobody has collected.</summary>
+    public static void Close(ArrivedFrames arrived)
     {
-        if (content.Length != TicketBytes) return content;
-        return Connections.TryGetValue(BinaryPrimitives.ReadInt64LittleEndian(content), out ArrivedFrames? arrived)
-            ? arrived.Collect(BinaryPrimitives.ReadInt64LittleEndian(content.AsSpan(sizeof(long))))
-            : null;
+        Connections.TryRemove(arrived.Connection, out _);
+        arrived.Collect(long.MaxValue);
     }
+
+    /// <summary>The caller releases the frame. Null when it was lost with its connection.</summary>
+    public static PooledBuffer? Collect(FrameTicket ticket) => Connections.GetValueOrDefault(ticket.Connection)?.Collect(ticket.Number);
+}
+
+/// <summary>Names a frame that has arrived beside its envelope. The connection owns the frame until it is collected.</summary>
+internal sealed record FrameTicket(long Connection, long Number) : IDeadLetterSuppression
+{
+    public const int Bytes = 2 * sizeof(long);
+
+    public static FrameTicket Read(ReadOnlySpan<byte> bytes) =>
+        new(BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadInt64LittleEndian(bytes[sizeof(long)..]));
 }
 
 /// <summary>
-/// Frames that have arrived on one connection, until Akka.Remote reads their envelopes. It reads them in order. So when a frame is
-/// collected, the earlier ones are dropped: their envelopes are lost.
+/// Frames that have arrived on one connection, until their tickets are read. That happens in order. So when a frame is collected, the
+/// earlier ones are released: their envelopes are lost. Thread-safe.
 /// </summary>
 internal sealed class ArrivedFrames(long connection)
 {
-    private readonly ConcurrentQueue<(long Number, byte[] Frame)> _frames = new();
+    private readonly Lock _lock = new();
+    private readonly Queue<(long Number, PooledBuffer Frame)> _frames = new();
     private long _last;
 
     public long Connection => connection;
 
-    /// <summary>Keeps a frame, and writes its place on the ticket.</summary>
-    public void Add(byte[] frame, Span<byte> ticket)
+    /// <summary>Takes over a frame, and writes its place on the ticket.</summary>
+    public void Add(PooledBuffer frame, Span<byte> ticket)
     {
-        _frames.Enqueue((++_last, frame));
-        BinaryPrimitives.WriteInt64LittleEndian(ticket, connection);
-        BinaryPrimitives.WriteInt64LittleEndian(ticket[sizeof(long)..], _last);
+        lock (_lock)
+        {
+            _frames.Enqueue((++_last, frame));
+            BinaryPrimitives.WriteInt64LittleEndian(ticket, connection);
+            BinaryPrimitives.WriteInt64LittleEndian(ticket[sizeof(long)..], _last);
+        }
     }
 
-    public byte[]? Collect(long number)
+    public PooledBuffer? Collect(long number)
     {
-        while (_frames.TryPeek(out (long Number, byte[] Frame) first) && first.Number <= number)
+        lock (_lock)
         {
-            _frames.TryDequeue(out _);
-            if (first.Number == number) return first.Frame;
-        }
+            while (_frames.TryPeek(out (long Number, PooledBuffer Frame) first) && first.Number <= number)
+            {
+                _frames.Dequeue();
+                if (first.Number == number) return first.Frame;
+                first.Frame.Release();
+            }
 
-        return null;
+            return null;
+        }
     }
 }

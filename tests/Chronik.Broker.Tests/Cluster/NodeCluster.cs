@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Chronik.Broker.Bootstrap;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Tests.Transport;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -273,7 +274,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     private sealed class CopyingLink(ActorSelection there) : ICanTell
     {
         public void Tell(object message, IActorRef sender) =>
-            there.Tell(new PeerFrame([.. ((PeerFrame)message).Bytes]), ActorRefs.NoSender);
+            there.Tell(new PeerFrame(Frames.BytesOf(message)), ActorRefs.NoSender);
     }
 
     private sealed class Idle : ReceiveActor;

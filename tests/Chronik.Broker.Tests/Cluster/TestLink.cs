@@ -20,8 +20,8 @@ internal sealed class TestLink(Func<PeerHub?> receiver) : ICanTell
 
     public void Tell(object message, IActorRef sender)
     {
+        PeerFrame frame = new(Transport.Frames.BytesOf(message));
         if (IsCut) return;
-        PeerFrame frame = new([.. ((PeerFrame)message).Bytes]);
         Damage?.Invoke(frame.Bytes);
         lock (_lock)
         {

@@ -109,7 +109,7 @@ internal sealed class HubCluster : IDisposable
         {
             cluster.Sent[from]++;
             long dueMs = cluster._nowMs + cluster.DelayMs(from, to);
-            cluster._underWay.Enqueue((from, to, ((PeerFrame)message).Bytes), (dueMs, cluster._order++));
+            cluster._underWay.Enqueue((from, to, Frames.BytesOf(message)), (dueMs, cluster._order++));
         }
     }
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
 using Chronik.Broker.Transport;
+using Chronik.Model;
 using Xunit;
 
 namespace Chronik.Broker.Tests.Transport;
@@ -20,19 +21,20 @@ public sealed class RemoteFramesTests : IAsyncLifetime
     [Fact]
     public async Task Frames_travel_beside_the_envelopes_of_Akka_Remote()
     {
-        const int Frames = 500;
+        const int Count = 500;
+        BufferPool buffers = new();
         Channel<PeerFrame> received = Channel.CreateUnbounded<PeerFrame>();
         _two.ActorOf(Props.Create(() => new Inbox(received)), "inbox");
         Address there = ((ExtendedActorSystem)_two).Provider.DefaultAddress;
         IActorRef inbox = ((ExtendedActorSystem)_one).Provider.ResolveActorRef($"{there}/user/inbox");
-        for (int i = 0; i < Frames; i++)
+        for (int i = 0; i < Count; i++)
         {
             byte[] frame = new byte[FrameFormat.HeaderBytes + (i * 100)];
             FrameFormat.Seal(frame, new FrameHeader { Lane = PeerLane.Bulk, Sender = i });
-            inbox.Tell(new PeerFrame(frame));
+            inbox.Tell(Frames.Lend(frame, buffers));
         }
 
-        for (int i = 0; i < Frames; i++)
+        for (int i = 0; i < Count; i++)
         {
             PeerFrame frame = await received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
             Assert.True(FrameFormat.TryOpen(frame.Bytes, out FrameHeader header));
@@ -40,6 +42,7 @@ public sealed class RemoteFramesTests : IAsyncLifetime
         }
 
         Assert.False(SideFrames.IsFutile);
+        await Eventually.TrueAsync(() => buffers.LentBytes == 0);
     }
 
     [Fact]
@@ -73,6 +76,7 @@ public sealed class RemoteFramesTests : IAsyncLifetime
 
     private sealed class Inbox : ReceiveActor
     {
-        public Inbox(Channel<PeerFrame> received) => Receive<PeerFrame>(frame => received.Writer.TryWrite(frame));
+        public Inbox(Channel<PeerFrame> received) =>
+            Receive<FrameTicket>(ticket => received.Writer.TryWrite(new PeerFrame(Frames.Collect(ticket)!)));
     }
 }

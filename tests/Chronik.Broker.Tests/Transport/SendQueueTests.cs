@@ -1,4 +1,5 @@
 using Chronik.Broker.Transport;
+using Chronik.Model;
 using Google.Protobuf;
 using Xunit;
 
@@ -9,6 +10,7 @@ public sealed class SendQueueTests
 {
     private const int Limit = 4 << 20;
 
+    private readonly BufferPool _buffers = new();
     private readonly SendQueue _queue = new(Limit);
     private readonly List<ArraySegment<byte>> _write = [];
     private readonly List<byte[]> _envelopes = []; // The envelopes that have arrived.
@@ -17,7 +19,8 @@ public sealed class SendQueueTests
     private readonly PieceReader _reader;
     private int _tooLarge;
 
-    public SendQueueTests() => _reader = new PieceReader(Limit, _arrived, Received, _ => Assert.Fail("a bare frame"), () => _tooLarge++);
+    public SendQueueTests() =>
+        _reader = new PieceReader(Limit, _buffers.Rent, _arrived, Received, _ => Assert.Fail("a bare frame"), () => _tooLarge++);
 
     [Theory]
     [InlineData(1)]
@@ -51,6 +54,7 @@ public sealed class SendQueueTests
         // As text: xunit compares arrays in a list byte by byte, which takes a minute.
         Assert.Equal(envelopes.Select(Convert.ToBase64String), _envelopes.Select(Convert.ToBase64String));
         Assert.Equal(frames.Select(Convert.ToBase64String), _frames.Select(Convert.ToBase64String));
+        Assert.Equal(0, _buffers.LentBytes);
     }
 
     [Fact]
@@ -129,20 +133,45 @@ public sealed class SendQueueTests
     [Fact]
     public void Uncollected_frames_are_released()
     {
-        byte[] skipped = new byte[SideFrames.TicketBytes], collected = [.. skipped], late = [.. skipped];
-        _arrived.Add([1], skipped);
-        _arrived.Add([2], collected);
-        _arrived.Add([3], late);
-        Assert.Equal([2], SideFrames.Collect(collected));
-        Assert.Null(SideFrames.Collect(skipped));
+        byte[] skipped = new byte[FrameTicket.Bytes], collected = [.. skipped], late = [.. skipped];
+        _arrived.Add(_buffers.Copy([1]).Buffer!, skipped);
+        _arrived.Add(_buffers.Copy([2]).Buffer!, collected);
+        _arrived.Add(_buffers.Copy([3]).Buffer!, late);
+        Assert.Equal([2], Frames.Collect(FrameTicket.Read(collected)));
+        Assert.Null(Frames.Collect(FrameTicket.Read(skipped)));
         SideFrames.Close(_arrived);
-        Assert.Null(SideFrames.Collect(late));
+        Assert.Null(Frames.Collect(FrameTicket.Read(late)));
+        Assert.Equal(0, _buffers.LentBytes);
+    }
+
+    [Fact]
+    public void A_connection_that_breaks_inside_a_frame_releases_all_frames_on_both_sides()
+    {
+        AddFrame(new byte[100]);
+        AddFrame(new byte[1 << 20]);
+        AddFrame(new byte[100]);
+        Assert.Equal(SendResult.Dropped, AddFrame(new byte[Limit]));
+        Assert.True(Deliver());
+        _queue.Abort();
+        _reader.Dispose();
+        Assert.Equal(SendResult.Closed, AddFrame(new byte[100]));
+        Assert.Equal(0, _buffers.LentBytes);
+    }
+
+    [Fact]
+    public void A_frame_keeps_its_buffers_until_its_write_is_complete()
+    {
+        AddFrame(new byte[100]);
+        Assert.True(_queue.Take(_write));
+        Assert.NotEqual(0, _buffers.LentBytes);
+        Assert.False(_queue.Take(_write));
+        Assert.Equal(0, _buffers.LentBytes);
     }
 
     private SendResult AddFrame(byte[] frame)
     {
         byte[] envelope = new byte[100];
-        return _queue.Add(ByteString.CopyFrom(envelope), frame, ticketAt: 40);
+        return _queue.Add(ByteString.CopyFrom(envelope), Frames.Lend(frame, _buffers), ticketAt: 40);
     }
 
     /// <summary>Writes once, and lets the other end receive this many bytes at a time.</summary>
@@ -166,7 +195,7 @@ public sealed class SendQueueTests
 
     private void Received(ByteString envelope)
     {
-        if (envelope.Length == 100 && SideFrames.Collect(envelope.Span.Slice(40, SideFrames.TicketBytes).ToArray()) is { } frame)
+        if (envelope.Length == 100 && Frames.Collect(FrameTicket.Read(envelope.Span[40..])) is { } frame)
             _frames.Add(frame);
         else _envelopes.Add(envelope.ToByteArray());
     }

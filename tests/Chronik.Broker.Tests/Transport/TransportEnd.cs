@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
 using Chronik.Broker.Transport;
+using Chronik.Model;
 using Google.Protobuf;
 
 namespace Chronik.Broker.Tests.Transport;
@@ -30,6 +31,8 @@ internal sealed class TransportEnd : IAssociationEventListener, IAsyncDisposable
     }
 
     public PeerTransport Transport { get; }
+
+    public BufferPool Buffers => FrameBuffers.Of(_system).Pool;
 
     public Address Address { get; private set; } = null!;
 
@@ -84,15 +87,15 @@ internal sealed class TransportEnd : IAssociationEventListener, IAsyncDisposable
 
         /// <summary>Sends a frame beside its envelope, as Akka.Remote does: serialized, wrapped and written on one thread.</summary>
         public bool SendFrame(ActorSystem system, byte[] frame) =>
-            Handle.Write(ByteString.CopyFrom([0xE0, .. SideFrames.Offer(system, frame), 0x0E]));
+            Handle.Write(ByteString.CopyFrom([0xE0, .. SideFrames.Offer(system, Frames.Lend(frame, FrameBuffers.Of(system).Pool)), 0x0E]));
 
         public async Task<byte[]> NextAsync() => await _received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
 
         public void Notify(IHandleEvent ev)
         {
             if (ev is not InboundPayload { Payload: var payload }) _received.Writer.Complete();
-            else if (payload.Length == SideFrames.TicketBytes + 2 && payload[0] == 0xE0)
-                _received.Writer.TryWrite(SideFrames.Collect(payload.Span[1..^1].ToArray()) ?? []);
+            else if (payload.Length == FrameTicket.Bytes + 2 && payload[0] == 0xE0)
+                _received.Writer.TryWrite(Frames.Collect(FrameTicket.Read(payload.Span[1..])) ?? []);
             else _received.Writer.TryWrite(payload.ToByteArray());
         }
     }
