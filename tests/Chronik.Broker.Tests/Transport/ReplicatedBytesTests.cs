@@ -18,7 +18,7 @@ public sealed class ReplicatedBytesRunAlone;
 public sealed class ReplicatedBytesTests : IAsyncLifetime
 {
     private const int BatchBytes = 16 << 10;
-    private const int BatchesPerAppend = 8;
+    private const int BatchesPerAppend = 15; // Nearly the most that Raft puts into a message.
 
     private static readonly PartitionId Partition = new(new TopicId(Guid.NewGuid()), 0);
 
@@ -39,12 +39,17 @@ public sealed class ReplicatedBytesTests : IAsyncLifetime
     [Fact]
     public async Task Both_nodes_together_allocate_less_than_a_tenth_of_the_replicated_bytes()
     {
-        const int Appends = 100; // All fit into the send window.
-        await ReplicateAsync(10);
-        long before = GC.GetTotalAllocatedBytes(precise: true);
-        await ReplicateAsync(Appends);
-        long allocated = GC.GetTotalAllocatedBytes(precise: true) - before;
-        Assert.InRange(allocated, 0, Appends * BatchesPerAppend * BatchBytes / 10);
+        // Pools that fill, and threads that earlier tests have left, add to some rounds. A copy of the batches would add to all.
+        const int Appends = 25;
+        List<long> rounds = [];
+        for (int round = 0; round < 10; round++)
+        {
+            long before = GC.GetTotalAllocatedBytes(precise: true);
+            await ReplicateAsync(Appends);
+            rounds.Add(GC.GetTotalAllocatedBytes(precise: true) - before);
+        }
+
+        Assert.InRange(rounds.Min(), 0, Appends * BatchesPerAppend * BatchBytes / 10);
         await Eventually.TrueAsync(() => _leader.Buffers.LentBytes == 0 && _follower.Buffers.LentBytes == 0);
     }
 
@@ -69,7 +74,7 @@ public sealed class ReplicatedBytesTests : IAsyncLifetime
     {
         for (int i = 0; i < appends; i++)
         {
-            Assert.True(Send((byte)i));
+            await Eventually.TrueAsync(() => Send((byte)i)); // The send window may be full until the next ping.
             PeerMessage received = await _received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
             Assert.Equal(BatchesPerAppend, received.Message.Entries!.Count);
             foreach (LogEntry entry in received.Message.Entries) Assert.Equal(BatchBytes, entry.Payload.Span.Count((byte)i));
