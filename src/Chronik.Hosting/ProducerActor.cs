@@ -183,7 +183,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         else asker.Tell(new Status.Failure(reason));
     }
 
-    /// <param name="Asker">The actor that gets the answer; Nobody if the record did not come from an actor.</param>
+    /// <param name="Asker">The actor that gets the answer; ActorRefs.Nobody if the record did not come from an actor.</param>
     private sealed record WaitingRecord(NewRecord Record, IActorRef Asker)
     {
         public long ArrivedAt { get; } = Stopwatch.GetTimestamp();

@@ -31,7 +31,7 @@ namespace Chronik.Broker.Liveness;
 /// node gives up a contact, it changes a number that all its pings carry (<see cref="PeerContact"/>). The leader counts only voters that
 /// have agreed, and only while their nodes still send the same number as before (<see cref="FailureDetector.ConfirmedAt"/>).
 /// </item>
-/// <item><b>A voter that restarts</b> has forgotten whom it heard, so it votes for nobody for an election timeout.</item>
+/// <item><b>A voter that restarts</b> has forgotten its last leader, so it refuses all votes for an election timeout.</item>
 /// <item><b>In a transfer of leadership</b>, the successor may be elected at once. The leader ends its lease before it says so.</item>
 /// <item>
 /// <b>A process that has ended</b> serves no reads, so voters do not wait for its lease. They know that it has ended when its connection

@@ -8,8 +8,8 @@ namespace Chronik.Broker.Transport;
 /// Thread-safe.
 /// </summary>
 /// <remarks>
-/// Akka.Remote may drop a message without a word, so the message cannot own buffers. Whoever claims the frame first must release it: the
-/// connection that sends it, or the <see cref="SendLane"/>, which revokes a frame that nobody has claimed in time.
+/// Akka.Remote may drop a message silently, so the message cannot own buffers. The connection claims the frame, sends it, and releases it.
+/// If no connection claims it in time, <see cref="LentFrames"/> revokes and releases it.
 /// </remarks>
 /// <param name="parts">The bytes of the frame, in order. The frame owns a reference to each.</param>
 internal sealed class LentFrame(BufferSlice[] parts) : IDeadLetterSuppression

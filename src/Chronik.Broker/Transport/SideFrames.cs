@@ -68,7 +68,7 @@ internal static class SideFrames
         return arrived;
     }
 
-    /// <summary>Removes a connection, and releases its frames that nobody has collected.</summary>
+    /// <summary>Removes a connection, and releases the frames that still wait for their tickets.</summary>
     public static void Close(ArrivedFrames arrived)
     {
         Connections.TryRemove(arrived.Connection, out _);

@@ -56,8 +56,8 @@ internal static class BrokerCommand
         return command;
     }
 
-    // The word after an option is its value, whatever it looks like. The parser guarantees that only for --option=VALUE, and takes an empty
-    // value only as a word of its own.
+    // The word after an option is its value, even if it begins with a dash. System.CommandLine guarantees that only for --option=VALUE,
+    // and takes an empty value only as a word of its own.
     private static IEnumerable<string> JoinValues(string[] args)
     {
         for (int i = 0; i < args.Length; i++)

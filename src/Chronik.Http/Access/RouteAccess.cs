@@ -6,7 +6,7 @@ internal readonly record struct RouteAccess(HttpAudience Audience, CrossSiteChec
 /// <summary>The callers that a route answers.</summary>
 internal enum HttpAudience
 {
-    /// <summary>Nobody. This is the default value, so a route cannot be open by mistake.</summary>
+    /// <summary>The route refuses every caller. This is the default value, so a route cannot be open by mistake.</summary>
     Unstated,
 
     /// <summary>Every caller, under every host name, without any check. Load balancers and Kubernetes ask like this.</summary>
