@@ -13,6 +13,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 LOAD = os.path.join(ROOT, "bench/Chronik.Load/bin/Release/net10.0/load")
 CHRONIK = os.path.join(ROOT, "src/Chronik.Server/bin/published/chronik")
 OURS, CACHE, FSYNC = "chronik", "kafka", "kafka-fsync"
+BASELINE = "baseline"
 
 
 def answers(address, topic=None, brokers=1, in_sync=0):
@@ -169,10 +170,20 @@ class Broker:
         return next(int(line.split()[1]) for line in open(f"/proc/{self.process.pid}/status") if line.startswith("VmRSS:")) / 1024
 
 
-def chronik(options, folder, port):
+def builds(options):
+    """The names of the builds of Chronik that take part."""
+    return [OURS, BASELINE] if options.baseline else [OURS]
+
+
+def executable(options, name):
+    return options.baseline if name == BASELINE else options.chronik
+
+
+def chronik(options, folder, port, name=OURS):
     os.makedirs(folder)
-    command = [options.chronik, "--data", os.path.join(folder, "data"), "--kafka", f"127.0.0.1:{port}", "--http", f"127.0.0.1:{port + 1}"]
-    return Broker(OURS, folder, port, command)
+    command = [executable(options, name), "--data", os.path.join(folder, "data")]
+    command += ["--kafka", f"127.0.0.1:{port}", "--http", f"127.0.0.1:{port + 1}"]
+    return Broker(name, folder, port, command)
 
 
 def kafka(name, home, folder, port, fsync):
@@ -213,6 +224,9 @@ def kafka_nodes(name, home, folder, port, count, more=(), last=None):
             "transaction.state.log.min.isr": majority,
             "share.coordinator.state.topic.replication.factor": count,
             "share.coordinator.state.topic.min.isr": majority,
+            # By default Kafka removes deleted files a minute later. They would fill the disk, and be removed in another broker's turn.
+            "log.segment.delete.delay.ms": 1000,
+            "log.initial.task.delay.ms": 1000,
         }
         path = os.path.join(own, "server.properties")
         with open(path, "w") as file:

@@ -6,9 +6,14 @@ import sys
 import threading
 import time
 
-from brokers import CACHE, OURS, Broker, answers, in_turn, kafka_nodes, load, own_folder
+import cluster_small
+import garbage
+from brokers import BASELINE, CACHE, OURS, Broker, answers, executable, in_turn, kafka_nodes, load, own_folder
+from warm_up import warm_up
 
-ROWS = ["cluster-produce", "cluster-open", "cluster-failover", "cluster-rolling", "cluster-idle", "cluster-create", "cluster-catchup"]
+ROWS = [
+    "cluster-produce", "cluster-open", "cluster-small", "cluster-failover", "cluster-rolling", "cluster-idle", "cluster-create",
+    "cluster-catchup"]
 NODES = 3
 PERIODS = 6  # Measured before a node is killed; the time while it catches up has periods of the same length.
 
@@ -17,7 +22,7 @@ class Cluster:
     """Three brokers that are measured as one."""
 
     def __init__(self, name, nodes):
-        self.name, self.nodes = name, nodes
+        self.name, self.nodes, self.address = name, nodes, nodes[0].address
 
     def start(self):
         """Starts all brokers, and returns the seconds until each knows all others."""
@@ -114,7 +119,7 @@ class Cluster:
         return load(self.name, self.nodes[0].address, [node.process.pid for node in self.nodes[:-1]], arguments)
 
 
-def chronik_nodes(options, folder, port, later=0):
+def chronik_nodes(options, folder, port, later=0, name=OURS):
     """Nodes of Chronik. Each uses three ports: for clients, health checks and other nodes. Some may join later."""
     def address(node, which):
         return f"127.0.0.1:{port + 3 * (node - 1) + which}"
@@ -122,12 +127,12 @@ def chronik_nodes(options, folder, port, later=0):
     nodes = []
     for node in range(1, NODES + later + 1):
         own = own_folder(folder, node, NODES, options.last)
-        command = [options.chronik, "--node-id", str(node), "--data", os.path.join(own, "data"), "--kafka", address(node, 0)]
+        command = [executable(options, name), "--node-id", str(node), "--data", os.path.join(own, "data"), "--kafka", address(node, 0)]
         command += ["--http", address(node, 1), "--akka", address(node, 2), "--bootstrap-expect", str(NODES)]
         for seed in range(1, NODES + 1):
             command += ["--seed", address(seed, 2)]
         command += ["--set", "chronik.broker.min.insync.replicas=2"]
-        nodes.append(Broker(OURS, own, port + 3 * (node - 1), command))
+        nodes.append(Broker(name, own, port + 3 * (node - 1), command))
     return nodes
 
 
@@ -152,6 +157,9 @@ def measure(options, rows, home, work, brokers, table):
     if home:
         port = options.port + 3 * NODES
         clusters.append(Cluster(CACHE, kafka_nodes(CACHE, home, os.path.join(work, "kafka-3"), port, NODES, last=options.last)))
+    if options.baseline:
+        port = options.port + 5 * NODES
+        clusters.append(Cluster(BASELINE, chronik_nodes(options, os.path.join(work, "baseline-3"), port, name=BASELINE)))
     for cluster in clusters:
         brokers.extend(cluster.nodes)
     progress("starting clusters")
@@ -160,9 +168,9 @@ def measure(options, rows, home, work, brokers, table):
 
     rf = ("--replicas", NODES)
     if {"cluster-produce", "cluster-open"} & set(rows):
-        progress("cluster: warming up")
         for cluster in clusters:
-            cluster.load("produce", "--topic", "six", *rf, "--seconds", options.warm)
+            warm_up(options, cluster, *rf)
+            cluster.load("produce", "--topic", "six", *rf, "--seconds", 1)
 
     def turns(row, text, run):
         if row in rows:
@@ -175,11 +183,14 @@ def measure(options, rows, home, work, brokers, table):
 
     def produce(cluster):
         label = "3 nodes: produce, 6 partitions"
+        before = None if cluster.name == CACHE else garbage.count(cluster.nodes)
         r = cluster.load("produce", "--topic", "six", "--seconds", options.seconds)
         fastest[cluster.name] = max(fastest.get(cluster.name, 0), r.get("mb_s", 0))
-        table.add(label, "MB/s", cluster.name, r.get("mb_s"), cache=(">=", 6))
-        table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"), cache=("<=", 0.1))
+        table.add(label, "MB/s", cluster.name, r.get("mb_s"), baseline=(">=", 1.8))
+        table.add(label + ": CPU of all brokers", "s/GB", cluster.name, r.get("broker_cpu_s_per_gb"), baseline=("<=", 0.5))
         table.add(label + ": ack p99", "ms", cluster.name, r.get("p99_ms"))
+        if before:
+            garbage.add(table, label, cluster.nodes, before, r)
 
     def half_load(cluster):
         # Records of 1,033 bytes on the wire.
@@ -196,7 +207,9 @@ def measure(options, rows, home, work, brokers, table):
     def failover(cluster):
         r = cluster.gap("--topic", "gap", "--partitions", 30, *rf, "--seconds", options.failover)
         table.add("leader killed: longest time without an append", "ms", cluster.name, r.get("victim_ms"), cache=("<=", 0.1), absolute=("<=", 150))
-        table.add("leader killed: partitions of others", "ms", cluster.name, r.get("other_ms"), absolute=("<=", 50))
+        table.add("leader killed: partitions of others", "ms", cluster.name, r.get("other_ms"))
+        label = f"leader killed: partitions of others, the worst of {options.rounds}"
+        table.add(label, "ms", cluster.name, r.get("other_ms"), absolute=("<=", 60), summary=max)
 
     def rolling(cluster):
         r = cluster.rolling(5, "--topic", "rolling", "--partitions", 30, *rf, "--seconds", options.rolling)
@@ -210,15 +223,15 @@ def measure(options, rows, home, work, brokers, table):
     turns("cluster-produce", "produce, 6 partitions", produce)
     turns("cluster-produce", "half load", half_load)
     turns("cluster-open", "open loop", open_loop)
+    if "cluster-small" in rows:
+        cluster_small.measure(options, clusters, table)
     turns("cluster-failover", "leader killed", failover)
     turns("cluster-rolling", "rolling restart", rolling)
 
     if "cluster-catchup" in rows:
-        speed = disk_speed(work)
-        progress(f"cluster: the disk writes {speed:.0f} MB/s")
         for cluster in clusters:
             progress(f"cluster: {cluster.name}: {options.catchup_gb:g} GB are written while a node is down")
-            cluster.add_catch_up(options, table, f"{options.catchup_gb:g} GB behind", "the disk's speed", speed, cache=True)
+            cluster.add_catch_up(options, table, f"{options.catchup_gb:g} GB behind", "the disk's speed", options.disk_mb_s, cache=True)
 
     if "cluster-idle" in rows:
         progress("cluster: 1,000 partitions")

@@ -1,4 +1,5 @@
 """The row of `run` about security: what TLS and access rules cost a broker."""
+import functools
 import os
 import signal
 import socket
@@ -8,7 +9,8 @@ import subprocess
 import sys
 import time
 
-from brokers import CACHE, OURS, Broker, kafka_nodes, load
+from brokers import BASELINE, CACHE, OURS, Broker, executable, in_turn, kafka_nodes, load
+from warm_up import warm_up
 
 ROWS = ["security"]
 RULES = 10_000
@@ -28,7 +30,7 @@ def certificate(folder):
     return path
 
 
-def ours(options, folder, port, pem):
+def ours(options, folder, port, pem, name=OURS):
     os.makedirs(folder)
     path, password = os.path.join(folder, "secure.conf"), os.path.join(folder, "admin.password")
     with open(password, "w") as file:
@@ -41,8 +43,8 @@ def ours(options, folder, port, pem):
   broker.super.users = "User:admin"
 }}
 """)
-    command = [options.chronik, "--config", path, "--data", os.path.join(folder, "data"), "--http", f"127.0.0.1:{port + 2}"]
-    return Broker(OURS, folder, port, command)
+    command = [executable(options, name), "--config", path, "--data", os.path.join(folder, "data"), "--http", f"127.0.0.1:{port + 2}"]
+    return Broker(name, folder, port, command)
 
 
 def kafka(home, folder, port, pem):
@@ -82,31 +84,35 @@ def measure(options, home, work, brokers, table):
     pair = [(ours(options, os.path.join(work, "ours-tls"), options.port, pem), 1)]
     if home:
         pair.append((kafka(home, os.path.join(work, "kafka-tls"), options.port + 4, pem), 2))
+    if options.baseline:
+        pair.append((ours(options, os.path.join(work, "baseline-tls"), options.port + 7, pem, BASELINE), 1))
     brokers.extend(broker for broker, _ in pair)
 
-    def run(broker, offset, mode, topic, *more):
+    def at_port(broker, offset, *arguments):
         address = (broker.address[0], broker.address[1] + offset)
-        return load(broker.name, address, [broker.process.pid], (mode, "--topic", topic, *more, *(["--tls"] if offset else [])))
+        return load(broker.name, address, [broker.process.pid], (*arguments, *(["--tls"] if offset else [])))
+
+    def run(broker, offset, mode, topic, *more):
+        return at_port(broker, offset, mode, "--topic", topic, *more)
 
     def progress(text):
         print(f"[{time.strftime('%H:%M:%S')}] {text}", file=sys.stderr)
 
     for broker, tls in pair:
-        progress(f"{broker.name}: warming up")
         broker.start()
-        for offset in (0, tls):
-            run(broker, offset, "produce", "six", "--seconds", options.warm / 2)
+        warm_up(options, broker, loads=[functools.partial(at_port, broker, offset) for offset in (0, tls)])
+        run(broker, 0, "produce", "six", "--seconds", 1)
         run(broker, 0, "produce", "read", "--seconds", 300, "--requests", 10_000)
         run(broker, 0, "fetch", "read", "--seconds", 60)  # The first reader finds less in the page cache.
+        run(broker, tls, "fetch", "read", "--seconds", 60)  # Warms the code that encrypts.
     for turn in range(options.rounds):
         progress(f"TLS ({turn + 1} of {options.rounds})")
-        for broker, tls in pair:
+        for broker, tls in in_turn(pair, turn):
             for mode, topic, seconds in (("produce", "six", options.seconds), ("fetch", "read", 60)):
-                ways = (0, tls) if turn % 2 == 0 else (tls, 0)  # The second run may pay for the dirty pages of the first.
-                runs = {offset: run(broker, offset, mode, topic, "--seconds", seconds) for offset in ways}
+                runs = {offset: run(broker, offset, mode, topic, "--seconds", seconds) for offset in in_turn((0, tls), turn)}
                 plain, secure = runs[0], runs[tls]
                 table.add(f"{mode}", "MB/s", broker.name, plain.get("mb_s"))
-                table.add(f"{mode} with TLS", "MB/s", broker.name, secure.get("mb_s"))
+                table.add(f"{mode} with TLS", "MB/s", broker.name, secure.get("mb_s"), cache=(">=", 1) if mode == "produce" else None)
                 table.add(f"{mode}: broker CPU", "s/GB", broker.name, plain.get("broker_cpu_s_per_gb"))
                 table.add(f"{mode} with TLS: broker CPU", "s/GB", broker.name, secure.get("broker_cpu_s_per_gb"), cache=("<=", 1))
     for broker, _ in pair:

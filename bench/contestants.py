@@ -1,0 +1,35 @@
+"""Starts single brokers that check retention every 2 s: our builds, and Kafka without fsync."""
+import contextlib
+import os
+import shutil
+import signal
+from argparse import Namespace
+from collections.abc import Iterator
+
+from brokers import CACHE, Broker, builds, chronik, kafka_nodes
+
+
+def names(options: Namespace, home: str | None) -> list[str]:
+    return [*builds(options), *([CACHE] if home else [])]
+
+
+@contextlib.contextmanager
+def running(options: Namespace, home: str | None, work: str, chosen: list[str]) -> Iterator[list[Broker]]:
+    """New brokers. Their data is removed afterwards, because the records of all rows together could fill the disk."""
+    parent = os.path.join(work, "contestants")
+    brokers: list[Broker] = []
+    try:
+        for at, name in enumerate(chosen):
+            folder, port = os.path.join(parent, name), options.port + 2 * at
+            if name == CACHE:
+                broker = kafka_nodes(name, home, folder, port, 1, ["log.retention.check.interval.ms=2000"])[0]
+            else:
+                broker = chronik(options, folder, port, name)
+                broker.command += ["--set", "chronik.retention-check-interval=2s"]
+            brokers.append(broker)
+            broker.start()
+        yield brokers
+    finally:
+        for broker in brokers:
+            broker.stop(signal.SIGKILL)
+        shutil.rmtree(parent, ignore_errors=True)
