@@ -8,11 +8,13 @@ using Xunit;
 
 namespace Chronik.Broker.Tests;
 
-public sealed class BootstrapTests : IAsyncDisposable
+public sealed class BootstrapTests : IAsyncLifetime
 {
     private readonly BootstrapWorld _world = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _world.DisposeAsync();
 
     [Fact]
     public async Task Nodes_that_start_together_create_one_cluster()

@@ -16,7 +16,7 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>A controller with a log that the test plays.</summary>
-public sealed class ControllerTests : IAsyncDisposable
+public sealed class ControllerTests : IAsyncLifetime
 {
     private static readonly AppendResult Done = new(KafkaError.None, KafkaOffset.Zero, -1, KafkaOffset.Zero, null);
     private static readonly Submit Allocate = new(new AllocateProducerIds(1), TimeSpan.Zero);
@@ -31,7 +31,9 @@ public sealed class ControllerTests : IAsyncDisposable
 
     public ControllerTests() => _log = _node.Storage.OpenLog(PartitionId.Metadata, LogOptions.Default);
 
-    public async ValueTask DisposeAsync()
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
     {
         await _system.Terminate().WaitAsync(Eventually.Timeout);
         _node.Dispose();

@@ -7,11 +7,13 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>Nodes without seed nodes. They know only the addresses from discovery, which may be incomplete or old.</summary>
-public sealed class DiscoveredFoundersTests : IAsyncDisposable
+public sealed class DiscoveredFoundersTests : IAsyncLifetime
 {
     private readonly BootstrapWorld _world = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _world.DisposeAsync();
 
     [Fact]
     public async Task Discovered_nodes_create_a_cluster_and_later_ones_join_it()

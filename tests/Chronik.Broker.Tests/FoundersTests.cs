@@ -10,12 +10,14 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>Nodes that die before the cluster is created, and may return.</summary>
-public sealed class FoundersTests : IAsyncDisposable
+public sealed class FoundersTests : IAsyncLifetime
 {
     private static readonly int[] Seeds = [7001, 7002, 7003];
     private readonly BootstrapWorld _world = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _world.DisposeAsync();
 
     [Fact]
     public async Task A_node_that_died_before_the_proposal_is_replaced()

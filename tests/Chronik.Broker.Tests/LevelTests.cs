@@ -8,13 +8,15 @@ using Xunit;
 namespace Chronik.Broker.Tests;
 
 /// <summary>Nodes of different versions in one cluster, and a node whose version changes.</summary>
-public sealed class LevelTests : IAsyncDisposable
+public sealed class LevelTests : IAsyncLifetime
 {
     private static readonly ProtocolVersions Old = new(FeatureLevel.Oldest, FeatureLevel.Oldest);
 
     private readonly BootstrapWorld _world = new();
 
-    public ValueTask DisposeAsync() => _world.DisposeAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _world.DisposeAsync();
 
     [Fact]
     public async Task A_cluster_is_created_at_the_highest_common_level()

@@ -15,7 +15,7 @@ using Xunit;
 
 namespace Chronik.Broker.Tests;
 
-public sealed class RpcSerializerTests : IAsyncDisposable
+public sealed class RpcSerializerTests : IAsyncLifetime
 {
     private static readonly Guid Id = new("01234567-89ab-cdef-0123-456789abcdef");
     private static readonly TopicId Topic = new(Id);
@@ -82,7 +82,9 @@ public sealed class RpcSerializerTests : IAsyncDisposable
 
     public static TheoryData<int> All() => [.. Enumerable.Range(0, Messages.Length)];
 
-    public async ValueTask DisposeAsync() => await _system.Terminate();
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public Task DisposeAsync() => _system.Terminate();
 
     [Theory]
     [MemberData(nameof(All))]

@@ -58,6 +58,13 @@ public sealed partial class TidinessTests
     }
 
     [Fact]
+    public void Test_classes_stop_what_they_start()
+    {
+        IEnumerable<string> wrong = Repository.Files("tests", ".cs").Where(file => NeverDisposed().IsMatch(Repository.Read(file)));
+        Repository.Empty(wrong, "xUnit 2 ignores IAsyncDisposable, so their nodes would run beside all later tests. Use IAsyncLifetime:");
+    }
+
+    [Fact]
     public void A_silenced_warning_has_a_reason_beside_it()
     {
         IEnumerable<string> wrong =
@@ -139,6 +146,9 @@ public sealed partial class TidinessTests
 
     [GeneratedRegex(@"\[(?:GeneratedRegex|LibraryImport|LoggerMessage|JsonSerializable)\(")]
     private static partial Regex GeneratesCode();
+
+    [GeneratedRegex(@"class \w+Tests\b.*\bIAsyncDisposable\b")]
+    private static partial Regex NeverDisposed();
 
     [GeneratedRegex(@"//|<!--|Justification\s*=")]
     private static partial Regex Reason();

@@ -39,17 +39,17 @@ public sealed class ReplicatedBytesTests : IAsyncLifetime
     [Fact]
     public async Task Both_nodes_together_allocate_less_than_a_tenth_of_the_replicated_bytes()
     {
-        // Pools that fill, and threads that earlier tests have left, add to some rounds. A copy of the batches would add to all.
-        const int Appends = 25;
-        List<long> rounds = [];
-        for (int round = 0; round < 10; round++)
+        // Pools that fill, pings and the test runner add to some appends. A copy of the batches would add to all.
+        long[] allocated = new long[200];
+        for (int i = 0; i < allocated.Length; i++)
         {
             long before = GC.GetTotalAllocatedBytes(precise: true);
-            await ReplicateAsync(Appends);
-            rounds.Add(GC.GetTotalAllocatedBytes(precise: true) - before);
+            await ReplicateAsync((byte)i);
+            allocated[i] = GC.GetTotalAllocatedBytes(precise: true) - before;
         }
 
-        Assert.InRange(rounds.Min(), 0, Appends * BatchesPerAppend * BatchBytes / 10);
+        long median = allocated.Order().ElementAt(allocated.Length / 2);
+        Assert.InRange(median, 0, BatchesPerAppend * BatchBytes / 10);
         await Eventually.TrueAsync(() => _leader.Buffers.LentBytes == 0 && _follower.Buffers.LentBytes == 0);
     }
 
@@ -70,16 +70,13 @@ public sealed class ReplicatedBytesTests : IAsyncLifetime
         });
     }
 
-    private async Task ReplicateAsync(int appends)
+    private async Task ReplicateAsync(byte content)
     {
-        for (int i = 0; i < appends; i++)
-        {
-            await Eventually.TrueAsync(() => Send((byte)i)); // The send window may be full until the next ping.
-            PeerMessage received = await _received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
-            Assert.Equal(BatchesPerAppend, received.Message.Entries!.Count);
-            foreach (LogEntry entry in received.Message.Entries) Assert.Equal(BatchBytes, entry.Payload.Span.Count((byte)i));
-            received.Release();
-        }
+        await Eventually.TrueAsync(() => Send(content)); // The send window may be full until the next ping.
+        PeerMessage received = await _received.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
+        Assert.Equal(BatchesPerAppend, received.Message.Entries!.Count);
+        Assert.True(received.Message.Entries.All(entry => entry.Payload.Span.Count(content) == BatchBytes));
+        received.Release();
     }
 
     private bool Send(byte content)
