@@ -151,8 +151,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 _replica.ApplyRetention();
                 break;
             case DeleteRecords delete:
-                IActorRef asker = Sender;
-                _replica.DeleteRecords(delete.Before, result => asker.Tell(result));
+                Delete(delete, Sender);
                 break;
             case ShareRequest shared:
                 _replica.Share(shared.Input);
@@ -208,8 +207,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 _effects.ConfirmRead(read);
                 break;
             case AskReadIndex ask:
-                IActorRef reads = Sender;
-                _replica.AskReadIndex(isCurrent => reads.Tell(new ReadIndexAnswer(ask.Round, isCurrent), _self));
+                Ask(ask, Sender);
                 break;
             case ReadsIdle:
                 _effects.EndReads(Sender);
@@ -226,6 +224,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    // Lambdas stay out of Handle, which would allocate their closure for every message.
+    private void Delete(DeleteRecords delete, IActorRef asker) => _replica.DeleteRecords(delete.Before, result => asker.Tell(result));
+
+    private void Ask(AskReadIndex ask, IActorRef reads) =>
+        _replica.AskReadIndex(isCurrent => reads.Tell(new ReadIndexAnswer(ask.Round, isCurrent), _self));
 
     private void Fail(Exception failure)
     {

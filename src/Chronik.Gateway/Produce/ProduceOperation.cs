@@ -32,7 +32,7 @@ internal sealed class ProduceOperation(
     // All answers wait until a majority has the batch on disk, which Kafka does not wait for. So shorter timeouts are raised to this.
     private const int ShortestTimeoutMs = 500;
 
-    private readonly List<ProduceSlot> _slots = [.. body.TopicData.SelectMany(topic => topic.PartitionData).Select(_ => new ProduceSlot())];
+    private readonly List<ProduceSlot> _slots = SlotsFor(body);
     private readonly bool _isForwarded = Forwarder.IsForwarded(request.ClientId);
     private TransactionConfirmation? _transaction; // For a request with a transactional id.
     private ForwardedProduce? _toForward; // For batches of other leaders.
@@ -143,6 +143,17 @@ internal sealed class ProduceOperation(
         }
 
         return (response, null);
+    }
+
+    private static List<ProduceSlot> SlotsFor(ProduceRequest body)
+    {
+        List<ProduceSlot> slots = [];
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+        {
+            for (int i = 0; i < topic.PartitionData.Count; i++) slots.Add(new ProduceSlot());
+        }
+
+        return slots;
     }
 
     private static long DueAfter(TimeProvider time, int timeoutMs) =>
