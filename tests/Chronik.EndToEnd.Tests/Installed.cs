@@ -83,9 +83,3 @@ public sealed class ClientTheoryAttribute : TheoryAttribute
 {
     public ClientTheoryAttribute(Client client) => Skip = Installed.SkipReason(client);
 }
-
-/// <summary>A test that reads /proc; skipped on other systems.</summary>
-public sealed class LinuxFactAttribute : FactAttribute
-{
-    public LinuxFactAttribute() => Skip = OperatingSystem.IsLinux() ? null : "needs Linux";
-}

@@ -6,8 +6,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Chronik.Storage;
 
 /// <summary>
-/// System calls that .NET does not offer: pwritev without an allocation per call, fdatasync, sync_file_range, posix_fadvise, link, syncs
-/// that report their failure, and locks of directories.
+/// System calls that .NET does not offer: pwritev without an allocation per call, fdatasync, sync_file_range, posix_fadvise, link, statx,
+/// syncs that report their failure, and locks of directories.
 /// </summary>
 internal static unsafe partial class Posix
 {
@@ -19,6 +19,8 @@ internal static unsafe partial class Posix
     private const uint WaitBefore = 1;
     private const uint StartWrite = 2;
     private const int DontNeed = 4;
+    private const int EmptyPath = 0x1000; // AT_EMPTY_PATH
+    private const uint StatxLinks = 4; // STATX_NLINK
     private const int FullFsync = 51;
     private const int Interrupted = 4;
     private const int WouldBlockLinux = 11;
@@ -125,6 +127,20 @@ internal static unsafe partial class Posix
         return true;
     }
 
+    /// <summary>True if every name of an open file was deleted. False if Linux, or an old C library, cannot tell.</summary>
+    internal static bool HasNoName(SafeFileHandle handle)
+    {
+        try
+        {
+            return NativeStatx(handle, "", EmptyPath, StatxLinks, out FileStatus status) == 0
+                && (status.Mask & StatxLinks) != 0 && status.Links == 0;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return false;
+        }
+    }
+
     internal static IDisposable? TryLockDirectory(string path)
     {
         SafeFileHandle handle = OpenDirectory(path);
@@ -213,6 +229,20 @@ internal static unsafe partial class Posix
 
     [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int NativeLink(string path, string name);
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int NativeStatx(SafeFileHandle handle, string path, int flags, uint mask, out FileStatus status);
+
+    /// <summary>Linux's struct statx, which is the same on all processors.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 256)]
+    private struct FileStatus
+    {
+        [FieldOffset(0)]
+        public uint Mask;
+
+        [FieldOffset(16)]
+        public uint Links;
+    }
 
     private struct IoVector
     {

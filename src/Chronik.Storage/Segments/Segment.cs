@@ -150,12 +150,18 @@ internal sealed class Segment
     /// <summary>Closes the files, unless the segment has readers. The next access opens them again. Only the writer calls this.</summary>
     public void CloseFiles()
     {
-        if (_log is null && _indexFile is null) return;
-        if (Interlocked.CompareExchange(ref _references, Closing, 1) != 1) return;
+        if (_log is not null || _indexFile is not null) TryCloseFiles();
+    }
+
+    /// <summary>Like <see cref="CloseFiles"/>. Returns false if the segment has readers.</summary>
+    public bool TryCloseFiles()
+    {
+        if (Interlocked.CompareExchange(ref _references, Closing, 1) != 1) return false;
         _log?.Dispose();
         _indexFile?.Dispose();
         _log = _indexFile = null;
         Volatile.Write(ref _references, 1);
+        return true;
     }
 
     public void Release()
