@@ -39,9 +39,4 @@ public sealed class FailedSyncTests : IDisposable
     [InlineData(4, false)] // EINTR
     public void On_macOS_only_a_volume_without_full_syncs_gets_a_plain_one(int error, bool fallsBack) =>
         Assert.Equal(fallsBack, Posix.LacksFullFsync(error));
-
-    private sealed class UnixFactAttribute : FactAttribute
-    {
-        public UnixFactAttribute() => Skip = OperatingSystem.IsWindows() ? "needs Linux or macOS" : null;
-    }
 }
