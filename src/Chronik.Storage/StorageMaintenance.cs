@@ -243,7 +243,7 @@ internal sealed class StorageMaintenance(
         {
             wal.Release(job.Stored.Group, job.Stored.Checkpoint.Index, job.Stored.Checkpoint.HardState);
             job.Capture?.Log.MadeDurable(job.Stored.Checkpoint.LogEndOffset, job.Stored.Cleaning);
-            foreach (Segment removed in job.Capture?.Removed ?? []) SegmentDeletion.Delete(removed, disk, writeback.Run);
+            SegmentDeletion.Delete(job.Capture?.Removed ?? [], disk, writeback.Run);
             foreach (Segment segment in job.Capture?.Sealed ?? []) segment.Trim();
         }
 

@@ -150,27 +150,23 @@ internal sealed class Segment
     /// <summary>Closes the files, unless the segment has readers. The next access opens them again. Only the writer calls this.</summary>
     public void CloseFiles()
     {
-        if (_log is not null || _indexFile is not null) TryCloseFiles();
-    }
-
-    /// <summary>Like <see cref="CloseFiles"/>. Returns false if the segment has readers.</summary>
-    public bool TryCloseFiles()
-    {
-        if (Interlocked.CompareExchange(ref _references, Closing, 1) != 1) return false;
+        if (_log is null && _indexFile is null) return;
+        if (Interlocked.CompareExchange(ref _references, Closing, 1) != 1) return;
         _log?.Dispose();
         _indexFile?.Dispose();
         _log = _indexFile = null;
         Volatile.Write(ref _references, 1);
-        return true;
     }
 
-    public void Release()
+    /// <returns>True if this was the last reference: the files are closed, and no reader can acquire the segment any more.</returns>
+    public bool Release()
     {
         int left = Interlocked.Decrement(ref _references);
         Invariant.Require(left >= 0);
-        if (left > 0) return;
+        if (left > 0) return false;
         _log?.Dispose();
         _indexFile?.Dispose();
+        return true;
     }
 
     /// <summary>Deletes the files. Current readers can finish.</summary>

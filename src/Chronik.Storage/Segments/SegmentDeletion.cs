@@ -1,6 +1,6 @@
 namespace Chronik.Storage;
 
-/// <summary>Deletes a removed segment, and frees its blocks in small steps.</summary>
+/// <summary>Deletes removed segments, and frees their blocks in small steps.</summary>
 /// <remarks>
 /// A file system may tell the disk at once which blocks are free (the mount option <c>discard</c>). The WAL's syncs wait behind that, for
 /// about 0.5 ms for each MiB.
@@ -13,16 +13,25 @@ internal static class SegmentDeletion
     /// </summary>
     public static readonly long StepBytes = (long)Environment.SystemPageSize * Environment.SystemPageSize / sizeof(long);
 
-    /// <param name="segment">The caller has the log's reference to it.</param>
-    /// <param name="disk">The segment's disk.</param>
+    /// <param name="removed">Segments with the log's reference. Each one that is deleted is released, and leaves the list.</param>
+    /// <param name="disk">The segments' disk.</param>
     /// <param name="afterStep">Work that must not wait for the whole deletion.</param>
-    public static void Delete(Segment segment, IDisk disk, Action afterStep)
+    public static void Delete(List<Segment> removed, IDisk disk, Action afterStep)
     {
-        using IDiskFile? file = OperatingSystem.IsLinux() && segment.Bytes > StepBytes ? TryOpen(segment, disk) : null;
-        segment.Unlink();
+        while (removed is [Segment segment, ..])
+        {
+            using IDiskFile? file = OperatingSystem.IsLinux() && segment.Bytes > StepBytes ? TryOpen(segment, disk) : null;
+            segment.Unlink();
+            removed.RemoveAt(0);
+            bool hasReaders = !segment.Release();
 
-        // A reader, or a backup made of hard links, still needs the bytes. Later readers cannot open a file that has no name.
-        if (file?.Handle is not { } handle || !segment.TryCloseFiles() || !Posix.HasNoName(handle)) return;
+            // A reader, or a backup made of hard links, still needs the bytes.
+            if (!hasReaders && file?.Handle is { } handle && Posix.HasNoName(handle)) Shrink(file, afterStep);
+        }
+    }
+
+    private static void Shrink(IDiskFile file, Action afterStep)
+    {
         for (long steps = (file.Length - 1) / StepBytes; steps > 0 && TryTruncate(file, steps * StepBytes); steps--) afterStep();
     }
 
