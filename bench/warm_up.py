@@ -13,6 +13,7 @@ PERIOD_SECONDS = 4
 RISE = 1.05
 CONFIRMATIONS = 3
 DELETION_SECONDS = 2  # Kafka removes the files of a deleted topic within this time; see kafka_nodes.
+NOT_FLAT: list[str] = []  # For the lines below the table.
 
 
 def may_rise(rates: Sequence[float]) -> bool:
@@ -49,4 +50,7 @@ def warm_up(options: Namespace, contestant: Contestant, *shape: object, loads: S
         delete_topic(contestant, topic)
     time.sleep(DELETION_SECONDS)
     result = "flat" if is_flat(rates) else "NOT flat"
-    progress(f"{contestant.name}: {result} after {len(rates) * seconds:g} s of load; MB/s: {' '.join(f'{rate:.1f}' for rate in rates)}")
+    line = f"{contestant.name}: {result} after {len(rates) * seconds:g} s of load; MB/s: {' '.join(f'{rate:.1f}' for rate in rates)}"
+    progress(line)
+    if not is_flat(rates):
+        NOT_FLAT.append(line)
