@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Chronik.Broker.Partitions;
 using Chronik.Clients;
 
 namespace Chronik.WebConsole;
@@ -35,62 +34,6 @@ internal sealed record RecordPlace(int Partition, long Offset);
 /// <param name="Refusal">Why the caller gets no topics, records and changes; null if it does.</param>
 internal sealed record SessionAnswer(
     string User, int Node, string? Kafka, IReadOnlyList<string> May, bool MayCreateTopics, string? Refusal);
-
-/// <param name="Replicas">The replicas of the first partition.</param>
-/// <param name="Records">The offsets between the starts and the ends of the partitions; null if a leader did not answer.</param>
-/// <param name="Bytes">The size of one replica of each partition; null if unknown, or without Describe on the cluster.</param>
-/// <param name="Trouble">The worst problem of a partition.</param>
-/// <param name="Troubled">How many partitions have that problem.</param>
-internal sealed record TopicSummary(
-    string Name, int Partitions, int Replicas, long? Records, long? Bytes, PartitionProblem Trouble, int Troubled, bool IsInternal);
-
-/// <param name="Total">How many topics there are on all pages.</param>
-/// <param name="Hidden">How many internal topics were left out.</param>
-internal sealed record TopicPage(int Total, int Offset, IReadOnlyList<TopicSummary> Rows, int Hidden);
-
-/// <param name="May">The caller's permissions on the topic.</param>
-internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May);
-
-/// <param name="Partitions">Null for the broker's default.</param>
-/// <param name="Replicas">Null for the broker's default.</param>
-internal sealed record TopicCreation(
-    string Name, int? Partitions = null, short? Replicas = null, Dictionary<string, string?>? Settings = null);
-
-/// <param name="Count">The new number of partitions.</param>
-internal sealed record TopicGrowth(int Count);
-
-/// <param name="To">A position, as <c>chronik group reset --to</c> takes it.</param>
-/// <param name="Topic">Null for all topics in which the group has offsets.</param>
-/// <param name="Partition">Null for all partitions.</param>
-internal sealed record OffsetReset(string To, string? Topic = null, int? Partition = null);
-
-/// <param name="Lag">Null if unknown, or if the group reads nothing.</param>
-/// <param name="Topics">The topics that the group reads.</param>
-/// <param name="MemberCount">How many members there are. The list may have fewer.</param>
-/// <param name="Members">Those that wait or have no partition come first.</param>
-/// <param name="Total">How many partitions there are on all pages.</param>
-/// <param name="Rows">The partitions of this page.</param>
-/// <param name="History">The lag since this user first asked this node about the group.</param>
-/// <param name="May">The caller's permissions on the group.</param>
-internal sealed record GroupAnswer(
-    string Id, string Kind, string State, long? Lag, IReadOnlyList<string> Topics, IReadOnlyList<Finding> Findings, int MemberCount,
-    IReadOnlyList<MemberSummary> Members, int Total, int Offset, IReadOnlyList<LagRow> Rows, IReadOnlyList<LagSample> History,
-    IReadOnlyList<string> May);
-
-/// <param name="Reads">Its partitions in short, such as "orders 0–2, 5"; empty if it has none.</param>
-/// <param name="Lag">The lag of these partitions; null if unknown.</param>
-/// <param name="WaitsFor">During a rebalance: the members that it waits for.</param>
-internal sealed record MemberSummary(string Id, string Client, string Host, string Reads, long? Lag, IReadOnlyList<string> WaitsFor);
-
-/// <summary>A fact about a group that explains its lag.</summary>
-/// <param name="Level">good, note or warn.</param>
-/// <param name="Advice">What to do; null if nothing.</param>
-internal sealed record Finding(string Level, string Text, string? Advice = null);
-
-/// <param name="Time">In milliseconds since 1970.</param>
-/// <param name="Lag">Null if it was unknown.</param>
-/// <param name="End">The sum of the ends of the group's partitions; null if it was unknown.</param>
-internal sealed record LagSample(long Time, long? Lag, long? End);
 
 /// <summary>The ACLs and the users. The type's name is part of the OpenAPI document.</summary>
 /// <param name="Mode">The value of chronik.kafka.acls.</param>

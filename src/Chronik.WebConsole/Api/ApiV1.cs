@@ -1,4 +1,3 @@
-using Chronik.Clients;
 using static Chronik.Http.HttpAudience;
 using static Chronik.WebConsole.ApiRoute;
 
@@ -9,39 +8,20 @@ internal static class ApiV1
 {
     public const string Prefix = "/api/v1/";
 
-    private const string Lines = "application/x-ndjson";
-
     private static readonly ApiParameter Internal = new("internal", "boolean", "true: also the topics that brokers use themselves");
     private static readonly ApiParameter Problems = new("problems", "boolean", "true: only partitions with problems");
-    private static readonly ApiParameter GroupId = new("id", "string", "The group's id, if a path cannot hold it. It replaces {group}");
 
-    private static readonly ApiParameter[] Paging =
+    public static readonly ApiParameter[] Paging =
     [
         new("filter", "string", "Only rows whose name contains this text"),
         new("offset", "integer", "How many rows to skip"),
         new("limit", "integer", $"How many rows to return: {ListQuery.Rows} by default, {ListQuery.RowsMax} at most"),
     ];
 
-    private static readonly ApiParameter[] Formats =
-    [
-        new("key", "string", $"The format of keys: {string.Join(", ", ValueFormats.All)}. By default, each key's bytes decide"),
-        new("value", "string", "The format of values, as for keys"),
-    ];
+    public static IReadOnlyList<ApiRoute> Routes { get; } =
+        [.. OfCluster(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create()];
 
-    private static readonly ApiParameter[] Search =
-    [
-        new("from", "string", $"The start of the range: {Position.Forms}; or a bookmark of an earlier answer. By default start"),
-        new("to", "string", "The end of the range, in the same forms. By default end"),
-        Order("oldest (the default) or newest: which records come first"),
-        new("filter", "string", $"Only matching records: {RecordFilter.Forms}"),
-        new("partition", "integer", "Only this partition"),
-        new("limit", "integer", $"How many records to return: {RecordsApi.Records} by default, {RecordsApi.RecordsMax} at most"),
-        .. Formats,
-    ];
-
-    public static IReadOnlyList<ApiRoute> Routes { get; } = [.. OfCluster(), .. OfTopics(), .. OfRecords(), .. OfGroups()];
-
-    private static ApiParameter Order(string orders) => new("order", "string", orders);
+    public static ApiParameter Order(string orders) => new("order", "string", orders);
 
     private static ApiRoute[] OfCluster() =>
     [
@@ -80,47 +60,5 @@ internal static class ApiV1
             ApiJson.Default.IReadOnlyListSettingRow, TopicsApi.SettingsAsync),
         Change(KafkaClients, "PATCH", "topics/{topic}/settings", "Change settings. Null gives a setting its default",
             ApiJson.Default.DictionaryStringString, TopicChangesApi.AlterAsync),
-    ];
-
-    private static ApiRoute[] OfRecords() =>
-    [
-        new(KafkaClients, "GET", "topics/{topic}/records",
-            "Search records. Each line has a record or the progress; the last one says why it ended",
-            call => RecordsApi.SearchAsync(call, range: null))
-        {
-            Parameters = Search,
-            Answer = ApiJson.Default.SearchLine,
-            ContentType = Lines,
-        },
-        new(KafkaClients, "POST", "topics/{topic}/search",
-            "The same search, with the range in the body: bookmarks of many partitions are long",
-            async call => await RecordsApi.SearchAsync(call, await call.ReadAsync(ApiJson.Default.SearchRange)))
-        {
-            Parameters = Search,
-            Body = ApiJson.Default.SearchRange,
-            Answer = ApiJson.Default.SearchLine,
-            ContentType = Lines,
-        },
-        Change(KafkaClients, "POST", "topics/{topic}/records", "Write a record. The body is an object as `chronik produce --json` reads it",
-            ApiJson.Default.JsonElement, RecordsApi.WriteAsync, new ApiParameter("partition", "integer", "By default the key decides")),
-        Change(KafkaClients, "DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
-        Get(KafkaClients, "topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
-            ApiJson.Default.ShownRecord, RecordsApi.OneAsync, Formats),
-        new(KafkaClients, "GET", "topics/{topic}/records/{partition}/{offset}/{part}",
-            "Download a record's key or value, or the whole record as `chronik consume --json` prints it", RecordsApi.DownloadAsync)
-        {
-            ContentType = "application/octet-stream",
-        },
-    ];
-
-    private static ApiRoute[] OfGroups() =>
-    [
-        Get(OperatorsAndClients, "groups", "The groups with their lag", StatusJson.Default.GroupPage, GroupsApi.ListAsync,
-            [.. Paging, Order("name (the default) or lag"),
-                new("topic", "string", "Only groups that read this topic, with their lag there")]),
-        Get(KafkaClients, "groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
-            ApiJson.Default.GroupAnswer, GroupsApi.DescribeAsync, [.. Paging, Order("name (the default) or lag"), GroupId]),
-        Change(KafkaClients, "POST", "groups/{group}/reset", "Change the offsets of a group without members", ApiJson.Default.OffsetReset,
-            GroupsApi.ResetAsync, GroupId),
     ];
 }

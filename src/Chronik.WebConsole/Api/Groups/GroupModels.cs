@@ -1,0 +1,36 @@
+using Chronik.Clients;
+
+namespace Chronik.WebConsole;
+
+/// <param name="To">A position, as <c>chronik group reset --to</c> takes it.</param>
+/// <param name="Topic">Null for all topics in which the group has offsets.</param>
+/// <param name="Partition">Null for all partitions.</param>
+internal sealed record OffsetReset(string To, string? Topic = null, int? Partition = null);
+
+/// <param name="Lag">Null if unknown, or if the group reads nothing.</param>
+/// <param name="Topics">The topics that the group reads.</param>
+/// <param name="MemberCount">How many members there are. The list may have fewer.</param>
+/// <param name="Members">Those that wait or have no partition come first.</param>
+/// <param name="Total">How many partitions there are on all pages.</param>
+/// <param name="Rows">The partitions of this page.</param>
+/// <param name="History">The lag since this user first asked this node about the group.</param>
+/// <param name="May">The caller's permissions on the group.</param>
+internal sealed record GroupAnswer(
+    string Id, string Kind, string State, long? Lag, IReadOnlyList<string> Topics, IReadOnlyList<Finding> Findings, int MemberCount,
+    IReadOnlyList<MemberSummary> Members, int Total, int Offset, IReadOnlyList<LagRow> Rows, IReadOnlyList<LagSample> History,
+    IReadOnlyList<string> May);
+
+/// <param name="Reads">Its partitions in short, such as "orders 0–2, 5"; empty if it has none.</param>
+/// <param name="Lag">The lag of these partitions; null if unknown.</param>
+/// <param name="WaitsFor">During a rebalance: the members that it waits for.</param>
+internal sealed record MemberSummary(string Id, string Client, string Host, string Reads, long? Lag, IReadOnlyList<string> WaitsFor);
+
+/// <summary>A fact about a group that explains its lag.</summary>
+/// <param name="Level">good, note or warn.</param>
+/// <param name="Advice">What to do; null if nothing.</param>
+internal sealed record Finding(string Level, string Text, string? Advice = null);
+
+/// <param name="Time">In milliseconds since 1970.</param>
+/// <param name="Lag">Null if it was unknown.</param>
+/// <param name="End">The sum of the ends of the group's partitions; null if it was unknown.</param>
+internal sealed record LagSample(long Time, long? Lag, long? End);

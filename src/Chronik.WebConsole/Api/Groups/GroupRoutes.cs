@@ -1,0 +1,22 @@
+using static Chronik.Http.HttpAudience;
+using static Chronik.WebConsole.ApiRoute;
+using static Chronik.WebConsole.ApiV1;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The routes of <see cref="ApiV1"/> for groups.</summary>
+internal static class GroupRoutes
+{
+    private static readonly ApiParameter GroupId = new("id", "string", "The group's id, if a path cannot hold it. It replaces {group}");
+
+    public static ApiRoute[] Create() =>
+    [
+        Get(OperatorsAndClients, "groups", "The groups with their lag", StatusJson.Default.GroupPage, GroupsApi.ListAsync,
+            [.. Paging, Order("name (the default) or lag"),
+                new("topic", "string", "Only groups that read this topic, with their lag there")]),
+        Get(KafkaClients, "groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
+            ApiJson.Default.GroupAnswer, GroupsApi.DescribeAsync, [.. Paging, Order("name (the default) or lag"), GroupId]),
+        Change(KafkaClients, "POST", "groups/{group}/reset", "Change the offsets of a group without members", ApiJson.Default.OffsetReset,
+            GroupsApi.ResetAsync, GroupId),
+    ];
+}

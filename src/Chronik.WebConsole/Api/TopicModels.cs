@@ -1,0 +1,26 @@
+using Chronik.Broker.Partitions;
+
+namespace Chronik.WebConsole;
+
+/// <param name="Replicas">The replicas of the first partition.</param>
+/// <param name="Records">The offsets between the starts and the ends of the partitions; null if a leader did not answer.</param>
+/// <param name="Bytes">The size of one replica of each partition; null if unknown, or without Describe on the cluster.</param>
+/// <param name="Trouble">The worst problem of a partition.</param>
+/// <param name="Troubled">How many partitions have that problem.</param>
+internal sealed record TopicSummary(
+    string Name, int Partitions, int Replicas, long? Records, long? Bytes, PartitionProblem Trouble, int Troubled, bool IsInternal);
+
+/// <param name="Total">How many topics there are on all pages.</param>
+/// <param name="Hidden">How many internal topics were left out.</param>
+internal sealed record TopicPage(int Total, int Offset, IReadOnlyList<TopicSummary> Rows, int Hidden);
+
+/// <param name="May">The caller's permissions on the topic.</param>
+internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May);
+
+/// <param name="Partitions">Null for the broker's default.</param>
+/// <param name="Replicas">Null for the broker's default.</param>
+internal sealed record TopicCreation(
+    string Name, int? Partitions = null, short? Replicas = null, Dictionary<string, string?>? Settings = null);
+
+/// <param name="Count">The new number of partitions.</param>
+internal sealed record TopicGrowth(int Count);

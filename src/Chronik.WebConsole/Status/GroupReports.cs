@@ -1,0 +1,52 @@
+namespace Chronik.WebConsole;
+
+/// <summary>Some of a node's groups, and the number of all of them.</summary>
+internal sealed record GroupList(int Total, IReadOnlyList<GroupReport> Groups)
+{
+    /// <summary>The last id, if more groups follow.</summary>
+    public string? Next { get; init; }
+
+    /// <summary>How many coordinators have listed their groups; null from old versions.</summary>
+    public int? Coordinators { get; init; }
+}
+
+/// <param name="State">The state, such as Stable.</param>
+/// <param name="Members">How many members the group has; null if unknown.</param>
+/// <param name="Coordinator">The node that coordinates the group.</param>
+/// <param name="Lag">Records after the group's committed offsets, in all partitions; null if unknown.</param>
+/// <param name="Worst">The partition with the largest lag.</param>
+/// <param name="WorstLag">The lag in that partition.</param>
+/// <param name="Partitions">How many partitions have a committed offset.</param>
+internal sealed record GroupReport(
+    string Id, string State, int? Members, int Coordinator, long? Lag, string? Worst, long WorstLag, int Partitions)
+{
+    /// <summary>classic, consumer, share or streams; null from old versions.</summary>
+    public string? Kind { get; init; }
+
+    /// <summary>The topics that the group reads; null from old versions.</summary>
+    public IReadOnlyList<TopicLag>? Topics { get; init; }
+
+    /// <summary>The same group with these topics, and with the sums of their figures.</summary>
+    public GroupReport With(IReadOnlyList<TopicLag> topics)
+    {
+        TopicLag? worst = topics.MaxBy(topic => topic.WorstLag);
+        return this with
+        {
+            Topics = topics,
+            Lag = worst is null || topics.Any(topic => topic.Lag is null) ? null : topics.Sum(topic => topic.Lag),
+            Worst = worst is null ? null : $"{worst.Topic}-{worst.Worst}",
+            WorstLag = worst?.WorstLag ?? 0,
+            Partitions = topics.Sum(topic => topic.Partitions),
+        };
+    }
+}
+
+/// <summary>A group's lag in one topic. The figures mean the same as those of the whole group.</summary>
+internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLag, int Partitions);
+
+/// <summary>One page of the groups, and the nodes whose groups are missing because they did not answer.</summary>
+internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupReport> Rows, IReadOnlyList<int> Silent)
+{
+    /// <summary>True if groups may be missing, because a coordinator has no node, is loading, or did not answer.</summary>
+    public bool IsIncomplete { get; init; }
+}
