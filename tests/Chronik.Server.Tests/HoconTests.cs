@@ -1,3 +1,4 @@
+using Chronik.Clients;
 using Chronik.Server.Configuration.Hocon;
 
 namespace Chronik.Server.Tests;

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Chronik.Server.Configuration.Hocon;
+namespace Chronik.Clients;
 
 /// <summary>Parses HOCON's sizes and durations: a number and a unit.</summary>
 internal static class HoconUnits
