@@ -6,7 +6,11 @@ namespace Chronik.Server;
 /// <remarks>The package Chronik.Akka does not contain Chronik.Cli, so no field or signature may name one of its types.</remarks>
 internal static class DailyCommands
 {
-    public static readonly string[] Names = ["topic", "produce", "consume", "group", "cluster", "completion", LocalCommand.Name];
+    public static readonly string[] Names =
+    [
+        "topic", "produce", "consume", "group", "user", "acl", "quota", "token", "cluster", "partition", "transaction", "client-metrics",
+        "profile", "completion", LocalCommand.Name,
+    ];
 
     public static bool Has(string word) => Names.Contains(word);
 

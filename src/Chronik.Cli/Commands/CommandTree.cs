@@ -57,7 +57,7 @@ internal static class CommandTree
         Command[] others =
         [
             TopicCommands.Create(run), ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
-            CompletionCommand.Create(terminal),
+            .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal),
         ];
         foreach (Command command in others)
         {
@@ -74,6 +74,9 @@ internal static class CommandTree
 internal sealed class Runner(CommonOptions common, Terminal terminal)
 {
     private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>The option for a command that calls <see cref="Session.Confirm"/>.</summary>
+    public Option<bool> Yes => common.Yes;
 
     public void Set(Command command, Func<Session, Task> action) => command.SetAction(async (parsed, stop) =>
     {

@@ -30,6 +30,9 @@ internal sealed class CommonOptions
 
     public Option<bool> Json { get; } = new("--json") { Description = "JSON instead of text", Recursive = true };
 
+    /// <summary>Only commands that ask have this option.</summary>
+    public Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask. Without a terminal, nothing is asked anyway" };
+
     public Option<double> Timeout { get; } = new("--timeout")
     {
         Description = "How long to wait for an answer",
@@ -95,6 +98,14 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     {
         if (IsJson) terminal.Text.WriteLine(JsonSerializer.Serialize(result, type));
         else table(result).Write(terminal);
+    }
+
+    /// <summary>Asks a person before something is destroyed. The command needs <see cref="Runner.Yes"/>.</summary>
+    /// <exception cref="CommandException">The person does not agree.</exception>
+    public void Confirm(string question)
+    {
+        if (!terminal.CanAsk || parsed.GetValue(common.Yes)) return;
+        if (terminal.Ask($"{question} [y/N] ").Trim().ToUpperInvariant() is not ("Y" or "YES")) throw new CommandException("nothing is changed");
     }
 
     /// <summary>Reports success. With --json, prints nothing: programs use the exit code.</summary>

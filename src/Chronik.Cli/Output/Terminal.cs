@@ -35,6 +35,14 @@ internal sealed class Terminal : IDisposable
     /// <summary>True if the errors go to a terminal. Only then does the command show its progress.</summary>
     public bool AreErrorsSeen { get; init; }
 
+    /// <summary>True if a person sees a question, and can answer it.</summary>
+    public bool CanAsk => IsInputTyped && AreErrorsSeen;
+
+    /// <summary>Reads a line that the terminal does not show. Null reads it from <see cref="Input"/>.</summary>
+    private Func<string>? ReadHidden { get; init; }
+
+    private StreamReader Answers => field ??= new StreamReader(Input, Utf8, leaveOpen: true);
+
     private Utf8CodePage? CodePage { get; init; }
 
     public static Terminal OfProcess()
@@ -45,8 +53,26 @@ internal sealed class Terminal : IDisposable
             IsInputTyped = !Console.IsInputRedirected,
             IsOutputRead = !Console.IsOutputRedirected,
             AreErrorsSeen = !Console.IsErrorRedirected,
+            ReadHidden = ReadKeys,
             CodePage = codePage,
         };
+    }
+
+    /// <summary>Returns the line that the user types; empty at the end of the input.</summary>
+    public string Ask(string question)
+    {
+        Text.Flush();
+        Errors.Write(question);
+        return Answers.ReadLine() ?? "";
+    }
+
+    public string AskSecret(string question)
+    {
+        if (ReadHidden is null) return Ask(question);
+        Errors.Write(question);
+        string secret = ReadHidden();
+        Errors.WriteLine();
+        return secret;
     }
 
     public void Dispose()
@@ -61,5 +87,17 @@ internal sealed class Terminal : IDisposable
         }
 
         CodePage?.Dispose();
+    }
+
+    private static string ReadKeys()
+    {
+        StringBuilder typed = new();
+        while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
+        {
+            if (key.Key == ConsoleKey.Backspace) typed.Length = Math.Max(0, typed.Length - 1);
+            else if (!char.IsControl(key.KeyChar)) typed.Append(key.KeyChar);
+        }
+
+        return typed.ToString();
     }
 }
