@@ -11,6 +11,10 @@ internal static class WebFiles
 {
     private const string Folder = "page/";
     private const string AllModules = "console.js";
+    private const string AllStyles = "console.css";
+
+    // A later file wins over an earlier one.
+    private static readonly string[] Styles = ["page.css", "records.css", "groups.css", "access.css"];
 
     private static readonly ConcurrentDictionary<string, WebFile> Loaded = new();
 
@@ -51,9 +55,12 @@ internal static class WebFiles
 
     private static WebFile? Load(string name)
     {
-        byte[]? plain = name == AllModules
-            ? Encoding.UTF8.GetBytes(ModuleBundler.Join("page", module => Encoding.UTF8.GetString(Read(module)!)))
-            : Read(name);
+        byte[]? plain = name switch
+        {
+            AllModules => Encoding.UTF8.GetBytes(ModuleBundler.Join("page", module => Encoding.UTF8.GetString(Read(module)!))),
+            AllStyles => [.. Styles.SelectMany(style => Read(style)!)],
+            _ => Read(name),
+        };
         if (plain is null) return null;
         string type = Path.GetExtension(name) switch
         {

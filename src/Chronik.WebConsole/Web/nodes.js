@@ -1,5 +1,6 @@
 // The nodes, the replicas that are being filled, and draining.
 import { html } from './html.js';
+import { BrokerSettings } from './brokerSettings.js';
 import { ChangeDialog, Opener } from './change.js';
 import { last } from './charts.js';
 import { bytes, count, duration, known, milliseconds, plural } from './format.js';
@@ -80,7 +81,7 @@ function Transfers({ cluster }) {
     <//>`;
 }
 
-export const Nodes = ({ session, cluster }) => html`
+export const Nodes = ({ session, cluster, params }) => html`
   <${Heading} title="Nodes" />
   <${Loaded} of=${cluster}>${report => html`
     <${Health} cluster=${report} />
@@ -88,5 +89,6 @@ export const Nodes = ({ session, cluster }) => html`
       ${report.nodes.map(node =>
         html`<${NodeCard} key=${node.id} node=${node} cluster=${report} mayDrain=${!session.refusal && session.may.includes('Alter')} />`)}
     </div>
-    <${Transfers} cluster=${report} />`}
+    <${Transfers} cluster=${report} />
+    <${BrokerSettings} session=${session} nodes=${report.nodes} params=${params} />`}
   <//>`;

@@ -106,6 +106,28 @@ internal sealed class Tab : IAsyncDisposable
         }
     }
 
+    /// <summary>What axe-core finds in the current view, and whether it is too wide: on a phone in dark, and in light.</summary>
+    public async Task<IReadOnlyList<string>> FindingsAsync()
+    {
+        if (!await Page.EvaluateAsync<bool>("() => 'axe' in window")) await Page.EvaluateAsync(await File.ReadAllTextAsync(Chromium.Axe!));
+        await UntilAsync("() => !document.querySelector('.loading')");
+        List<string> findings = [];
+        foreach ((int width, ColorScheme colors) in ((int, ColorScheme)[])[(390, ColorScheme.Dark), (1280, ColorScheme.Light)])
+        {
+            await Page.SetViewportSizeAsync(width, 800);
+            await Page.EmulateMediaAsync(new() { ColorScheme = colors });
+            findings.AddRange((await Page.EvaluateAsync<string[]>("""
+                async () => [
+                  ...(await axe.run({ resultTypes: ['violations'], preload: false })).violations
+                    .flatMap(rule => rule.nodes.map(node => `${rule.id}: ${node.html.slice(0, 150)} ${node.failureSummary}`)),
+                  ...[...document.querySelectorAll('html, dialog')].filter(one => one.scrollWidth > one.clientWidth).map(_ => 'too wide'),
+                ]
+                """)).Select(finding => $"{new Uri(Page.Url).Fragment} at {width} px: {finding}"));
+        }
+
+        return findings;
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Page.Context.DisposeAsync();

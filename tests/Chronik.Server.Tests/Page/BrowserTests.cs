@@ -23,7 +23,6 @@ public sealed class BrowserTests(ConsoleBroker broker)
         await broker.WriteAsync(name, Record("k", """{"customer":"anna","amount":2}""", null, ("source", "web")), Record("gone", null));
         await broker.CommitAsync("shop", name, 1);
         await using Tab tab = await OpenAsync("");
-        await tab.Page.EvaluateAsync(await File.ReadAllTextAsync(Chromium.Axe!));
         string topic = $"#/topics/{name}";
         List<string> findings = [];
         foreach ((string address, string? button, string text) in ((string, string?, string)[])
@@ -39,21 +38,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
             await tab.GoAsync(address);
             if (button is not null) await tab.ClickAsync(button);
             await tab.ShowsAsync(text);
-            await tab.UntilAsync("() => !document.querySelector('.loading')");
-            foreach ((int width, ColorScheme colors) in ((int, ColorScheme)[])[(390, ColorScheme.Dark), (1280, ColorScheme.Light)])
-            {
-                await tab.Page.SetViewportSizeAsync(width, 800);
-                await tab.Page.EmulateMediaAsync(new() { ColorScheme = colors });
-                findings.AddRange((await tab.Page.EvaluateAsync<string[]>("""
-                    async () => [
-                      ...(await axe.run({ resultTypes: ['violations'], preload: false })).violations
-                        .flatMap(rule => rule.nodes.map(node => `${rule.id}: ${node.html.slice(0, 150)} ${node.failureSummary}`)),
-                      ...[...document.querySelectorAll('html, dialog')].filter(one => one.scrollWidth > one.clientWidth)
-                          .map(_ => 'too wide'),
-                    ]
-                    """)).Select(finding => $"{address} at {width} px: {finding}"));
-            }
-
+            findings.AddRange(await tab.FindingsAsync());
             if (button is not null) await tab.PressAsync("Escape");
         }
 

@@ -1,0 +1,3 @@
+// The settings of the brokers.
+
+export const BrokerSettings = () => null;
