@@ -12,7 +12,7 @@ namespace Chronik.Cli;
 /// <summary>A command does not trust the other end's certificate. The message says why, and what to do.</summary>
 internal sealed class RefusedCertificateException(string message) : AuthenticationException(message);
 
-/// <summary>How a command proves who it is, and checks the broker: the file of <c>--command-config</c>.</summary>
+/// <summary>How a command proves who it is, and checks the broker: a profile, or the file of <c>--command-config</c>.</summary>
 internal sealed class ClientSecurity : IDisposable
 {
     /// <summary>A description of the option.</summary>
@@ -23,10 +23,12 @@ internal sealed class ClientSecurity : IDisposable
     private readonly TrustStore? _trusted;
     private readonly ClientTlsKeys? _keys;
     private readonly X509Certificate2Collection _keyStore = [];
+    private readonly string _folder;
 
-    private ClientSecurity(ClientProperties properties, Action<string> warn)
+    private ClientSecurity(ClientProperties properties, Action<string> warn, string folder = "")
     {
         _properties = properties;
+        _folder = folder;
         Login = properties.Login;
         if (!properties.HasTls) return;
         _keys = new ClientTlsKeys(properties);
@@ -42,7 +44,7 @@ internal sealed class ClientSecurity : IDisposable
     }
 
     /// <summary>The login; null when there is none.</summary>
-    public SaslCredentials? Login { get; }
+    public SaslCredentials? Login { get; private init; }
 
     /// <summary>Whether connections are encrypted.</summary>
     public bool HasTls => _properties.HasTls;
@@ -51,17 +53,29 @@ internal sealed class ClientSecurity : IDisposable
     /// <param name="file">Its path.</param>
     /// <param name="warnings">Told of intact PEM blocks that are not used.</param>
     /// <exception cref="FormatException">The file, or one that it names, cannot be used. The message says why, without secrets.</exception>
-    public static ClientSecurity Read(string file, TextWriter? warnings = null)
+    public static ClientSecurity Read(string file, TextWriter? warnings = null) => Read(file, warnings, folder: "");
+
+    /// <summary>Null if the profile has neither a login nor TLS.</summary>
+    /// <exception cref="CommandException">A file that the profile names cannot be used.</exception>
+    public static ClientSecurity? Of(Profile profile, TextWriter warnings)
     {
         try
         {
-            ClientProperties properties = new(TextOf(File.ReadAllBytes(file)));
-            return new ClientSecurity(properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"));
+            if (profile.CommandConfig is { } file) return Read(file, warnings, profile.WorkingFolder ?? "");
+            if (profile is { Tls: false, User: null }) return null;
+            ClientProperties properties = new($"""
+                security.protocol={(profile.Tls ? "SSL" : "PLAINTEXT")}
+                ssl.truststore.location={Escaped(profile.Ca)}
+                ssl.keystore.location={Escaped(profile.Certificate)}
+                """);
+            return new ClientSecurity(properties, problem => warnings.WriteLine($"chronik: warning: {profile}: {problem}"))
+            {
+                Login = profile.User is { } user ? new(profile.Mechanism ?? SaslClient.Sha512, user, profile.Password ?? "") : null,
+            };
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException or CryptographicException
-            or ArgumentException or InvalidOperationException)
+        catch (Exception e) when (IsAboutFiles(e))
         {
-            throw new FormatException($"--command-config {file}: {e.Message.ReplaceLineEndings(" ")}", e);
+            throw new CommandException($"{profile}: {e.Message.ReplaceLineEndings(" ")}", ExitCodes.Usage);
         }
     }
 
@@ -82,6 +96,26 @@ internal sealed class ClientSecurity : IDisposable
     {
         foreach (X509Certificate2 certificate in _keyStore) certificate.Dispose();
     }
+
+    private static ClientSecurity Read(string file, TextWriter? warnings, string folder)
+    {
+        try
+        {
+            ClientProperties properties = new(TextOf(File.ReadAllBytes(file)));
+            return new ClientSecurity(
+                properties, problem => warnings?.WriteLine($"chronik: warning: --command-config {file}: {problem}"), folder);
+        }
+        catch (Exception e) when (IsAboutFiles(e))
+        {
+            throw new FormatException($"--command-config {file}: {e.Message.ReplaceLineEndings(" ")}", e);
+        }
+    }
+
+    private static bool IsAboutFiles(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException
+        or CryptographicException or ArgumentException or InvalidOperationException;
+
+    /// <summary>Writes each character as an escape, so that no path can change the meaning of a property file.</summary>
+    private static string Escaped(string? path) => string.Concat((path ?? "").Select(letter => $"\\u{(int)letter:x4}"));
 
     private static Action<SkippedBlock> SkipIn(string store, Action<string> warn) => block =>
     {
@@ -111,6 +145,6 @@ internal sealed class ClientSecurity : IDisposable
     }
 
     private byte[]? PemOf(string textKey, string fileKey) => _properties.Find(textKey) is { } text ? Encoding.UTF8.GetBytes(text)
-        : _properties.Find(fileKey) is { } file ? File.ReadAllBytes(file)
+        : _properties.Find(fileKey) is { } file ? File.ReadAllBytes(Path.Combine(_folder, file))
         : null;
 }

@@ -16,8 +16,8 @@ internal static class Passwords
 
     private static string Ask(Terminal terminal, string user, bool isNew)
     {
-        if (!terminal.CanAsk)
-            throw new CommandException($"without a terminal, name the password's file with {Option} FILE, or - for the input", ExitCodes.Usage);
+        const string NeedsFile = $"without a terminal, name the password's file with {Option} FILE, or - for the input";
+        if (!terminal.CanAsk) throw new CommandException(NeedsFile, ExitCodes.Usage);
         string password = terminal.AskSecret($"Password for {user}: ");
         if (isNew && terminal.AskSecret("Again: ") != password) throw new CommandException("the two passwords differ", ExitCodes.Usage);
         return password;

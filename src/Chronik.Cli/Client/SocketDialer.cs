@@ -13,15 +13,32 @@ namespace Chronik.Cli;
 /// <param name="security">The login and TLS; null for neither. The dialer disposes it.</param>
 internal sealed class SocketDialer(string brokers, ClientSecurity? security) : IDialer, IDisposable
 {
+    public const int DefaultPort = 9092;
+
     private const string ClientId = "chronik-cli";
-    private const int DefaultPort = 9092;
     private const int AttemptsToConnect = 3; // Leaves time to try several brokers within the timeout.
 
-    public IEnumerable<string> First => brokers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+    /// <summary>The profile in use, for messages.</summary>
+    public Profile? Profile { get; init; }
 
-    public string AdviceForFirst => $"Start one with `chronik`, or name another with -b HOST:PORT or in {CommonOptions.BrokersVariable}.";
+    public IEnumerable<string> First => Split(brokers);
+
+    public string AdviceForFirst => Profile switch
+    {
+        null => $"Start one with `chronik`, or name another with -b HOST:PORT or in {CommonOptions.BrokersVariable}.",
+        { LocalFolder: not null } => $"This is {Profile}. `chronik local up` starts its cluster, and `chronik local down` unselects it.",
+        _ => $"This is {Profile}. Select another with `chronik profile use`, or name a broker with -b HOST:PORT.",
+    };
 
     public string AdviceForNamed => "The cluster names this address for a broker (advertised.listeners, chronik --advertise).";
+
+    /// <exception cref="CommandException">The text is not a list of brokers.</exception>
+    public static void Check(string brokers)
+    {
+        string[] addresses = Split(brokers);
+        if (addresses.Length == 0 || addresses.Any(address => Uri.CheckHostName(Parse(address).Host) == UriHostNameType.Unknown))
+            throw new CommandException($"-b {brokers}: write brokers as HOST:PORT, separated by commas", ExitCodes.Usage);
+    }
 
     public string AddressOf(int id, string host, int port) => $"{host}:{port}";
 
@@ -50,10 +67,11 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
             if (security?.Login is { } login) await LogInAsync(address, stream, login, limit.Token);
             return new ClientConnection(address, ClientId, stream, stream, answerTimeout, stop) { TimeoutOption = "--timeout" };
         }
-        catch (CommandException)
+        catch (CommandException e)
         {
             socket.Dispose();
-            throw;
+            if (Profile is null) throw;
+            throw new CommandException($"{Profile}: {e.Message}", CommandException.ExitCodeOf(e));
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
@@ -96,6 +114,9 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
             throw new CommandException($"{address}: no TLS: {reason}.{advice}");
         }
     }
+
+    private static string[] Split(string brokers) =>
+        brokers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     private static (string Host, int Port) Parse(string address)
     {

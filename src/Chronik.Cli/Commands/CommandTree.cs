@@ -48,11 +48,13 @@ internal static class CommandTree
 
     public static Command Create(Terminal terminal)
     {
-        CommonOptions common = new();
+        CommonOptions common = new(terminal);
+        common.ProfileName.CompletionSources.Add(_ => common.Profiles.Names);
         Runner run = new(common, terminal);
         Command root = new("chronik", "Works with topics, records and consumer groups of any Kafka broker, and manages clusters")
         {
-            common.Config, common.Json, new HelpOption { Recursive = true }, new ClusterCommands(common, terminal).Create(),
+            common.ProfileName, common.Config, common.Json, new HelpOption { Recursive = true },
+            new ClusterCommands(common, terminal).Create(), new ProfileCommands(common, terminal).Create(),
         };
         Command[] others =
         [

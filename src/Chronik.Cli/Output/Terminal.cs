@@ -35,6 +35,9 @@ internal sealed class Terminal : IDisposable
     /// <summary>True if the errors go to a terminal. Only then does the command show its progress.</summary>
     public bool AreErrorsSeen { get; init; }
 
+    /// <summary>Reads an environment variable.</summary>
+    public Func<string, string?> Variables { get; init; } = Environment.GetEnvironmentVariable;
+
     /// <summary>True if a person sees a question, and can answer it.</summary>
     public bool CanAsk => IsInputTyped && AreErrorsSeen;
 
