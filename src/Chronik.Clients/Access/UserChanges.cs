@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol.Clients;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
@@ -12,8 +13,8 @@ internal sealed record ScramAccount(string Name, IReadOnlyList<string> Mechanism
 /// <summary>Lists users, and sets and deletes their passwords. A request may change only one mechanism of a user.</summary>
 internal static class UserChanges
 {
-    public const string Sha256 = "SCRAM-SHA-256";
-    public const string Sha512 = "SCRAM-SHA-512";
+    public const string Sha256 = SaslClient.Sha256;
+    public const string Sha512 = SaslClient.Sha512;
 
     public static readonly IReadOnlyList<string> Mechanisms = [Sha512, Sha256];
 

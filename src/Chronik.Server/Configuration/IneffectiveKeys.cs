@@ -29,8 +29,8 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
         foreach (BrokerKey key in all.Where(ListsUsers))
         {
             layers.Warnings.Add(
-                $"{key.Full} lists users, who cannot log in: the broker takes no users from there. Create them with kafka-configs.sh, "
-                + $"and the first one with {FirstAdmin.Key}");
+                $"{key.Full} lists users, who cannot log in: the broker takes no users from there. Create them with "
+                + $"`chronik user create`, and the first one with {FirstAdmin.Key}");
         }
 
         foreach (BrokerKey key in unused.Where(IsForSecurity))

@@ -14,7 +14,7 @@ internal static class MissingProtections
     {
         ["alter.config.policy.class.name"] = new($"{NoClasses}, so no policy would check changes of settings"),
         ["create.topic.policy.class.name"] = new($"{NoClasses}, so no policy would check new topics"),
-        ["client.quota.callback.class"] = new($"{NoClasses}, so only the quotas of kafka-configs.sh would apply"),
+        ["client.quota.callback.class"] = new($"{NoClasses}, so only the quotas of `chronik quota` would apply"),
         ["principal.builder.class"] = new(
             $"{NoClasses}, so users would get other names (see ssl.principal.mapping.rules and sasl.oauthbearer.sub.claim.name)",
             $"{Kafka}.authenticator.DefaultKafkaPrincipalBuilder", $"{Kafka}.auth.DefaultPrincipalBuilder"),

@@ -1,0 +1,113 @@
+using System.CommandLine;
+using Chronik.Clients;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Security;
+
+namespace Chronik.Cli;
+
+/// <summary><c>chronik acl check</c>: says whether a user may do something, and by which rule.</summary>
+internal static class AclCheckCommand
+{
+    public static Command Create(Runner run)
+    {
+        Argument<string> user = new("USER") { Description = "A user's name" };
+        AclOptions options = new();
+        Command command = new("check", "Says whether a user may do something, and why. The exit code is 1 if not.") { user };
+        run.Set(options.AddTo(command, hasPrefix: false), async session =>
+        {
+            AclSelection selection = options.Read(session);
+            selection.RequireComplete("acl check");
+            Principal principal = Principal.OfUser(UserNames.Read(session.Get(user)));
+            AclVerdict verdict = await JudgeAsync(session.Cluster, principal, selection);
+            session.Show(verdict, AccessJson.Default.AclVerdict, TableOf);
+            if (!session.IsJson) Explain(session, verdict);
+            if (verdict.Allowed) return;
+            string advice = session.IsJson ? string.Empty : $" To allow it:{string.Concat(verdict.Advice.Select(line => $"\n  {line}"))}";
+            throw new CommandException($"{principal.Name} is refused.{advice}");
+        });
+        return command;
+    }
+
+    private static async Task<AclVerdict> JudgeAsync(KafkaCluster cluster, Principal principal, AclSelection selection)
+    {
+        Need[] needs = [.. selection.Targets.SelectMany(target => NeedsOn(target, selection))];
+        if (await RulesAsync(cluster) is not { } rules)
+        {
+            PermissionRow[] open = [.. needs.Select(need => RowOf(need, default, []) with { Allowed = true, Reason = "ACLs are off" })];
+            return new AclVerdict(principal.Text, Allowed: true, open, [], []);
+        }
+
+        AclSettings settings = await AclSettings.ReadAsync(cluster);
+        AclCheck check = new(rules, settings, new Client(principal, selection.Host ?? AclRule.AnyName));
+        Need[] refused = [.. needs.Where(need => !check.Decide(need).IsAllowed)];
+        List<string> notes = [];
+        if (await UserNames.DoubtAsync(cluster, principal.Name) is { } doubt) notes.Add(doubt);
+        if (selection.LacksGroup) notes.Add("a consumer in a group also needs Read on it; --group checks that");
+        if (selection.Host is null && check.HostsThatDiffer(needs).ToArray() is [_, ..] hosts)
+            notes.Add($"the answer is different from {string.Join(", ", hosts)}; --host names the client's address");
+        if (refused.Length > 0) notes.AddRange(Unknowns(settings, check, refused));
+        PermissionRow[] rows = [.. needs.Select(need => RowOf(need, check.Decide(need), check.NearMisses(need)))];
+        return new AclVerdict(principal.Text, refused.Length == 0, rows, [.. AclAdvice.For(principal, selection, refused, check)], notes);
+    }
+
+    /// <summary>Returns null if ACLs are off.</summary>
+    private static async Task<IReadOnlyList<AclRule>?> RulesAsync(KafkaCluster cluster)
+    {
+        try
+        {
+            return await AclChanges.ListAsync(cluster);
+        }
+        catch (ClientException e) when (e.Error == KafkaError.SecurityDisabled)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A producer's set includes Create, but a producer can write to an existing topic without it.</summary>
+    private static IEnumerable<Need> NeedsOn(AclTarget target, AclSelection selection) =>
+        selection.SetOn(target.Type).Where(operation => operation != AclOperation.Create)
+            .Union(selection.Operations.SelectMany(one => one == AclOperation.All ? AclSelection.AllOn(target.Type) : [one]))
+            .Select(operation => new Need(operation, target.Type, target.Name));
+
+    /// <summary>The settings that could still allow what the rules refuse.</summary>
+    private static IEnumerable<string> Unknowns(AclSettings settings, AclCheck check, Need[] refused)
+    {
+        if (settings.SuperUsers is null)
+            yield return $"the broker does not show you {AclSettings.SuperUsersKey}; a super user may do everything";
+        if (settings.AllowsUnprotected is null && check.DependsOnUnprotected(refused))
+            yield return $"the broker does not show you {AclSettings.UnprotectedKey}; if true, resources without ACLs are open";
+        if (!settings.NamesAuthorizer)
+            yield return "the broker does not show whether it has chronik.kafka.acls = log; then it only logs refusals";
+    }
+
+    private static PermissionRow RowOf(Need need, AclDecision decision, IEnumerable<AclRule> nearMisses)
+    {
+        AclRow? rule = decision.Rule is null ? null : AclWords.RowOf(decision.Rule);
+        string reason = decision.Reason switch
+        {
+            AclReason.Rule => AclWords.Line(rule!),
+            AclReason.SuperUser => $"the user is in {AclSettings.SuperUsersKey}",
+            AclReason.Unprotected => $"no ACL covers it, and {AclSettings.UnprotectedKey} is true",
+            _ => "no ACL allows it",
+        };
+        AclRow[] near = decision.Reason == AclReason.NoRule ? [.. nearMisses.Select(AclWords.RowOf)] : [];
+        return new PermissionRow($"{need.Operation}", need.Type.Word(), need.Name, decision.IsAllowed, reason, rule, near);
+    }
+
+    private static Table TableOf(AclVerdict verdict)
+    {
+        Table table = new("OPERATION", "RESOURCE", "NAME", "ANSWER", "REASON");
+        foreach (PermissionRow row in verdict.Permissions)
+            table.Add(row.Operation, row.Resource, row.Name, row.Allowed ? "allowed" : "refused", row.Reason);
+        return table;
+    }
+
+    private static void Explain(Session session, AclVerdict verdict)
+    {
+        session.Terminal.Text.Flush();
+        string[] near = [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {AclWords.Line(rule)}")];
+        if (near.Length > 0) session.Note($"these ACLs come close:{string.Concat(near)}");
+        foreach (string note in verdict.Notes) session.Note($"note: {note}");
+    }
+}
