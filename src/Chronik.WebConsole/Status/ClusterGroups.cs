@@ -7,6 +7,8 @@ namespace Chronik.WebConsole;
 /// <summary>The groups of all nodes. Filters, sorts and pages them here, so that thousands of groups cost the browser nothing.</summary>
 internal sealed class ClusterGroups
 {
+    private const int WorstMax = 4;
+
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5); // A node describes all its groups first.
 
     private readonly ChronikNode _node;
@@ -14,12 +16,15 @@ internal sealed class ClusterGroups
     private readonly CachedValue<GroupSnapshot> _snapshot;
 
     /// <param name="own">The groups of this node.</param>
-    public ClusterGroups(ChronikNode node, NodeGroups own)
+    public ClusterGroups(ChronikNode node, NodeGroups own, TimeProvider? time = null)
     {
         _node = node;
         _own = own;
+        Judge = new GroupJudge(new UnreadCache(node), time ?? TimeProvider.System);
         _snapshot = new(CollectAsync, TimeSpan.FromSeconds(0.5));
     }
+
+    public GroupJudge Judge { get; }
 
     /// <summary>A change has outdated the lags. The groups of other nodes follow within a moment.</summary>
     public void Forget()
@@ -29,7 +34,7 @@ internal sealed class ClusterGroups
     }
 
     /// <summary>Returns one page of the groups.</summary>
-    /// <param name="query">The filter is a part of the id. The order is lag; anything else sorts by id.</param>
+    /// <param name="query">The filter is a part of the id. The order is lag or condition; anything else sorts by id.</param>
     /// <param name="topic">Only the groups that read this topic, with their lag there; null for all.</param>
     /// <param name="sees">Whether the caller may see a group or a topic.</param>
     public async Task<GroupPage> PageAsync(ListQuery query, string? topic, Func<AclResourceType, string, bool> sees)
@@ -38,16 +43,47 @@ internal sealed class ClusterGroups
         List<GroupReport> groups =
         [
             .. snapshot.Groups.Where(group => query.Matches(group.Id) && sees(AclResourceType.Group, group.Id))
-                .Select(group => group.Topics?.All(IsShown) == false ? group.With([.. group.Topics.Where(IsShown)]) : group)
+                .Select(group => Narrowed(group, name => (topic is null || name == topic) && sees(AclResourceType.Topic, name)))
                 .Where(group => topic is null || group.Topics is { Count: > 0 }),
         ];
 
-        // The snapshot is sorted by id, and this sort keeps that order.
-        IEnumerable<GroupReport> sorted = query.Order == "lag" ? groups.OrderByDescending(group => group.Lag ?? -1) : groups;
-        return new GroupPage(groups.Count, query.Offset, query.PageOf(sorted), snapshot.Silent) { IsIncomplete = snapshot.IsIncomplete };
+        // The snapshot is sorted by id, and these sorts keep that order.
+        GroupReport[] byLag = [.. groups.OrderByDescending(group => group.Lag ?? -1)];
+        GroupReport[] troubled =
+        [
+            .. byLag.Select(group => (Group: group, Verdict: Judge.VerdictOf(group))).Where(one => one.Verdict is { NeedsAttention: true })
+                .OrderByDescending(one => one.Verdict!.Condition).Select(one => one.Group),
+        ];
+        IReadOnlyList<GroupReport> rows = query.PageOf<GroupReport>(query.Order switch
+        {
+            "lag" => byLag,
+            "condition" => troubled.UnionBy(byLag, group => group.Id),
+            _ => groups,
+        });
 
-        bool IsShown(TopicLag read) => (topic is null || read.Topic == topic) && sees(AclResourceType.Topic, read.Topic);
+        // The next snapshot may drop records from the cache while this request waits.
+        GroupReport[] worst = [.. troubled.Take(WorstMax).Select(Judge.Shown).Where(group => group.Advice is not null)];
+        await Judge.LoadAsync(rows).ConfigureAwait(false);
+        return new GroupPage(groups.Count, query.Offset, [.. rows.Select(Judge.Shown)], snapshot.Silent)
+        {
+            IsIncomplete = snapshot.IsIncomplete,
+            Attention = worst.Length == 0 ? null : new GroupAttention(troubled.Length, worst),
+        };
     }
+
+    /// <summary>The verdict that the list has for a group; null if there is none.</summary>
+    /// <param name="seesTopic">Only these topics count.</param>
+    public async Task<LagVerdict?> VerdictAsync(string id, Func<string, bool> seesTopic)
+    {
+        GroupSnapshot snapshot = await _snapshot.GetAsync().ConfigureAwait(false);
+        if (snapshot.Groups.FirstOrDefault(one => one.Id == id) is not { } found) return null;
+        GroupReport group = Narrowed(found, seesTopic);
+        await Judge.LoadAsync([group]).ConfigureAwait(false);
+        return Judge.VerdictOf(group);
+    }
+
+    private static GroupReport Narrowed(GroupReport group, Func<string, bool> isShown) =>
+        group.Topics?.All(read => isShown(read.Topic)) == false ? group.With([.. group.Topics.Where(read => isShown(read.Topic))]) : group;
 
     private async Task<GroupSnapshot> CollectAsync()
     {
@@ -60,9 +96,11 @@ internal sealed class ClusterGroups
             && lists.Sum(list => list is null ? 0 : list.Coordinators ?? offsets.Partitions.Length) >= offsets.Partitions.Length;
 
         // While a coordinator moves, two nodes may report its groups.
+        GroupReport[] groups =
+            [.. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)];
+        await Judge.LoadWorstAsync(groups).ConfigureAwait(false);
         return new GroupSnapshot(
-            [.. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)],
-            [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isComplete);
+            groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isComplete);
     }
 
     /// <summary>All groups of another node; null if it does not answer.</summary>

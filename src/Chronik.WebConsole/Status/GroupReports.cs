@@ -26,6 +26,18 @@ internal sealed record GroupReport(
     /// <summary>The topics that the group reads; null from old versions.</summary>
     public IReadOnlyList<TopicLag>? Topics { get; init; }
 
+    /// <summary>Null if unknown.</summary>
+    public LagCondition? Condition { get; init; }
+
+    /// <summary>Why the group is in this condition; null if it is fine.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>What to do; null if nothing.</summary>
+    public string? Advice { get; init; }
+
+    /// <summary>The age of the oldest unread record, among the partitions that lag most or stand still; null if unknown.</summary>
+    public long? BehindSeconds { get; init; }
+
     /// <summary>The same group with these topics, and with the sums of their figures.</summary>
     public GroupReport With(IReadOnlyList<TopicLag> topics)
     {
@@ -42,11 +54,22 @@ internal sealed record GroupReport(
 }
 
 /// <summary>A group's lag in one topic. The figures mean the same as those of the whole group.</summary>
-internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLag, int Partitions);
+internal sealed record TopicLag(string Topic, long? Lag, int Worst, long WorstLag, int Partitions)
+{
+    /// <summary>Only between nodes: the few partitions by which the group is judged; null without lag, and from old versions.</summary>
+    public IReadOnlyList<LagPlace>? Places { get; init; }
+}
+
+/// <summary>The groups that are stuck, behind or stopped.</summary>
+/// <param name="Worst">The first few; the worst comes first.</param>
+internal sealed record GroupAttention(int Total, IReadOnlyList<GroupReport> Worst);
 
 /// <summary>One page of the groups, and the nodes whose groups are missing because they did not answer.</summary>
 internal sealed record GroupPage(int Total, int Offset, IReadOnlyList<GroupReport> Rows, IReadOnlyList<int> Silent)
 {
     /// <summary>True if groups may be missing, because a coordinator has no node, is loading, or did not answer.</summary>
     public bool IsIncomplete { get; init; }
+
+    /// <summary>About the groups of all pages; null if none needs attention.</summary>
+    public GroupAttention? Attention { get; init; }
 }

@@ -17,6 +17,7 @@ internal sealed class NodeGroups
     private const short ShareVersion = 1;
     private const int GroupBytes = 200;
     private const int TopicBytes = 100;
+    private const int PlaceBytes = 150;
     private const int EscapeBytes = 6; // JSON may write a letter of an id as \uXXXX.
     private const int AtOnce = 32; // Heartbeats wait behind these requests.
 
@@ -24,11 +25,14 @@ internal sealed class NodeGroups
     private static readonly RequestOrigin Origin = new("page", "/localhost");
 
     private readonly ChronikNode _node;
+    private readonly TimeProvider _time;
     private readonly CachedValue<GroupList> _all;
+    private PaceRound? _lastRound;
 
-    public NodeGroups(ChronikNode node)
+    public NodeGroups(ChronikNode node, TimeProvider? time = null)
     {
         _node = node;
+        _time = time ?? TimeProvider.System;
         _all = new(CollectAsync, TimeSpan.FromSeconds(0.5));
     }
 
@@ -48,7 +52,7 @@ internal sealed class NodeGroups
             ? matching.Where(one => after.Length == 0 || string.CompareOrdinal(one.Id, after) > 0)
             : matching.Take(Math.Min(request.Most, NodeAnswer.RowsMax)))
         {
-            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(topic => TopicBytes + (2 * topic.Topic.Length));
+            bytes += GroupBytes + (EscapeBytes * group.Id.Length) + group.Topics!.Sum(BytesOf);
             if (bytes > NodeAnswer.BytesMax && some.Count > 0)
                 return all with { Total = matching.Count, Groups = some, Next = some[^1].Id };
             some.Add(group);
@@ -56,6 +60,8 @@ internal sealed class NodeGroups
 
         return all with { Total = matching.Count, Groups = some };
     }
+
+    private static int BytesOf(TopicLag topic) => TopicBytes + (2 * topic.Topic.Length) + (PlaceBytes * (topic.Places?.Count ?? 0));
 
     private async Task<GroupList> CollectAsync()
     {
@@ -70,10 +76,10 @@ internal sealed class NodeGroups
             groups.AddRange(await Task.WhenAll(some.Select(DescribeAsync)).ConfigureAwait(false));
         Dictionary<string, LogFigures?[]> logs =
             await ClusterLogs.CollectAsync(_node, groups.SelectMany(group => group.Topics).ToHashSet()).ConfigureAwait(false);
-        return new GroupList(groups.Count, [.. groups.Select(group => Report(group, logs))])
-        {
-            Coordinators = answers.Count(answer => answer.ErrorCode == 0),
-        };
+        PaceRound round = new(_node, _time.GetUtcNow().ToUnixTimeMilliseconds(), Volatile.Read(ref _lastRound));
+        GroupReport[] reports = [.. groups.Select(group => Report(group, logs, round))];
+        Volatile.Write(ref _lastRound, round.End());
+        return new GroupList(groups.Count, reports) { Coordinators = answers.Count(answer => answer.ErrorCode == 0) };
     }
 
     private async Task<Described> DescribeAsync(ListGroupsResponse.ListedGroup group)
@@ -83,7 +89,7 @@ internal sealed class NodeGroups
             : await RosterAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
         GroupProgress? progress = await ProgressAsync(group.GroupId, group.GroupType).ConfigureAwait(false);
         IEnumerable<string> assigned = (roster?.Members ?? []).SelectMany(member => member.Partitions).Select(one => one.Topic);
-        return new Described(group, roster?.Members.Count, progress, [.. assigned.Union(progress?.Topics ?? [])]);
+        return new Described(group, roster, progress, [.. assigned.Union(progress?.Topics ?? [])]);
     }
 
     private async Task<GroupRoster?> RosterAsync(string id, string kind)
@@ -126,30 +132,17 @@ internal sealed class NodeGroups
         }
     }
 
-    private GroupReport Report(Described group, Dictionary<string, LogFigures?[]> logs)
+    private GroupReport Report(Described group, Dictionary<string, LogFigures?[]> logs, PaceRound round)
     {
-        GroupReport report = new(group.Listed.GroupId, group.Listed.GroupState, group.Members, _node.Id.Value, null, null, 0, 0)
+        string id = group.Listed.GroupId;
+        GroupReport report = new(id, group.Listed.GroupState, group.Roster?.Members.Count, _node.Id.Value, null, null, 0, 0)
         {
             Kind = group.Listed.GroupType,
         };
-        return report.With([.. group.Topics.Where(logs.ContainsKey).Select(topic => LagOf(topic, group.Progress, logs[topic]))]);
-    }
+        TopicLags lags = new(id, group.Roster, group.Progress, round);
+        return report.With([.. group.Topics.Where(logs.ContainsKey).Select(topic => lags.Of(topic, FiguresOf(topic)))]);
 
-    private TopicLag LagOf(string topic, GroupProgress? progress, LogFigures?[] logs)
-    {
-        long? sum = 0;
-        (int worst, long worstLag, int committed) = (0, 0, 0);
-        for (int i = 0; i < logs.Length; i++)
-        {
-            TopicPartition partition = new(topic, i);
-            LogFigures? log = logs[i] ?? OfOwnReplica(partition);
-            long? lag = progress?.LagOf(partition, log?.Start, log?.End);
-            sum += lag;
-            if (lag > worstLag) (worst, worstLag) = (i, lag.Value);
-            if (progress?.Committed.ContainsKey(partition) == true) committed++;
-        }
-
-        return new TopicLag(topic, sum, worst, worstLag, committed);
+        LogFigures?[] FiguresOf(string topic) => [.. logs[topic].Select((log, i) => log ?? OfOwnReplica(new TopicPartition(topic, i)))];
     }
 
     /// <summary>A leader of an older version does not answer the request. A replica that follows it is recent enough.</summary>
@@ -160,7 +153,7 @@ internal sealed class NodeGroups
             ? new LogFigures(view.LogStartOffset.Value, view.HighWatermark.Value, view.Log.SizeBytes)
             : null;
 
-    /// <param name="Members">Null if the coordinator did not answer.</param>
+    /// <param name="Roster">Null if the coordinator did not answer.</param>
     /// <param name="Progress">Null if the coordinator did not answer.</param>
-    private sealed record Described(ListGroupsResponse.ListedGroup Listed, int? Members, GroupProgress? Progress, string[] Topics);
+    private sealed record Described(ListGroupsResponse.ListedGroup Listed, GroupRoster? Roster, GroupProgress? Progress, string[] Topics);
 }

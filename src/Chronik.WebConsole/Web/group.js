@@ -1,12 +1,12 @@
 // One group: why it is behind, its lag over time, its partitions and its members.
 import { html } from './html.js';
-import { link } from './address.js';
+import { go, link } from './address.js';
 import { groupPlace, usePolled } from './api.js';
-import { Opener } from './change.js';
+import { ChangeDialog, Opener } from './change.js';
 import { Chart } from './charts.js';
-import { count, known, plural } from './format.js';
-import { GroupState } from './groups.js';
-import { Badge, Figure, Heading, Loaded, Pager, Section, Soft, Table } from './parts.js';
+import { count, duration, known, plural } from './format.js';
+import { behindColumn, behindOf, GroupState } from './groups.js';
+import { Badge, Figure, Heading, Loaded, Pager, say, Section, Soft, Table } from './parts.js';
 import { ResetDialog } from './reset.js';
 
 function Partitions({ group, order }) {
@@ -28,6 +28,7 @@ function Partitions({ group, order }) {
         },
         { title: 'End', kind: 'n', cell: row => html`<${Figure} value=${row.end} />` },
         { title: 'Lag', kind: 'n', order: 'lag', cell: lag },
+        behindColumn,
       ]} />
     <${Pager} page=${group} />`;
 }
@@ -38,7 +39,7 @@ function Members({ group }) {
     ${member.reads || html`<${Badge}>no partition<//>`}
     ${member.waitsFor.length > 0 && html` <${Badge} kind="warn">waits for ${member.waitsFor.map(nameOf).join(', ')}<//>`}`;
   return html`
-    <${Table} name="Members" rows=${group.members} keyOf=${member => member.id} nothing="No consumer is running." columns=${[
+    <${Table} name="Members" rows=${group.members} keyOf=${member => member.id} columns=${[
       { title: 'Client', kind: 'name', cell: member => html`${member.client}<br /><small class="soft">${member.id}</small>` },
       { title: 'Host', cell: member => member.host },
       { title: 'Reads', cell: reads },
@@ -48,27 +49,58 @@ function Members({ group }) {
       <p class="soft">These are the first of ${plural(group.memberCount, 'member')}.</p>`}`;
 }
 
+function Figures({ group }) {
+  const figures = [
+    ['Records to read', count(group.lag)], ['Time behind', behindOf(group)], ['Members', count(group.memberCount)],
+    ['Partitions', count(group.total)],
+  ];
+  return html`<dl class="facts group-facts">${figures.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
+}
+
+// The chart spans a minute, and would be mostly empty before.
+const chartFromMs = 45000;
+
+function LagChart({ history }) {
+  const missingMs = chartFromMs - (history.at(-1).time - history[0].time);
+  if (missingMs > 0) return html`<p class="soft">The node records the lag. A chart follows in ${duration(missingMs / 1000)}.</p>`;
+  return html`
+    <${Section} title="History">
+      <${Chart} title="Lag, in records" form=${count} times=${history.map(one => one.time)}
+        series=${[{ values: history.map(one => one.lag) }]} />
+    <//>`;
+}
+
+function DeleteDialog({ id, onClose }) {
+  const done = () => {
+    go(['groups']);
+    say(`The group ${id} is deleted.`);
+  };
+  return html`
+    <${ChangeDialog} title="Delete ${id}" verb="Delete" confirm=${id} onDone=${done} onClose=${onClose}
+      requestOf=${() => ({ method: 'DELETE', ...groupPlace(id) })} />`;
+}
+
 export function Group({ parts: [, id], params }) {
   const { path, params: named } = groupPlace(id);
   const order = params.order ?? 'lag';
   const answer = usePolled(path, { ...named, order, offset: params.offset }, 2);
   const group = answer.data;
-  const marks = group && html`<${GroupState} state=${group.state} /><${Badge} title="The kind of group">${group.kind}<//>`;
+  const marks = group && html`<${GroupState} group=${group} /><${Badge} title="The kind of group">${group.kind}<//>`;
   return html`
     <${Heading} title=${id} above=${{ name: 'Groups', href: link(['groups']) }} beside=${marks}>
       ${group?.may.includes('Read') && group.topics.length > 0 && html`
         <${Opener} label="Reset offsets">${close => html`<${ResetDialog} group=${group} onClose=${close} />`}<//>`}
+      ${group?.may.includes('Delete') && html`
+        <${Opener} label="Delete group" kind="risky">${close => html`<${DeleteDialog} id=${id} onClose=${close} />`}<//>`}
     <//>
     <${Loaded} of=${answer}>${() => html`
-      <div class="pair story">
-        <div class="findings">
-          ${group.findings.map(one => html`
-            <div class="notice ${one.level}"><b>${one.text}</b>${one.advice && html`<p>${one.advice}</p>`}</div>`)}
-        </div>
-        <${Chart} title="Lag, in records" form=${count} times=${group.history.map(one => one.time)}
-          series=${[{ values: group.history.map(one => one.lag) }]} />
+      <div class="findings">
+        ${group.findings.map(one => html`
+          <div class="notice ${one.level}"><b>${one.text}</b>${one.advice && html`<p>${one.advice}</p>`}</div>`)}
       </div>
+      <${Figures} group=${group} />
       <${Section} title="Partitions"><${Partitions} group=${group} order=${order} /><//>
-      <${Section} title="Members"><${Members} group=${group} /><//>`}
+      ${group.memberCount > 0 && html`<${Section} title="Members"><${Members} group=${group} /><//>`}
+      <${LagChart} history=${group.history} />`}
     <//>`;
 }

@@ -2,14 +2,28 @@
 import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
-import { count } from './format.js';
+import { count, duration } from './format.js';
 import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Table } from './parts.js';
 
-/** The state in Kafka's word, as its tools show it. */
-export function GroupState({ state }) {
+const conditions = {
+  Stuck: ['bad', 'stuck'], Behind: ['warn', 'behind'], Stopped: ['warn', 'stopped'], Watching: ['note', 'watching'],
+  CatchingUp: ['note', 'catching up'],
+};
+
+/** The condition of a group that is not fine. Otherwise the state in Kafka's word, as its tools show it. */
+export function GroupState({ group: { state, condition } }) {
+  if (conditions[condition]) {
+    const [kind, word] = conditions[condition];
+    return html`<${Badge} kind="condition ${kind}" title="Kafka's tools show the state ${state}">${word}<//>`;
+  }
   const [kind, title] = state === 'Stable' ? ['good', 'The members work'] : state === 'Empty' ? ['', 'No consumer is running'] : ['warn'];
   return html`<${Badge} kind=${kind} title=${title}>${state}<//>`;
 }
+
+/** The lag as time, of a group or of one of its partitions. */
+export const behindOf = ({ lag, behindSeconds }) => lag === 0 ? count(null) : duration(behindSeconds);
+
+export const behindColumn = { title: 'Behind', kind: 'n', hint: 'The age of the oldest unread record', cell: behindOf };
 
 function topicsOf({ topics = [] }) {
   const links = topics.slice(0, 3)
@@ -25,8 +39,10 @@ export function GroupTable({ page, order, isShort, nothing = 'No consumer has jo
       nothing=${page.isIncomplete ? 'No group is known.' : nothing}
       columns=${[
         { title: 'Group', kind: 'name', order: 'name',
-          cell: group => html`<a href=${link(['groups', group.id])}>${group.id || '(empty id)'}</a>` },
-        { title: 'State', kind: 'plain', cell: group => html`<${GroupState} state=${group.state} />` },
+          cell: group => html`
+            <a href=${link(['groups', group.id])}>${group.id || '(empty id)'}</a>
+            ${!isShort && group.reason && html`<small class="reason">${group.reason}</small>`}` },
+        { title: 'State', kind: 'plain', order: 'condition', cell: group => html`<${GroupState} group=${group} />` },
         !isShort && { title: 'Kind', cell: group => group.kind },
         !isShort && { title: 'Reads', cell: topicsOf },
         !isShort && { title: 'Members', kind: 'n', cell: group => html`<${Figure} value=${group.members} />` },
@@ -34,11 +50,12 @@ export function GroupTable({ page, order, isShort, nothing = 'No consumer has jo
           title: 'Lag', kind: 'n', order: 'lag', hint: 'Records that the group has yet to read',
           cell: group => group.topics?.length === 0 ? count(null) : html`<${Figure} value=${group.lag} />`,
         },
+        behindColumn,
       ]} />`;
 }
 
 export function Groups({ params }) {
-  const { filter, order = 'lag', offset } = params;
+  const { filter, order = 'condition', offset } = params;
   const page = usePolled('groups', { filter, order, offset });
   return html`
     <${Heading} title="Groups" />

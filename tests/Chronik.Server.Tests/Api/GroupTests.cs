@@ -63,6 +63,7 @@ public sealed class GroupTests(ConsoleBroker broker)
         JsonElement group = await Api.UntilAsync("groups/classic", now => now.Text("memberCount") == "2");
         Assert.Equal($"PreparingRebalance {first.Id}", group.Texts("state", "members.0.waitsFor.0"));
         await Task.WhenAll(first.JoinAsync(), joining);
+        Assert.Contains("has members", await Api.RefusedAsync(HttpStatusCode.Conflict, "DELETE", "groups/classic?dry-run=true"));
         Assert.StartsWith("Without a partition: ", (await Api.GetAsync("groups/classic")).Text("findings.1.text"));
 
         static async Task<GroupMember> MemberAsync(KafkaCluster kafka) => new(
@@ -119,6 +120,20 @@ public sealed class GroupTests(ConsoleBroker broker)
     }
 
     [Fact]
+    public async Task A_group_is_deleted_only_after_the_dry_run()
+    {
+        await broker.CreateAsync("left");
+        await broker.WriteAsync("left", Record("k", "v"));
+        await broker.CommitAsync("a/b c", "left", 0);
+        JsonElement plan = await Api.CallAsync("DELETE", "groups/-?id=a/b c&dry-run=true");
+        Assert.StartsWith("chronik group delete 'a/b c'", plan.Text("command"));
+        Assert.Equal("The group has 1 record left to read in left.", plan.Text("warnings.1"));
+        await Api.CallAsync("DELETE", "groups/-?id=a/b c");
+        Assert.Equal("0", (await Api.GetAsync("groups?topic=left")).Text("total"));
+        await Api.RefusedAsync(HttpStatusCode.NotFound, "DELETE", "groups/-?id=a/b c&dry-run=true");
+    }
+
+    [Fact]
     public async Task Deleted_records_are_no_lag()
     {
         await broker.CreateAsync("emptied");
@@ -151,25 +166,24 @@ public sealed class GroupTests(ConsoleBroker broker)
         JsonElement group = await Api.UntilAsync("groups/tills", now => now.Text("lag") == "3");
         Assert.Equal("No consumer of this group is running.", group.Text("findings.0.text"));
         Assert.Contains("marked-0 is only markers", group.Text("findings.1.text"));
+        Assert.Equal("0", group.Text("rows.0.behindSeconds"));
         await broker.WriteAsync("marked", Record("k", "v"));
         Assert.Contains("left to read", (await Api.GetAsync("groups/tills")).Text("findings.0.text"));
     }
 
     [Theory]
-    [InlineData(0, 0, 0, 0, "good The group has read everything.")]
-    [InlineData(500, 500, 0, 31, "warn app/host has committed nothing in t-0 for 31 s, although records wait.")]
-    [InlineData(5000, 5300, 600, 0, "warn The group does not catch up: it reads 10 records a second, and 20 arrive.")]
-    [InlineData(5900, 5600, 600, 0, "note The group catches up: it reads 30 records a second, and 20 arrive. At this rate it needs 9 min.")]
-    [InlineData(100, 120, 600, 0, "good The group keeps up: it reads 19.3 records a second, and 20 arrive.")]
-    public void The_past_of_a_group_explains_its_lag(long before, long lag, long written, int standing, string finding)
+    [InlineData(0, 0, 0, "good The group has read everything.")]
+    [InlineData(5000, 5300, 600, "warn The group does not catch up: it reads 10 records a second, and 20 arrive.")]
+    [InlineData(5900, 5600, 600, "note The group catches up: it reads 30 records a second, and 20 arrive. At this rate it needs 9 min.")]
+    [InlineData(100, 120, 600, "good The group keeps up: it reads 19.3 records a second, and 20 arrive.")]
+    public void The_past_of_a_group_explains_its_lag(long before, long lag, long written, string finding)
     {
         TopicPartition partition = new("t", 0);
         GroupDetails group = new(
             "g", "classic", "Stable", [new LagRow("t", 0, 9000 - lag, 9000, lag, "app/host")],
             [new MemberRow("m", "app", "/host", [partition])]);
-        LagHistory past = new(
-            [new LagSample(0, before, 9000 - written), new LagSample(30_000, lag, 9000)],
-            new Dictionary<TopicPartition, TimeSpan> { [partition] = TimeSpan.FromSeconds(standing) });
-        Assert.Contains(finding, GroupFindings.Of(group, past, new HashSet<TopicPartition>()).Select(one => $"{one.Level} {one.Text}"));
+        LagSample[] past = [new LagSample(0, before, 9000 - written), new LagSample(30_000, lag, 9000)];
+        IReadOnlyList<Finding> findings = GroupFindings.Of(group, past, new HashSet<TopicPartition>(), verdict: null);
+        Assert.Contains(finding, findings.Select(one => $"{one.Level} {one.Text}"));
     }
 }

@@ -10,25 +10,27 @@ internal static class GroupFindings
     private const string Good = "good";
     private const string Note = "note";
     private const string Warn = "warn";
+    private const string Bad = "bad";
     private const int SkewFrom = 100; // A smaller lag is normal between two commits.
-    private const long TrendMinMs = 15_000; // Three times the usual interval of commits.
-    private const long TrendMaxMs = 60_000;
-
-    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(30);
+    private const long TrendMinMs = LagRules.CommitGapMs;
+    private const long TrendMaxMs = LagRules.RateSpanMs;
 
     /// <param name="onlyMarkers">The partitions in which no record waits, although they have lag.</param>
-    public static IReadOnlyList<Finding> Of(GroupDetails described, LagHistory past, IReadOnlySet<TopicPartition> onlyMarkers)
+    /// <param name="verdict">Null if there is none.</param>
+    public static IReadOnlyList<Finding> Of(
+        GroupDetails described, IReadOnlyList<LagSample> past, IReadOnlySet<TopicPartition> onlyMarkers, LagVerdict? verdict)
     {
         LagRow[] waiting = [.. described.Partitions.Select(row => IsRead(row) ? row with { Lag = 0 } : row)];
         GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
-        Finding? trend = HasDeletedLag(described) ? null : Trend(past.Samples);
+        Finding? judged = Judged(group, verdict);
+        Finding? pace = judged ?? (HasDeletedLag(described) ? null : Trend(past));
         bool isWorking = group is { Members.Count: > 0, State: "Stable" };
         Finding?[] all = isWorking
-            ? [Unknown(group), Unread(group), Stuck(group, past), trend, Skew(group, lag), Idle(group)]
-            : [group.Members.Count == 0 ? Empty(group, lag) : Rebalance(group), Unknown(group)];
+            ? [Unknown(group), Unread(group), pace, Skew(group, lag), Idle(group)]
+            : [group.Members.Count == 0 ? Empty(group, lag, verdict) : Rebalance(group), judged, Unknown(group)];
         List<Finding> found = [.. all.OfType<Finding>()];
-        if (isWorking && found.TrueForAll(finding => finding.Level == Note))
+        if (isWorking && judged is null && found.TrueForAll(finding => finding.Level == Note))
         {
             found.Insert(0, lag == 0
                 ? new Finding(Good, "The group has read everything.")
@@ -46,13 +48,18 @@ internal static class GroupFindings
     private static bool HasDeletedLag(GroupDetails group) =>
         group.Kind != GroupRoster.Share && group.Partitions.Any(row => row.Lag > 0 && row.Committed + row.Lag < row.End);
 
-    private static Finding Empty(GroupDetails group, long lag) => lag == 0
-        ? new Finding(Note, "No consumer of this group is running.")
-        : new Finding(
-            Warn,
-            $"No consumer of this group is running, so it has {(group.Partitions.Any(row => row.Lag is null) ? "at least " : "")}"
-            + $"{Words.Count(lag, "record")} left to read.",
-            "Start its consumers: they continue at the committed offsets. To skip or repeat records, reset the offsets first.");
+    private static Finding Empty(GroupDetails group, long lag, LagVerdict? verdict)
+    {
+        if (lag == 0) return new Finding(Note, "No consumer of this group is running.");
+        string left = $"{(group.Partitions.Any(row => row.Lag is null) ? "at least " : "")}{Words.Count(lag, "record")} left to read";
+        return verdict is not null && LagRules.IsMoving(verdict.Place)
+            ? new Finding(
+                Note, $"The group has no members, but its offsets have just moved. It has {left}.",
+                "Consumers that assign their own partitions commit without being members. A reset moves offsets, too.")
+            : new Finding(
+                Warn, $"No consumer of this group is running, so it has {left}.",
+                "Start its consumers: they continue at the committed offsets. To skip or repeat records, reset the offsets first.");
+    }
 
     private static Finding Rebalance(GroupDetails group)
     {
@@ -80,17 +87,20 @@ internal static class GroupFindings
             ? new Finding(Warn, $"No member reads {names}.", "Check the topics that the members subscribe to.")
             : null;
 
-    private static Finding? Stuck(GroupDetails group, LagHistory past)
+    /// <summary>A stopped group has the finding of <see cref="Empty"/>.</summary>
+    private static Finding? Judged(GroupDetails group, LagVerdict? verdict) => verdict?.Condition switch
     {
-        LagRow[] stuck = [.. group.Partitions.Where(row => StandingOf(row) > StuckAfter)];
-        return stuck.Length == 0 ? null : new Finding(
-            Warn,
-            $"{Words.Some(stuck.Select(row => row.Client!).Distinct())} has committed nothing in {NamesOf(stuck)} for "
-            + $"{Words.Duration(stuck.Min(StandingOf))}, although records wait.",
-            "The consumer may hang, or fail at one record again and again. Open the next record of that partition, and read its log.");
+        LagCondition.Stuck => new Finding(Bad, $"The group is stuck. {verdict.Reason}", $"{ReaderOf(group, verdict)}{verdict.Advice}"),
+        LagCondition.Behind => new Finding(Warn, $"The group is behind. {verdict.Reason}", verdict.Advice),
+        LagCondition.CatchingUp => new Finding(Note, $"The group catches up. {verdict.Reason}"),
+        LagCondition.Watching => new Finding(Note, $"The node is watching. {verdict.Reason}"),
+        _ => null,
+    };
 
-        TimeSpan StandingOf(LagRow row) => past.Standing.GetValueOrDefault(new TopicPartition(row.Topic, row.Partition));
-    }
+    private static string ReaderOf(GroupDetails group, LagVerdict verdict) =>
+        group.Partitions.FirstOrDefault(row => row.Topic == verdict.Topic && row.Partition == verdict.Place.Partition)?.Client is { } client
+            ? $"{client} reads this partition. "
+            : "";
 
     private static Finding? Trend(IReadOnlyList<LagSample> samples)
     {

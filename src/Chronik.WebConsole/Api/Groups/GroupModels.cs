@@ -1,5 +1,3 @@
-using Chronik.Clients;
-
 namespace Chronik.WebConsole;
 
 /// <param name="To">A position, as <c>chronik group reset --to</c> takes it.</param>
@@ -17,8 +15,21 @@ internal sealed record OffsetReset(string To, string? Topic = null, int? Partiti
 /// <param name="May">The caller's permissions on the group.</param>
 internal sealed record GroupAnswer(
     string Id, string Kind, string State, long? Lag, IReadOnlyList<string> Topics, IReadOnlyList<Finding> Findings, int MemberCount,
-    IReadOnlyList<MemberSummary> Members, int Total, int Offset, IReadOnlyList<LagRow> Rows, IReadOnlyList<LagSample> History,
-    IReadOnlyList<string> May);
+    IReadOnlyList<MemberSummary> Members, int Total, int Offset, IReadOnlyList<PartitionLag> Rows, IReadOnlyList<LagSample> History,
+    IReadOnlyList<string> May)
+{
+    /// <summary>The same as in the list of groups; null if unknown.</summary>
+    public LagCondition? Condition { get; init; }
+
+    /// <summary>The age of the oldest unread record; null if unknown.</summary>
+    public long? BehindSeconds { get; init; }
+}
+
+/// <summary>A group in one partition. Figures are null if unknown.</summary>
+/// <param name="Client">The client that reads the partition now.</param>
+/// <param name="BehindSeconds">The age of the oldest unread record; 0 if there is none.</param>
+internal sealed record PartitionLag(
+    string Topic, int Partition, long? Committed, long? End, long? Lag, string? Client, long? BehindSeconds);
 
 /// <param name="Reads">Its partitions in short, such as "orders 0–2, 5"; empty if it has none.</param>
 /// <param name="Lag">The lag of these partitions; null if unknown.</param>
@@ -26,7 +37,7 @@ internal sealed record GroupAnswer(
 internal sealed record MemberSummary(string Id, string Client, string Host, string Reads, long? Lag, IReadOnlyList<string> WaitsFor);
 
 /// <summary>A fact about a group that explains its lag.</summary>
-/// <param name="Level">good, note or warn.</param>
+/// <param name="Level">good, note, warn or bad.</param>
 /// <param name="Advice">What to do; null if nothing.</param>
 internal sealed record Finding(string Level, string Text, string? Advice = null);
 

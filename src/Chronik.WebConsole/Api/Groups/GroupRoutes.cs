@@ -11,12 +11,15 @@ internal static class GroupRoutes
 
     public static ApiRoute[] Create() =>
     [
-        Get(OperatorsAndClients, "groups", "The groups with their lag", StatusJson.Default.GroupPage, GroupsApi.ListAsync,
-            [.. Paging, Order("name (the default) or lag"),
+        Get(OperatorsAndClients, "groups", "The groups with their lag and condition",
+            StatusJson.Default.GroupPage, GroupsApi.ListAsync,
+            [.. Paging, Order("name (the default), lag or condition"),
                 new("topic", "string", "Only groups that read this topic, with their lag there")]),
         Get(KafkaClients, "groups/{group}", "A group: members, a page of its partitions, its lag over time, and why it is behind",
             ApiJson.Default.GroupAnswer, GroupsApi.DescribeAsync, [.. Paging, Order("name (the default) or lag"), GroupId]),
         Change(KafkaClients, "POST", "groups/{group}/reset", "Change the offsets of a group without members", ApiJson.Default.OffsetReset,
             GroupsApi.ResetAsync, GroupId),
+        Change(KafkaClients, "DELETE", "groups/{group}", "Delete a group without members, with its offsets",
+            GroupsApi.DeleteAsync, GroupId),
     ];
 }

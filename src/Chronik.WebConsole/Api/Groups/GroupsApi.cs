@@ -5,13 +5,13 @@ using Chronik.Model;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Lists, describes and resets groups.</summary>
+/// <summary>Lists, describes, resets and deletes groups.</summary>
 internal static class GroupsApi
 {
     private const int RangesMax = 20;
 
     public static Task<GroupPage> ListAsync(ApiCall call) => call.Api.View.Groups.PageAsync(
-        call.List with { Order = call.Choice("order", "name", "name", "lag") }, call.Text("topic"), call.Caller.Sees);
+        call.List with { Order = call.Choice("order", "name", "name", "lag", "condition") }, call.Text("topic"), call.Caller.Sees);
 
     public static async Task<GroupAnswer> DescribeAsync(ApiCall call)
     {
@@ -19,7 +19,7 @@ internal static class GroupsApi
         bool isRanked = call.Choice("order", "name", "name", "lag") == "lag";
         GroupDetails group = await GroupDescription.OfAsync(call.Cluster, IdOf(call, AclOperation.Describe));
         IReadOnlySet<TopicPartition> onlyMarkers = await MarkerLag.FindAsync(call.Cluster, call.Caller, group);
-        LagHistory past = call.Api.Lags.Watch(call.Caller, group, onlyMarkers);
+        IReadOnlyList<LagSample> past = call.Api.Lags.Watch(call.Caller.Client, group);
         Dictionary<TopicPartition, long?> lags =
             group.Partitions.ToDictionary(row => new TopicPartition(row.Topic, row.Partition), row => row.Lag);
         LagRow[] rows = [.. group.Partitions.Where(row => query.Matches($"{row.Topic}-{row.Partition}"))];
@@ -29,11 +29,41 @@ internal static class GroupsApi
             .Select(member => new MemberSummary(
                 member.Id, member.Client, member.Host.TrimStart('/'), InShort(member.Partitions),
                 Total(member.Partitions.Select(one => lags.GetValueOrDefault(one))), member.WaitsFor));
+        long? lag = Total(lags.Values);
+
+        // The verdict may be a moment older than the description.
+        LagVerdict? verdict = lag == 0 ? null : await call.Api.View.Groups.VerdictAsync(group.Group, call.Caller.SeesTopic);
+        PartitionLag[] page = await WithAgesAsync(
+            call, group.Kind, query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
         return new GroupAnswer(
-            group.Group, group.Kind, group.State, Total(lags.Values), [.. group.Partitions.Select(row => row.Topic).Distinct()],
-            GroupFindings.Of(group, past, onlyMarkers), group.Members.Count, [.. members], rows.Length, query.Offset,
-            query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows), past.Samples,
-            call.OperationsOn(AclResource.Group(group.Group)));
+            group.Group, group.Kind, group.State, lag, [.. group.Partitions.Select(row => row.Topic).Distinct()],
+            GroupFindings.Of(group, past, onlyMarkers, verdict), group.Members.Count, [.. members], rows.Length, query.Offset, page, past,
+            call.OperationsOn(AclResource.Group(group.Group)))
+        {
+            Condition = lag == 0 ? LagCondition.Fine : verdict?.Condition,
+            BehindSeconds = page.Select(row => row.BehindSeconds).Append(verdict?.AgeMs / 1000).Max(),
+        };
+    }
+
+    public static async Task<Change> DeleteAsync(ApiCall call)
+    {
+        string id = IdOf(call, AclOperation.Delete);
+        GroupDetails group = await GroupDescription.OfAsync(call.Cluster, id);
+        if (group.Members.Count > 0) throw Refusal.Of(id, KafkaError.NonEmptyGroup);
+        if (!call.IsDry)
+        {
+            await GroupDeletion.DeleteAsync(call.Cluster, id);
+            call.Api.View.Groups.Forget();
+        }
+
+        List<string> warnings = ["You cannot undo this. A consumer that uses this id again starts like a new one."];
+        long unread = group.Partitions.Sum(row => row.Lag ?? 0);
+        string topics = Words.Some(group.Partitions.Where(row => row.Lag > 0).Select(row => row.Topic).Distinct());
+        if (unread > 0) warnings.Add($"The group has {Words.Count(unread, "record")} left to read in {topics}.");
+        return new Change($"Delete the group {id} with its offsets. The records stay.", call.Command("group", "delete", id))
+        {
+            Warnings = warnings,
+        };
     }
 
     public static async Task<Change> ResetAsync(ApiCall call, OffsetReset asked)
@@ -71,6 +101,21 @@ internal static class GroupsApi
 
     /// <summary>The sum of some figures; null if there are none, or if one is unknown.</summary>
     public static long? Total(IEnumerable<long?> figures) => figures.DefaultIfEmpty().Aggregate((sum, figure) => sum + figure);
+
+    private static async Task<PartitionLag[]> WithAgesAsync(ApiCall call, string kind, IReadOnlyList<LagRow> rows)
+    {
+        long?[] ages = await call.Api.View.Groups.Judge.AgesAsync(rows.Select(BacklogOf));
+        return
+        [
+            .. rows.Zip(ages, (row, age) =>
+                new PartitionLag(row.Topic, row.Partition, row.Committed, row.End, row.Lag, row.Client, row.Lag == 0 ? 0 : age)),
+        ];
+
+        (string, int, long, long) BacklogOf(LagRow row) =>
+            (kind == GroupRoster.Share ? row.Committed : row.End - row.Lag) is { } next
+                ? (row.Topic, row.Partition, next, row.Lag ?? 0)
+                : (row.Topic, row.Partition, 0, 0);
+    }
 
     private static string IdOf(ApiCall call, AclOperation needed)
     {

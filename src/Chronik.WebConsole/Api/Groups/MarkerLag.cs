@@ -12,8 +12,7 @@ namespace Chronik.WebConsole;
 /// </summary>
 internal static class MarkerLag
 {
-    private const int LagMax = 100;
-    private const int PartitionBytes = 8 << 10; // Holds that many markers.
+    private const int PartitionBytes = 8 << 10; // Holds LagRules.MarkersMax markers.
 
     /// <summary>Reads what follows each small lag. Leaves out the topics that the caller may not read, or that do not answer.</summary>
     public static async Task<IReadOnlySet<TopicPartition>> FindAsync(KafkaCluster cluster, HttpCaller caller, GroupDetails group)
@@ -35,7 +34,7 @@ internal static class MarkerLag
         return found;
 
         // A share group may have finished records between its open ones.
-        bool IsSmall(LagRow row) => row is { Lag: > 0 and <= LagMax, End: not null }
+        bool IsSmall(LagRow row) => row is { Lag: > 0 and <= LagRules.MarkersMax, End: not null }
             && (group.Kind != GroupRoster.Share || row.Committed + row.Lag == row.End);
     }
 

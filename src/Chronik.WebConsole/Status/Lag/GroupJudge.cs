@@ -1,0 +1,57 @@
+namespace Chronik.WebConsole;
+
+/// <summary>Adds the condition and the lag in time to the reports of groups. Thread-safe.</summary>
+internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
+{
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Loads the oldest unread records of the most suspicious among all groups. Later calls go on with the others.</summary>
+    public Task LoadWorstAsync(IReadOnlyList<GroupReport> all)
+    {
+        unread.KeepOnly(BacklogsOf(all));
+        return LoadAsync(all.OrderByDescending(StandsWithMembers).ThenByDescending(group => group.Lag));
+
+        static bool StandsWithMembers(GroupReport group) =>
+            group.Members > 0 && PlacesOf(group).Any(one => one.Place.StillMs >= LagRules.StandstillMs);
+    }
+
+    public Task LoadAsync(IEnumerable<GroupReport> groups) => unread.LoadAsync(BacklogsOf(groups));
+
+    /// <summary>The worst partition's verdict, from the records that are loaded. Null without lag, and for nodes of old versions.</summary>
+    public LagVerdict? VerdictOf(GroupReport group) =>
+        VerdictsOf(group).MaxBy(verdict => (verdict.Condition, verdict.AgeMs ?? 0, verdict.Place.Lag));
+
+    /// <summary>The report as the API shows it.</summary>
+    public GroupReport Shown(GroupReport group)
+    {
+        LagVerdict? verdict = VerdictOf(group);
+        return group with
+        {
+            Condition = verdict?.Condition ?? (group.Lag == 0 ? LagCondition.Fine : null),
+            Reason = verdict?.Reason,
+            Advice = verdict?.Advice,
+            BehindSeconds = group.Lag == 0 ? 0 : VerdictsOf(group).Max(one => one.AgeMs) / 1000,
+            Topics = group.Topics?.Select(topic => topic with { Places = null }).ToList(),
+        };
+    }
+
+    /// <summary>The age of the oldest unread record of each backlog, in seconds; null if unknown.</summary>
+    public async Task<long?[]> AgesAsync(IEnumerable<(string Topic, int Partition, long Offset, long Lag)> asked)
+    {
+        Backlog?[] backlogs = [.. asked.Select(one => unread.BacklogOf(one.Topic, one.Partition, one.Offset, one.Lag))];
+        await unread.LoadAsync(backlogs.OfType<Backlog>().Where(one => one.Lag > 0)).ConfigureAwait(false);
+        return [.. backlogs.Select(one => one?.Lag > 0 ? LagRules.AgeMs(unread.Find(one), NowMs) / 1000 : null)];
+    }
+
+    private static IEnumerable<(string Topic, LagPlace Place)> PlacesOf(GroupReport group) =>
+        (group.Topics ?? []).SelectMany(topic => topic.Places ?? [], (topic, place) => (topic.Topic, place));
+
+    private IEnumerable<LagVerdict> VerdictsOf(GroupReport group) => PlacesOf(group)
+        .Select(one => LagRules.Judge(one.Topic, one.Place, unread.Find(BacklogOf(one)), group.Members > 0, NowMs));
+
+    private IEnumerable<Backlog> BacklogsOf(IEnumerable<GroupReport> groups) =>
+        groups.SelectMany(PlacesOf).Select(BacklogOf).OfType<Backlog>();
+
+    private Backlog? BacklogOf((string Topic, LagPlace Place) one) =>
+        unread.BacklogOf(one.Topic, one.Place.Partition, one.Place.Offset, one.Place.Lag);
+}

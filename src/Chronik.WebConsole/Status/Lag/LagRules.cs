@@ -1,0 +1,60 @@
+namespace Chronik.WebConsole;
+
+/// <summary>Decides whether a group needs attention. All thresholds for that are here; docs/console.md repeats them.</summary>
+internal static class LagRules
+{
+    /// <summary>
+    /// A group is stuck or stopped when a record has waited this long, and the offset before it has not moved. Kafka Streams commits
+    /// every 30 s, and Kafka Connect every 60 s.
+    /// </summary>
+    public const long StandstillMs = 90_000;
+
+    /// <summary>A group is behind when its oldest unread record is this old, unless the group catches up.</summary>
+    public const long BehindMs = 5 * 60_000;
+
+    /// <summary>A group's rate is measured over at most this time, or between two commits.</summary>
+    public const long RateSpanMs = 60_000;
+
+    /// <summary>Three times the usual interval of commits. Without a commit for longer, a good rate proves nothing.</summary>
+    public const long CommitGapMs = 15_000;
+
+    /// <summary>A lag up to this size may be only markers of transactions.</summary>
+    public const int MarkersMax = 100;
+
+    /// <summary>A group catches up if it reads the waiting records this many times faster than they came, or within BehindMs.</summary>
+    private const int CatchUpFactor = 2;
+
+    /// <summary>Judges one partition of a group.</summary>
+    /// <param name="first">The oldest unread record; null if it is unknown.</param>
+    public static LagVerdict Judge(string topic, LagPlace place, UnreadRecord? first, bool hasMembers, long nowMs)
+    {
+        long? ageMs = AgeMs(first, nowMs);
+        bool hasRecords = first is null ? place.Lag > MarkersMax : first.Timestamp is not null;
+        LagCondition condition = hasRecords ? ConditionOf(place, ageMs, hasMembers) : LagCondition.Fine;
+        return new LagVerdict(condition, topic, place, ageMs);
+    }
+
+    /// <summary>Zero if only markers wait; null if unknown.</summary>
+    public static long? AgeMs(UnreadRecord? first, long nowMs) => first switch
+    {
+        null or { Timestamp: < 0 } => null,
+        { Timestamp: { } timestamp } => Math.Max(0, nowMs - timestamp),
+        _ => 0,
+    };
+
+    public static bool IsMoving(LagPlace place) => place is { Rate: not null, StillMs: < StandstillMs };
+
+    private static LagCondition ConditionOf(LagPlace place, long? ageMs, bool hasMembers)
+    {
+        // Producers choose timestamps, so what the node has seen itself counts, too.
+        if (Math.Max(ageMs ?? 0, place.WatchedMs) < StandstillMs) return LagCondition.Fine;
+
+        // Consumers that assign their own partitions commit without being members.
+        if (!hasMembers && !IsMoving(place)) return LagCondition.Stopped;
+        if (place.StillMs >= StandstillMs) return LagCondition.Stuck;
+        if (ageMs is not (>= BehindMs and { } age)) return LagCondition.Fine;
+        if (place.NeedsMs() is not { } needsMs) return LagCondition.Watching;
+        if (needsMs > Math.Max(BehindMs, age / CatchUpFactor)) return LagCondition.Behind;
+        return place.StillMs > CommitGapMs ? LagCondition.Watching : LagCondition.CatchingUp;
+    }
+}

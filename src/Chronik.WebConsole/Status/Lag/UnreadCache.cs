@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Chronik.Broker;
+using Chronik.Model;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Records of a partition that a group has not read.</summary>
+internal readonly record struct Backlog(ReadPosition Position, long Lag);
+
+/// <summary>The first unread records of groups, from any node. A group that stands still costs one read in all. Thread-safe.</summary>
+internal sealed class UnreadCache(ChronikNode node)
+{
+    private const int ReadsMax = 1000;
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<ReadPosition, UnreadRecord> _known = new();
+
+    /// <summary>Null if the topic is deleted.</summary>
+    public Backlog? BacklogOf(string topic, int partition, long offset, long lag) =>
+        node.Metadata.Topics.GetValueOrDefault(topic) is { } image ? new Backlog(new(image.Id.Value, partition, offset), lag) : null;
+
+    /// <summary>Null if it is not loaded, or if records may have followed the markers that were found.</summary>
+    public UnreadRecord? Find(Backlog? backlog)
+    {
+        if (backlog is not { } asked || !_known.TryGetValue(asked.Position, out UnreadRecord? found)) return null;
+        return found.Timestamp is not null || found.End >= asked.Position.Offset + asked.Lag ? found : null;
+    }
+
+    /// <summary>Loads a limited number of those that are missing, so the most important backlogs must come first.</summary>
+    public Task LoadAsync(IEnumerable<Backlog> backlogs) => Task.WhenAll(
+        backlogs.Where(one => Find(one) is null).Select(one => one.Position).Distinct().Take(ReadsMax)
+            .GroupBy(HolderOf).Where(held => held.Key.IsSome).Select(held => LoadAsync(held.Key, [.. held])));
+
+    /// <summary>Forgets the positions that all groups have left.</summary>
+    public void KeepOnly(IEnumerable<Backlog> backlogs)
+    {
+        foreach (ReadPosition left in _known.Keys.Except(backlogs.Select(one => one.Position))) _known.TryRemove(left, out _);
+    }
+
+    private NodeId HolderOf(ReadPosition position)
+    {
+        TopicId topic = new(position.Topic);
+        if (node.Find(topic, position.Partition)?.View?.HighWatermark.Value > position.Offset) return node.Id;
+        return node.Locate(topic, position.Partition)?.Leader ?? NodeId.None;
+    }
+
+    private async Task LoadAsync(NodeId holder, ReadPosition[] positions)
+    {
+        IReadOnlyList<UnreadRecord?> found = holder == node.Id
+            ? await Task.Run(() => UnreadRecords.Find(node, positions)).ConfigureAwait(false)
+            : await AskAsync(holder, positions).ConfigureAwait(false);
+        foreach ((ReadPosition position, UnreadRecord? record) in positions.Zip(found))
+        {
+            if (record is not null) _known[position] = record;
+        }
+    }
+
+    private async Task<IReadOnlyList<UnreadRecord?>> AskAsync(NodeId holder, ReadPosition[] positions)
+    {
+        UnreadRequest request = new(UnreadRecords.About, positions);
+        JsonElement json = JsonSerializer.SerializeToElement(request, UnreadJson.Default.UnreadRequest);
+        (JsonElement? answer, _) = await node.AskAsync(holder, json, RequestTimeout).ConfigureAwait(false);
+        return answer?.Deserialize(UnreadJson.Default.UnreadAnswer)?.Unread ?? [];
+    }
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Chronik.Broker;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The offset from which a group reads on. The topic's id keeps it apart from a deleted topic of the same name.</summary>
+internal readonly record struct ReadPosition(Guid Topic, int Partition, long Offset);
+
+/// <summary>The first record at or after a position.</summary>
+/// <param name="Timestamp">Negative if the record has none; null if there are only markers and aborted records.</param>
+/// <param name="End">The search ended before this offset.</param>
+internal sealed record UnreadRecord(long? Timestamp, long End);
+
+internal sealed record UnreadRequest(string About, IReadOnlyList<ReadPosition> Positions);
+
+/// <param name="Unread">One for each position; null from old versions.</param>
+internal sealed record UnreadAnswer(IReadOnlyList<UnreadRecord?>? Unread);
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(UnreadRequest))]
+[JsonSerializable(typeof(UnreadAnswer))]
+internal sealed partial class UnreadJson : JsonSerializerContext;
+
+/// <summary>Finds the first unread records in the replicas of this node. Only their timestamps leave the node.</summary>
+internal static class UnreadRecords
+{
+    /// <summary>The subject of the request between nodes.</summary>
+    public const string About = "unread";
+
+    private const int ReadBytes = 8 << 10;
+    private const int ReadsMax = 8; // Markers and aborted records may come first.
+
+    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(0.25);
+
+    /// <summary>Answers an <see cref="UnreadRequest"/> of another node.</summary>
+    public static Task<JsonElement> AnswerAsync(ChronikNode node, JsonElement json) => Task.Run(() => JsonSerializer.SerializeToElement(
+        new UnreadAnswer(Find(node, json.Deserialize(UnreadJson.Default.UnreadRequest)?.Positions ?? [])),
+        UnreadJson.Default.UnreadAnswer));
+
+    /// <summary>One result for each position. It is null if this node lacks the record, or if the time is up.</summary>
+    public static UnreadRecord?[] Find(ChronikNode node, IReadOnlyList<ReadPosition> positions)
+    {
+        long began = Stopwatch.GetTimestamp();
+        return [.. positions.Select(position => Stopwatch.GetElapsedTime(began) < TimeMax ? Find(node, position) : null)];
+    }
+
+    private static UnreadRecord? Find(ChronikNode node, ReadPosition position)
+    {
+        if (node.Find(new TopicId(position.Topic), position.Partition)?.View is not { } view) return null;
+
+        // Older records are in the object store. The first one on the disk is younger, so the lag is at least its age.
+        KafkaOffset next = new(Math.Max(position.Offset, view.Log.LogStartOffset.Value));
+        if (next >= view.HighWatermark) return null;
+        try
+        {
+            for (int i = 0; i < ReadsMax; i++)
+            {
+                UnreadRecord found = Read(view, next);
+                if (found.Timestamp is not null || found.End >= view.HighWatermark.Value) return found;
+                next = new KafkaOffset(found.End);
+            }
+        }
+        catch (Exception e) when (e is StorageException or ProtocolException or InvalidDataException)
+        {
+            // Then the age is unknown. A consumer that reads the batch gets the error.
+        }
+
+        return null;
+    }
+
+    private static UnreadRecord Read(PartitionView view, KafkaOffset from)
+    {
+        BufferSlice batches = view.Log.ReadBatches(from, view.HighWatermark, ReadBytes);
+        if (batches.Length == 0) return new UnreadRecord(null, from.Value);
+        try
+        {
+            long? timestamp = null;
+            BatchWalk walk = BatchWalk.Holding(batches.Span, from);
+            while (timestamp is null && walk.MoveNext()) timestamp = FirstTime(walk.Current, from, view);
+            return new UnreadRecord(timestamp, walk.Next.Value);
+        }
+        finally
+        {
+            batches.Release();
+        }
+    }
+
+    private static long? FirstTime(in RecordBatchView batch, KafkaOffset from, PartitionView view)
+    {
+        if (batch.IsControl || batch.RecordCount == 0) return null;
+        if (batch.IsTransactional && view.Transactions.IsAborted(batch.ProducerId, batch.BaseOffset)) return null;
+        foreach (RecordView record in batch.Records())
+        {
+            if (record.Offset >= from) return record.Timestamp;
+        }
+
+        return null;
+    }
+}
