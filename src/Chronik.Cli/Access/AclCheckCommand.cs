@@ -24,7 +24,7 @@ internal static class AclCheckCommand
             if (!session.IsJson) Explain(session, verdict);
             if (verdict.Allowed) return;
             string advice = session.IsJson ? string.Empty : $" To allow it:{string.Concat(verdict.Advice.Select(line => $"\n  {line}"))}";
-            throw new CommandException($"{principal.Name} is refused.{advice}");
+            throw new CommandException($"the ACLs refuse {principal.Name}.{advice}");
         });
         return command;
     }

@@ -65,7 +65,8 @@ internal static class UserChanges
 
     private static async Task<IReadOnlyList<ScramAccount>> DescribeAsync(KafkaCluster cluster, string? user)
     {
-        DescribeUserScramCredentialsRequest request = new() { Users = user is null ? null : [new() { Name = user }] };
+        // An empty list means all users. So does null, but then Kafka 4.3 does not answer a client that it refuses.
+        DescribeUserScramCredentialsRequest request = new() { Users = user is null ? [] : [new() { Name = user }] };
         DescribeUserScramCredentialsResponse answer = await cluster.AskAnyAsync(request, Version);
         AccessRefusal.Require(user ?? "users", answer.ErrorCode, answer.ErrorMessage, AclOperation.Describe);
         List<ScramAccount> accounts = [];

@@ -43,7 +43,7 @@ public sealed class AclCommandTests(SecuredFixture broker)
               allow User:billing Read on group billing
             chronik: note: the answer is different from 0:0:0:0:0:0:0:1; --host names the client's address
             chronik: note: the broker does not show whether it has chronik.kafka.acls = log; then it only logs refusals
-            chronik: billing is refused. To allow it:
+            chronik: the ACLs refuse billing. To allow it:
               chronik acl allow billing --operation Read --group biling
 
             """,
