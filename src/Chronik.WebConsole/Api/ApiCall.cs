@@ -8,6 +8,8 @@ using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace Chronik.WebConsole;
 
@@ -48,6 +50,8 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     /// <summary>A parameter; null if it is missing or empty.</summary>
     public string? Text(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
 
+    public string Required(string name) => Text(name) ?? throw ApiException.BadRequest($"the parameter {name} is missing or empty");
+
     public int? Number(string name) => Text(name) is { } text ? Parse<int>(name, text) : null;
 
     public T NumberInPath<T>(string name)
@@ -84,6 +88,13 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
             StatusCodes.Status403Forbidden, $"{Caller.Client.Principal} needs the permission {operation} on {subject}", resource.Error);
     }
 
+    /// <summary>Writes a change into the audit log. Only for changes that no broker logs by itself.</summary>
+    public void Audit(string change)
+    {
+        ILogger log = context.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(AuditLog.Category);
+        new AuditLog(log, TimeProvider.System).Changed(Caller.Client, change);
+    }
+
     public bool May(AclOperation operation, AclResource resource) => Caller.May(operation, resource.Type, resource.Name);
 
     /// <summary>The operations that the caller may carry out on a resource. The console hides the others.</summary>
@@ -95,11 +106,11 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
         try
         {
             return await JsonSerializer.DeserializeAsync(context.Request.Body, type, context.RequestAborted)
-                ?? throw new JsonException("it is null");
+                ?? throw new JsonException();
         }
         catch (JsonException e)
         {
-            throw ApiException.BadRequest($"the body is not understood: {e.Message}");
+            throw ApiException.BadRequest($"the body is not understood: {Explain(e, type)}");
         }
     }
 
@@ -120,6 +131,18 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
     }
 
     public void Dispose() => _cluster?.Dispose();
+
+    /// <summary>The parser's own message names .NET types, and quotes the body, which may have a password.</summary>
+    private static string Explain(JsonException failure, JsonTypeInfo type)
+    {
+        if (failure.InnerException is JsonException)
+            return $"it is not valid JSON, at line {failure.LineNumber + 1}, byte {failure.BytePositionInLine + 1}";
+        IEnumerable<string> fields = type.Properties.Select(field => field.IsRequired ? $"{field.Name} (required)" : field.Name);
+        string shape = type.Properties.Count > 0 ? $"an object with the fields {string.Join(", ", fields)}" : "an object of texts";
+        return failure.Path?.Trim('$', '.', '[', ']', '\'') is { Length: > 0 } name
+            ? $"the field '{name}' is unknown, or has a wrong value. Send {shape}"
+            : $"send {shape}";
+    }
 
     private static T Parse<T>(string name, string text)
         where T : struct, System.Numerics.IBinaryInteger<T> =>

@@ -6,7 +6,7 @@ namespace Chronik.WebConsole;
 
 /// <summary>The answer to a change, or to its dry run.</summary>
 /// <param name="Summary">What the change does.</param>
-/// <param name="Command">The command that does the same.</param>
+/// <param name="Command">The command that does the same; empty if there is none.</param>
 internal sealed record Change(string Summary, string Command)
 {
     /// <summary>False after a dry run.</summary>
@@ -35,24 +35,6 @@ internal sealed record RecordPlace(int Partition, long Offset);
 internal sealed record SessionAnswer(
     string User, int Node, string? Kafka, IReadOnlyList<string> May, bool MayCreateTopics, string? Refusal);
 
-/// <summary>The ACLs and the users. The type's name is part of the OpenAPI document.</summary>
-/// <param name="Mode">The value of chronik.kafka.acls.</param>
-/// <param name="SuperUsers">Null without DescribeConfigs on the cluster.</param>
-/// <param name="UserCount">How many users with a password match the filter. The list may have fewer.</param>
-/// <param name="Total">How many rules there are on all pages.</param>
-internal sealed record RightsPage(
-    string Mode, IReadOnlyList<string>? SuperUsers, int UserCount, IReadOnlyList<string> Users, int Total, int Offset,
-    IReadOnlyList<RuleRow> Rows);
-
-/// <summary>A rule of the access control list, in the words of Kafka's tools.</summary>
-internal sealed record RuleRow(
-    string Principal, string Permission, string Operation, string Type, string Pattern, string Name, string Host);
-
-internal sealed record QuotaPage(int Total, int Offset, IReadOnlyList<QuotaRow> Rows);
-
-/// <summary>The limits of a user, a client id or an address. An empty name stands for all without a quota of their own.</summary>
-internal sealed record QuotaRow(string? User, string? ClientId, string? Address, IReadOnlyDictionary<string, double> Limits);
-
 /// <summary>The JSON of the API. A body with an unknown field is refused.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true, RespectRequiredConstructorParameters = true,
@@ -72,6 +54,11 @@ internal sealed record QuotaRow(string? User, string? ClientId, string? Address,
 [JsonSerializable(typeof(OffsetReset))]
 [JsonSerializable(typeof(GroupAnswer))]
 [JsonSerializable(typeof(RightsPage))]
+[JsonSerializable(typeof(AclRequest))]
+[JsonSerializable(typeof(AccessAnswer))]
+[JsonSerializable(typeof(UserPage))]
+[JsonSerializable(typeof(UserPassword))]
 [JsonSerializable(typeof(QuotaPage))]
+[JsonSerializable(typeof(QuotaRequest))]
 [JsonSerializable(typeof(IReadOnlyList<EntranceRow>))]
 internal sealed partial class ApiJson : JsonSerializerContext;

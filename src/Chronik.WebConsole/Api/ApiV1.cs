@@ -19,7 +19,7 @@ internal static class ApiV1
     ];
 
     public static IReadOnlyList<ApiRoute> Routes { get; } =
-        [.. OfCluster(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create()];
+        [.. OfCluster(), .. AccessRoutes.Create(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create()];
 
     public static ApiParameter Order(string orders) => new("order", "string", orders);
 
@@ -38,11 +38,6 @@ internal static class ApiV1
             call => ClusterApi.DrainAsync(call, drains: false)),
         Get(Operators, "partitions", "The partitions of all topics", StatusJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
             [.. Paging, Order("name (the default), lag or size"), Problems, Internal]),
-        Get(KafkaClients, "rights", "The access control list, and the users", ApiJson.Default.RightsPage, SecurityApi.AclsAsync, Paging),
-        Get(KafkaClients, "quotas", "The quotas of users, clients and addresses",
-            ApiJson.Default.QuotaPage, SecurityApi.QuotasAsync, Paging),
-        Get(KafkaClients, "entrances", "The ports of this node, and whom they admit",
-            ApiJson.Default.IReadOnlyListEntranceRow, SecurityApi.EndpointsAsync),
     ];
 
     private static ApiRoute[] OfTopics() =>

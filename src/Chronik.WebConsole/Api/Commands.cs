@@ -22,6 +22,11 @@ internal static class Commands
     public static string Command(this ApiCall call, params IEnumerable<string> arguments) =>
         Line(call.KafkaAddress() is { } kafka and not DefaultKafka ? [.. arguments, "-b", kafka] : arguments);
 
+    /// <summary>A command that takes a name. One that looks like an option goes to the end, behind two dashes.</summary>
+    public static string CommandAbout(this ApiCall call, string[] verbs, string name, IEnumerable<string> options) => name.StartsWith('-')
+        ? $"{call.Command([.. verbs, .. options])} -- {Words.Quoted(name)}"
+        : call.Command([.. verbs, name, .. options]);
+
     /// <summary>A command of <c>chronik cluster</c>, which uses the HTTP port.</summary>
     public static string ClusterCommand(this ApiCall call, params IEnumerable<string> arguments)
     {

@@ -7,9 +7,13 @@ import { Command, Dialog, Problem } from './parts.js';
 export const Field = ({ label, hint, children }) => html`
   <label class="field"><span>${label}${hint && html` <span class="soft">${hint}</span>`}</span>${children}</label>`;
 
+/** The values of a form's fields, by name. */
+export const valuesOf = form => Object.fromEntries(new FormData(form));
+
 /**
  * The dialog of a change. Its children are the fields of the first step; without any, the dialog begins with the second step.
- * - requestOf(values) makes the request from the fields' values. It may throw an error for the user.
+ * - requestOf(values) makes the request from the fields' values. It may throw an error for the user. The request's `secret` joins
+ *   its body only in the second step.
  * - verb is the text of the button that makes the change.
  * - confirm is a name that the user must type first, for changes that destroy data.
  * - details(plan) shows more of what will happen.
@@ -30,11 +34,12 @@ export function ChangeDialog({ title, verb, requestOf, confirm, details, onDone,
     setBusy(false);
   };
   const review = attempt(async event => {
-    const asked = requestOf(event ? Object.fromEntries(new FormData(event.target)) : {});
+    const asked = requestOf(event ? valuesOf(event.target) : {});
     setPlan({ asked, ...await ask({ ...asked, params: { ...asked.params, 'dry-run': true } }) });
   });
   const apply = attempt(async () => {
-    const done = await ask(plan.asked);
+    const { secret } = plan.asked;
+    const done = await ask(secret ? { ...plan.asked, body: { ...plan.asked.body, ...secret } } : plan.asked);
     onClose();
     onDone(done, plan.asked);
     refresh();
@@ -64,8 +69,7 @@ export function ChangeDialog({ title, verb, requestOf, confirm, details, onDone,
               ${plan.warnings.map(warning => html`<p class="notice warn">${warning}</p>`)}
             </div>
             ${details?.(plan)}
-            <p class="label">The same in a terminal</p>
-            <${Command} text=${plan.command} />
+            ${plan.command && html`<p class="label">The same in a terminal</p><${Command} text=${plan.command} />`}
             ${confirm && html`
               <${Field} label="Type the name to confirm:" hint=${confirm}>
                 <input autocomplete="off" aria-describedby="plan" value=${typed} onInput=${event => setTyped(event.target.value)} />

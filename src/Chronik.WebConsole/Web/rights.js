@@ -1,60 +1,28 @@
-// Who may do what, and how much: rules, users and quotas, which Kafka's tools change, and the ports of this node.
+// Who may do what, and how much: rules, users and quotas, and the ports of this node.
 import { html } from './html.js';
+import { CheckAccess } from './accessCheck.js';
+import { AclTable, AddAcl } from './acls.js';
 import { usePolled } from './api.js';
-import { bytesPerSecond, count, known } from './format.js';
-import { Badge, Filter, Heading, Loaded, Pager, Section, Table } from './parts.js';
+import { Filter, Heading, Loaded, Pager, Section, Table } from './parts.js';
+import { QuotaTable, SetQuota } from './quotas.js';
+import { CreateUser, UserTable } from './users.js';
 
 const modes = {
   off: ['note', 'ACLs are not checked.',
-    'Every client that can connect may do everything. chronik.kafka.acls = on makes these rules count.'],
+    'Every client that can connect may do everything. chronik.kafka.acls = on lets you add rules, and makes them count.'],
   log: ['warn', 'ACLs are only logged.', 'Every client may do everything, and the log says what these rules would refuse.'],
   on: ['good', 'ACLs are checked.', 'A rule that denies wins over every rule that allows.'],
 };
 
-function resource({ type, pattern, name }) {
-  const kind = type.toLowerCase().replace('_', ' ');
-  if (type === 'CLUSTER') return 'the cluster';
-  return pattern === 'PREFIXED' ? html`every ${kind} that begins with <code>${name}</code>`
-    : name === '*' ? `every ${kind}` : html`${kind} <code>${name}</code>`;
-}
-
-function entity({ user, clientId, address }) {
-  return [['user', user], ['client', clientId], ['address', address]].filter(([, name]) => known(name))
-    .map(([kind, name]) => name ? `${kind} ${name}` : `each other ${kind}`).join(', ');
-}
-
-const limits = quota => Object.entries(quota.limits).map(([key, value]) =>
-  html`<div><code>${key}</code> ${key.endsWith('byte_rate') ? bytesPerSecond(value) : count(value)}</div>`);
-
-function Rules({ page, filter }) {
+function Rules({ page, filter, mayDelete }) {
   const [kind, state, meaning] = modes[page.mode];
   return html`
     <p class="notice ${kind}"><b>${state}</b> ${meaning}</p>
     <div class="tools"><${Filter} value=${filter} label="Filter by user or resource" /></div>
     <${Section} title="Rules">
-      <${Table} name="Rules" rows=${page.rows} keyOf=${JSON.stringify}
-        nothing=${filter ? 'No rule matches.' : 'No rules. kafka-acls.sh adds some.'}
-        columns=${[
-          { title: 'User', kind: 'name', cell: rule => rule.principal },
-          {
-            title: 'Permission', kind: 'plain',
-            cell: rule => html`<${Badge} kind=${rule.permission === 'ALLOW' ? 'good' : 'bad'}>${rule.permission.toLowerCase()}<//>`,
-          },
-          { title: 'Operation', cell: rule => rule.operation.toLowerCase().replaceAll('_', ' ') },
-          { title: 'On', cell: resource },
-          { title: 'From', cell: rule => rule.host === '*' ? 'anywhere' : rule.host },
-        ]} />
+      <${AclTable} rules=${page.rows} mayDelete=${mayDelete} nothing=${filter ? 'No rule matches.' : 'No rules.'} />
       <${Pager} page=${page} />
-    <//>
-    <${Section} title="Users">
-      <dl class="card list padded">
-        <dt>With a password</dt>
-        <dd>
-          ${page.users.join(', ') || 'none'}
-          ${page.userCount > page.users.length && ` and ${count(page.userCount - page.users.length)} more`}
-        </dd>
-        ${page.superUsers && html`<dt>May do everything</dt><dd>${page.superUsers.join(', ') || 'no super users'}</dd>`}
-      </dl>
+      ${page.superUsers?.length > 0 && html`<p class="soft">Super users may do everything: ${page.superUsers.join(', ')}</p>`}
     <//>`;
 }
 
@@ -71,21 +39,36 @@ const Entrances = ({ rows }) => html`
       ]} />
   </div>`;
 
-export function Rights({ session, params: { filter, offset, quotas: skipped } }) {
-  const rules = usePolled('rights', { filter, offset }, 10);
-  const maySeeConfigs = !session.refusal && session.may.includes('DescribeConfigs');
-  const quotas = usePolled(maySeeConfigs ? 'quotas' : null, { filter, offset: skipped }, 10);
-  const entrances = usePolled(maySeeConfigs ? 'entrances' : null, {}, 30);
+export function Rights({ session, params }) {
+  const { filter } = params;
+  const may = operation => !session.refusal && session.may.includes(operation);
+  const rules = usePolled('rights', { filter, offset: params.offset }, 10);
+  const users = usePolled(may('Describe') ? 'users' : null, { filter, offset: params.users }, 10);
+  const quotas = usePolled(may('DescribeConfigs') ? 'quotas' : null, { filter, offset: params.quotas }, 10);
+  const entrances = usePolled(may('DescribeConfigs') ? 'entrances' : null, {}, 30);
+
+  // While ACLs are off, brokers refuse to change them.
+  const hasAcls = !!rules.data && rules.data.mode !== 'off';
+  const mayChangeAcls = hasAcls && may('Alter');
   return html`
-    <${Heading} title="ACLs" />
-    <${Loaded} of=${rules}>${page => html`<${Rules} page=${page} filter=${filter} />`}<//>
-    ${maySeeConfigs && html`
+    <${Heading} title="ACLs">
+      ${hasAcls && may('DescribeConfigs') && html`<${CheckAccess} users=${rules.data.users} />`}
+      ${rules.data && may('AlterConfigs') && html`<${SetQuota} />`}
+      ${rules.data && may('Alter') && html`<${CreateUser} />`}
+      ${mayChangeAcls && html`<${AddAcl} users=${rules.data.users} label="Add ACLs" kind="primary" />`}
+    <//>
+    <${Loaded} of=${rules}>${page => html`<${Rules} page=${page} filter=${filter} mayDelete=${mayChangeAcls} />`}<//>
+    ${may('Describe') && html`
+      <${Section} title="Users">
+        <${Loaded} of=${users}>${page => html`
+          <${UserTable} page=${page} mayChange=${may('Alter')} mayAddAcls=${mayChangeAcls}
+            nothing=${filter ? 'No user matches.' : 'No user has a password.'} />`}
+        <//>
+      <//>`}
+    ${may('DescribeConfigs') && html`
       <${Section} title="Quotas">
         <${Loaded} of=${quotas}>${page => html`
-          <${Table} name="Quotas" rows=${page.rows} keyOf=${entity}
-            nothing=${filter ? 'No quota matches.' : 'No quotas. kafka-configs.sh sets some.'}
-            columns=${[{ title: 'For', kind: 'name', cell: entity }, { title: 'Limits', kind: 'plain', cell: limits }]} />
-          <${Pager} page=${page} name="quotas" />`}
+          <${QuotaTable} page=${page} mayChange=${may('AlterConfigs')} nothing=${filter ? 'No quota matches.' : 'No quotas.'} />`}
         <//>
       <//>
       <${Section} title=${`Endpoints of node ${session.node}`}>

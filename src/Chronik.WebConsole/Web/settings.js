@@ -16,15 +16,22 @@ function inWords({ name, value }) {
   return +value < 1000 ? null : name.endsWith('.ms') ? duration(value / 1000) : bytes(+value);
 }
 
-function Edit({ topic, setting }) {
-  const requestOf = ({ value }) =>
-    ({ method: 'PATCH', path: topicPath(topic.name) + '/settings', body: { [setting.name]: value.trim() || null } });
+export const settingName = one => html`<span title=${one.meaning}>${one.name}</span>`;
+
+export const settingValue = one => one.isSecret
+  ? html`<${Soft}>secret<//>` : html`<code>${one.value ?? '(none)'}</code> <${Soft}>${inWords(one) && `(${inWords(one)})`}<//>`;
+
+const exampleFor = name => name.endsWith('.ms') ? 'such as 7d; ' : name.includes('byte') ? 'such as 1GB; ' : '';
+
+/** Changes a setting of the topic or the brokers that path and params name. */
+export function EditSetting({ path, params, setting }) {
+  const requestOf = ({ value }) => ({ method: 'PATCH', path, params, body: { [setting.name]: value.trim() || null } });
   return html`
     <${Opener} label="Change" name="Change ${setting.name}" kind="quiet">${close => html`
       <${ChangeDialog} title="Change ${setting.name}" verb="Change" requestOf=${requestOf} onClose=${close}
         onDone=${() => say(`${setting.name} is changed.`)}>
         <p class="soft">${setting.meaning}</p>
-        <${Field} label="Value" hint="empty for the default">
+        <${Field} label="Value" hint="${exampleFor(setting.name)}empty for the default">
           <input name="value" defaultValue=${setting.value ?? ''} autocomplete="off" />
         <//>
       <//>`}
@@ -47,14 +54,14 @@ export function Settings({ topic, may, params }) {
   const isShown = one => params.filter
     ? one.name.includes(params.filter.toLowerCase()) : params.all || one.source === 'topic' || common.includes(one.name);
   const shown = all => all.filter(isShown).sort((a, b) => common.includes(b.name) - common.includes(a.name));
-  const value = one => html`<code>${one.value ?? '(none)'}</code> <${Soft}>${inWords(one) && `(${inWords(one)})`}<//>`;
+  const edit = one => html`<${EditSetting} path=${topicPath(topic.name) + '/settings'} setting=${one} />`;
   const table = all => html`
     <${Table} name="Settings" rows=${shown(all)} keyOf=${one => one.name} nothing="No setting has such a name." columns=${[
-      { title: 'Setting', kind: 'name', cell: one => html`<span title=${one.meaning}>${one.name}</span>` },
-      { title: 'Value', kind: 'plain', cell: value },
+      { title: 'Setting', kind: 'name', cell: settingName },
+      { title: 'Value', kind: 'plain', cell: settingValue },
       { title: 'From', cell: one => one.source === 'topic'
         ? html`<${Badge} kind="note">this topic<//>` : html`<${Soft}>${one.source}<//>` },
-      may('AlterConfigs') && { title: 'Action', kind: 'n plain', cell: one => html`<${Edit} topic=${topic} setting=${one} />` },
+      may('AlterConfigs') && { title: 'Action', kind: 'n plain', cell: edit },
     ]} />`;
   return html`
     ${may('DescribeConfigs')

@@ -112,13 +112,14 @@ public sealed class ChangeTests(ConsoleBroker broker)
     }
 
     /// <summary>Lets a shell split a command and feed it, and runs the command in this process.</summary>
-    private static async Task RunAsync(string command)
+    /// <param name="options">They follow the first two words.</param>
+    internal static async Task RunAsync(string command, params string[] options)
     {
         string script = $"chronik() {{ printf '%s\\0' \"$@\"; cat; }}; {{ {command}; }} </dev/null";
         using Process shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", script]) { RedirectStandardOutput = true })!;
         string[] words = (await shell.StandardOutput.ReadToEndAsync()).Split('\0');
         StringWriter errors = new();
         using Terminal terminal = new(new MemoryStream(System.Text.Encoding.UTF8.GetBytes(words[^1])), Stream.Null, errors);
-        Assert.True(await CommandTree.RunAsync(words[..^1], terminal) == 0, $"{command}: {errors}");
+        Assert.True(await CommandTree.RunAsync([.. words[..2], .. options, .. words[2..^1]], terminal) == 0, $"{command}: {errors}");
     }
 }

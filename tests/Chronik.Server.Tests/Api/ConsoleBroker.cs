@@ -3,6 +3,7 @@ using Chronik.Clients;
 using Chronik.Protocol;
 using Chronik.Protocol.Compression;
 using Chronik.Security;
+using Chronik.Server.Tests.Logins;
 using Chronik.Server.Tests.Page;
 
 namespace Chronik.Server.Tests.Api;
@@ -14,6 +15,7 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
     private const string Anonymous = "ANONYMOUS";
 
     private TestCluster? _cluster;
+    private LoginHost? _secured;
 
     internal ChronikHost Host => _cluster![1];
 
@@ -47,6 +49,16 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
         await new GroupReset(group, IsShared: false, [new ResetRow(topic, 0, null, offset)]).ApplyAsync(kafka);
     }
 
+    /// <summary>A second broker, with logins and ACLs. Its super user logs in as admin:first. It starts when a test first asks.</summary>
+    internal async Task<LoginHost> SecuredAsync()
+    {
+        if (_secured is not null) return _secured;
+        using SecretFile password = new("first");
+        return _secured = await LoginHost.StartAsync(
+            ("chronik.admin-password-file", password.Name), ("chronik.kafka.acls", "on"), ("chronik.broker.super.users", "User:admin"),
+            ("chronik.broker.delegation.token.secret.key", "key-of-tokens"));
+    }
+
     internal Task CreateAsync(string topic, int partitions = 1, params (string Key, string Value)[] settings) =>
         TestCluster.CreateTopicAsync(
         Host.Node!, topic, partitions, 1, [.. settings.Select(one => KeyValuePair.Create(one.Key, (string?)one.Value))]);
@@ -77,6 +89,7 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
     {
         await Browser.DisposeAsync();
         Api.Dispose();
+        if (_secured is not null) await _secured.DisposeAsync();
         await _cluster!.DisposeAsync();
     }
 }

@@ -44,6 +44,8 @@ public sealed class PermissionTests(ConsoleBroker shared)
             await nobody.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
             if (route.Path is "openapi.json" or "session" || route is { Method: "GET", Path: "topics" or "groups" }) continue;
             await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, PathOf(route), BodyOf(route));
+            if (!route.IsChange) continue;
+            await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, $"{PathOf(route)}?dry-run=true", BodyOf(route));
         }
 
         await broker.Host.Node.SubmitAsync(new CreateAcls(
@@ -165,6 +167,9 @@ public sealed class PermissionTests(ConsoleBroker shared)
         null => null,
         nameof(TopicCreation) => new { name = "new" },
         nameof(TopicGrowth) => new { count = 9 },
+        nameof(AclRequest) => new { user = "alice", operation = "All", cluster = true },
+        nameof(UserPassword) => new { name = "admin", password = "taken" },
+        nameof(QuotaRequest) => new { user = "admin", limits = new { producer_byte_rate = 1 } },
         nameof(OffsetReset) or nameof(SearchRange) => new { to = "end" },
         _ => new { value = "v" },
     };

@@ -1,5 +1,6 @@
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
+using Chronik.Security;
 
 namespace Chronik.WebConsole;
 
@@ -23,12 +24,20 @@ internal static class SecurityApi
         return Task.FromResult(new RightsPage(
             $"{access.Mode}".ToLowerInvariant(),
             call.May(AclOperation.DescribeConfigs, AclResource.Cluster) ? [.. access.SuperUsers.Select(user => user.Text)] : null,
-            users.Length, [.. users.Take(ListQuery.RowsMax)], rules.Length, query.Offset,
-            [
-                .. query.PageOf(rules).Select(rule => new RuleRow(
-                    rule.Principal, rule.Permission.Text(), rule.Operation.Text(), rule.ResourceType.Text(), rule.PatternType.Text(),
-                    rule.ResourceName, rule.Host)),
-            ]));
+            users.Length, [.. users.Take(ListQuery.RowsMax)], rules.Length, query.Offset, [.. query.PageOf(rules).Select(RuleRow.Of)]));
+    }
+
+    public static Task<UserPage> UsersAsync(ApiCall call)
+    {
+        call.Require(AclOperation.Describe, AclResource.Cluster);
+        ListQuery query = call.List;
+        IGrouping<string, ScramUser>[] users =
+        [
+            .. call.Metadata.Security.Credentials.Keys.Where(user => query.Matches(user.Name)).Order().GroupBy(user => user.Name),
+        ];
+        IEnumerable<UserRow> rows = query.PageOf(users).Select(user => new UserRow(
+            user.Key, [.. user.Select(one => Scram.NameOf(one.Mechanism))], AccessFacts.RuleCount(call, user.Key)));
+        return Task.FromResult(new UserPage(users.Length, query.Offset, [.. rows]));
     }
 
     public static Task<QuotaPage> QuotasAsync(ApiCall call)

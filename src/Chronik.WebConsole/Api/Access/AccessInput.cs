@@ -1,0 +1,27 @@
+using System.Net;
+using Chronik.Security;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Checks the names and addresses in requests about users, ACLs and quotas.</summary>
+internal static class AccessInput
+{
+    private const int NameMax = 1000;
+
+    /// <summary>The name, if it can stand in a rule, a command and the log.</summary>
+    public static string Name(string field, string? name)
+    {
+        if (string.IsNullOrEmpty(name)) throw ApiException.BadRequest($"{field} is missing or empty");
+        if (name.Length > NameMax) throw ApiException.BadRequest($"{field} has more than {Words.Count(NameMax, "character")}");
+        return name.Any(char.IsControl) ? throw ApiException.BadRequest($"{field} has a control character, such as a line break") : name;
+    }
+
+    /// <summary>An IP address as brokers write it. They compare texts, so any other form would never match.</summary>
+    public static string Address(string text)
+    {
+        // The parser also takes short forms, and would read 10.1 as 10.0.0.1.
+        if (IPAddress.TryParse(text, out IPAddress? address) && (text.Contains(':', StringComparison.Ordinal) || $"{address}" == text))
+            return Client.HostOf(address.GetAddressBytes());
+        throw ApiException.BadRequest($"{text} is no IP address. Name one such as 10.0.0.7; host names and ranges do not work.");
+    }
+}

@@ -1,0 +1,65 @@
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Adds and deletes ACLs with the requests of a Kafka client, and says what each change does.</summary>
+internal static class AclChangesApi
+{
+    public static async Task<Change> AddAsync(ApiCall call, AclRequest request)
+    {
+        RequireAcls(call);
+        AclRule[] rules = AclRequests.RulesOf(request);
+        AclRule first = rules[0];
+        string user = AclSets.NameOf(first.Principal);
+        string who = first.Principal == AclRule.AnyUser ? "everybody" : user;
+        Change change = new(
+            $"{first.Permission} {who}{AclRequests.OriginOf(first)}: {AclRequests.Describe(rules)}.",
+            call.CommandAbout(["acl", request.Deny ? "deny" : "allow"], user, AclRequests.OptionsOf(rules, request.Role)!))
+        {
+            Warnings = [.. new AclWarnings(call).OfAdding(rules)],
+        };
+        if (!call.IsDry) await AclChanges.CreateAsync(call.Cluster, rules);
+        return change;
+    }
+
+    public static async Task<Change> DeleteAsync(ApiCall call)
+    {
+        RequireAcls(call);
+        RuleRow row = new(
+            call.Required("principal"), call.Required("permission"), call.Required("operation"), call.Required("type"),
+            call.Required("pattern"), call.Required("name"), call.Required("host"));
+        AclRule rule = call.Metadata.Security.Acls.Select(new AclFilter(Principal: row.Principal, ResourceName: row.Name))
+            .FirstOrDefault(one => RuleRow.Of(one) == row)
+            ?? throw new ApiException(StatusCodes.Status404NotFound, "There is no such ACL.", KafkaError.ResourceNotFound);
+        Change change = new($"Delete the ACL: {AclRequests.Describe(rule)}.", DeleteCommand(call, rule))
+        {
+            Warnings = [.. new AclWarnings(call).OfDeleting(rule)],
+        };
+        if (!call.IsDry) await AclChanges.DeleteAsync(call.Cluster, [AclChanges.FilterOf(rule)]);
+        return change;
+    }
+
+    /// <summary>Kafka's requests for ACLs have no dry run. So the console refuses what the broker would refuse.</summary>
+    private static void RequireAcls(ApiCall call)
+    {
+        AccessFacts.RequireAlter(call, "An ACL");
+        if (call.Api.Host.Access.Mode != AccessMode.Off) return;
+        throw new ApiException(
+            StatusCodes.Status409Conflict, "ACLs are off, so they cannot be changed. Start the nodes with chronik.kafka.acls = on, or log.",
+            KafkaError.SecurityDisabled);
+    }
+
+    /// <summary>Empty for a rule that only Kafka's tools can name.</summary>
+    private static string DeleteCommand(ApiCall call, AclRule rule)
+    {
+        string user = AclSets.NameOf(rule.Principal);
+        if (AclRequests.OptionsOf([rule], null) is not { } options || AclSets.PrincipalOf(user) != rule.Principal) return "";
+
+        // Without a host, the command would also delete the same rule for other addresses.
+        if (rule.Host == AclRule.AnyName) options.AddRange("--host", AclRule.AnyName);
+        return call.CommandAbout(["acl", "delete"], user, [.. options, rule.Permission == AclPermission.Deny ? "--deny" : "--allow"]);
+    }
+}
