@@ -1,4 +1,5 @@
 using System.Text;
+using Chronik.Clients;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 

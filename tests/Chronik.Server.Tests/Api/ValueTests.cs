@@ -1,6 +1,6 @@
 using System.Text;
+using Chronik.Clients;
 using Chronik.Protocol.RecordBatches;
-using Chronik.WebConsole;
 
 namespace Chronik.Server.Tests.Api;
 
@@ -177,7 +177,7 @@ public sealed class ValueTests
     [InlineData("len(a) > 2", "no comparison")]
     [InlineData("a/b == 2", "no comparison")]
     public void A_filter_that_is_not_understood_is_refused_with_its_place(string filter, string reason) =>
-        Assert.Contains(reason, Assert.Throws<ApiException>(() => FilterParser.Parse(filter)).Message);
+        Assert.Contains(reason, Assert.Throws<ClientException>(() => FilterParser.Parse(filter)).Message);
 
     [Fact]
     public void Any_text_is_a_filter_or_is_refused()
@@ -188,7 +188,7 @@ public sealed class ValueTests
         {
             string filter = string.Concat(random.GetItems(parts, random.Next(1, 10)));
             Exception? failure = Record.Exception(() => Matches(new(FilterParser.Parse(filter)), null, """{"a":[1]}"""u8.ToArray()));
-            Assert.True(failure is null or ApiException, $"{filter}: {failure}");
+            Assert.True(failure is null or ClientException, $"{filter}: {failure}");
         }
     }
 

@@ -2,13 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Chronik.WebConsole;
+namespace Chronik.Clients;
 
 /// <summary>Reads the left side of a comparison: <c>a.b[0]</c>, <c>$.a</c>, <c>.a</c>, <c>key.id</c>, <c>header["a b"]</c>.</summary>
 internal static partial class FilterPath
 {
     /// <param name="refuse">Makes the refusal, for a place in the path and a cause.</param>
-    public static (FilterSubject Subject, FilterStep[] Steps) Parse(string path, Func<int, string, ApiException> refuse)
+    public static (FilterSubject Subject, FilterStep[] Steps) Parse(string path, Func<int, string, ClientException> refuse)
     {
         // Names of headers have dots.
         if (Header.Match(path) is { Success: true } header) return (FilterSubject.Header, [Field(header.Groups["name"].Value)]);

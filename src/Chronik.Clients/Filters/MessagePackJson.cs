@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace Chronik.WebConsole;
+namespace Chronik.Clients;
 
 /// <summary>
 /// Turns MessagePack into JSON, up to a length. Bytes become Base64, and extensions an object with their type. A library for this would

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Chronik.WebConsole;
+namespace Chronik.Clients;
 
 /// <summary>
 /// Reads a filter. <c>not</c> binds before <c>and</c>, and that before <c>or</c>; terms side by side must all hold.
@@ -35,10 +35,10 @@ internal sealed partial class FilterParser
 
     private bool IsAtEnd => Rest.IsEmpty || Rest[0] == ')';
 
-    /// <exception cref="ApiException">The text is not a filter. The message names the place and the cause.</exception>
+    /// <exception cref="ClientException">The text is not a filter. The message names the place and the cause.</exception>
     public static FilterCondition Parse(string filter)
     {
-        if (filter.Length > LengthMax) throw ApiException.BadRequest($"a filter has at most {LengthMax} letters");
+        if (filter.Length > LengthMax) throw Misuse($"a filter has at most {LengthMax} letters");
         MatchCollection words = Word.Matches(filter);
         if (!words.Any(word => IsSyntax(filter, word.Index)))
             return new FilterAnd([.. words.Where(word => word.Value is not ("and" or "AND")).Select(word => Search(word.Value))]);
@@ -82,6 +82,8 @@ internal sealed partial class FilterParser
 
     private static bool IsSyntax(string filter, int at) =>
         NestedComparison.IsMatch(filter, at) || Logic.IsMatch(filter, at) || Foreign.IsMatch(filter, at);
+
+    private static ClientException Misuse(string message) => new(message) { IsMisuse = true };
 
     private static FilterTerm Search(string word) =>
         new(FilterSubject.Anything, [], "~", word is ['"', .., '"'] or ['\'', .., '\''] ? word[1..^1] : word, IsQuoted: true);
@@ -219,9 +221,9 @@ internal sealed partial class FilterParser
         return true;
     }
 
-    private ApiException Refuse(int at, string cause)
+    private ClientException Refuse(int at, string cause)
     {
         string place = at == _filter.Length ? "its end" : $"letter {at + 1} ({_filter[at..Math.Min(_filter.Length, at + ExcerptMax)]})";
-        return ApiException.BadRequest($"the filter is not understood at {place}: {cause}");
+        return Misuse($"the filter is not understood at {place}: {cause}");
     }
 }

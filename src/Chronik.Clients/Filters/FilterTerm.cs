@@ -1,4 +1,4 @@
-namespace Chronik.WebConsole;
+namespace Chronik.Clients;
 
 /// <summary>A filter, or a part of one. <see cref="FilterParser"/> makes them.</summary>
 internal abstract record FilterCondition;

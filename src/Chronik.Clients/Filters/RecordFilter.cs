@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Chronik.Protocol.RecordBatches;
 
-namespace Chronik.WebConsole;
+namespace Chronik.Clients;
 
 /// <summary>
 /// Decides whether a record matches a filter. The filter is data, never code. Its buffers are reused, so a valid record costs no

@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace Chronik.WebConsole;
+namespace Chronik.Clients;
 
 /// <summary>Turns the bytes of keys and values into text. Numbers are big-endian, as Kafka's serializers write them.</summary>
 internal sealed class ValueFormats
