@@ -141,8 +141,8 @@ internal sealed partial class FilterParser
     private FilterCondition ReadComparison(Match comparison)
     {
         Group sign = comparison.Groups["operator"];
-        (FilterSubject subject, FilterStep[] path) =
-            FilterPath.Parse(comparison.Groups["path"].Value, (at, cause) => Refuse(comparison.Index + at, cause));
+        string name = comparison.Groups["path"].Value;
+        (FilterSubject subject, FilterStep[] path) = FilterPath.Parse(name, (at, cause) => Refuse(comparison.Index + at, cause));
         int start = _at += comparison.Length;
         string? quoted = ReadQuoted();
         string text = quoted?[1..^1] ?? ReadBare();
@@ -154,7 +154,11 @@ internal sealed partial class FilterParser
             "==" or "===" => ("=", false),
             _ => (sign.Value, false),
         };
-        FilterTerm term = new(subject, path, positive, text, quoted is not null);
+        FilterTerm term = new(subject, path, positive, text, quoted is not null)
+        {
+            Field = path.Length > 0 ? new RecordField(name, subject, path) : null,
+            Place = new TermPlace(comparison.Index, sign.Index, start, _at),
+        };
         return isNot ? new FilterNot(term) : term;
     }
 

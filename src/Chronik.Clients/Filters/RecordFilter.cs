@@ -20,14 +20,22 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         "words or \"some words\" anywhere in the record, key = x, header.NAME = x, or value.FIELD[0].FIELD = x for JSON and MessagePack. "
         + "Instead of = there are !=, ~ (contains), <, <=, > and >=. All terms must match, unless or, not and brackets say otherwise";
 
-    private const int UnpackedBytesMax = 64 << 20;
-
     private readonly ArrayBufferWriter<byte> _unpacked = new();
     private char[] _letters = new char[256];
+    private List<Range>? _places; // Only while PlacesIn runs.
 
     public bool IsEmpty => filter is FilterAnd { Parts: [] };
 
     public bool Matches(in RecordView record) => Holds(filter, record);
+
+    /// <summary>The bytes of all values in some JSON for which a term holds. The JSON may be cut off.</summary>
+    public List<Range> PlacesIn(FilterTerm term, ReadOnlySpan<byte> json)
+    {
+        List<Range> places = _places = [];
+        HoldsInJson(term, json);
+        _places = null;
+        return places;
+    }
 
     private bool Holds(FilterCondition condition, in RecordView record) => condition switch
     {
@@ -93,7 +101,9 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
             case ValueFormats.Json when bytes is [(byte)'"', .., (byte)'"']:
                 return HoldsInJson(term, bytes) || Compare(term, Letters(bytes));
             case ValueFormats.MessagePack when !MessagePackJson.IsLikely(bytes):
-                return MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax) ? HoldsInJson(term, _unpacked.WrittenSpan) : null;
+                return MessagePackJson.TryConvert(bytes, _unpacked, FieldReader.UnpackedBytesMax)
+                    ? HoldsInJson(term, _unpacked.WrittenSpan)
+                    : null;
             default:
                 Span<byte> text = stackalloc byte[64];
                 return ValueFormats.TryScalar(bytes, format, text, out int length) ? Compare(term, Letters(text[..length])) : null;
@@ -111,12 +121,8 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
         return isHex || Compare(term, Letters(bytes, term));
     }
 
-    private bool HoldsInFields(FilterTerm term, ReadOnlySpan<byte> bytes)
-    {
-        bool isPacked = MessagePackJson.IsLikely(bytes) && MessagePackJson.TryConvert(bytes, _unpacked, UnpackedBytesMax);
-        ReadOnlySpan<byte> json = isPacked ? _unpacked.WrittenSpan : ValueFormats.WithoutPrefix(bytes);
-        return ValueFormats.IsLikelyJson(json) && HoldsInJson(term, json);
-    }
+    private bool HoldsInFields(FilterTerm term, ReadOnlySpan<byte> bytes) =>
+        FieldReader.JsonOf(bytes, _unpacked) is { IsEmpty: false } json && HoldsInJson(term, json);
 
     private bool HoldsInJson(FilterTerm term, ReadOnlySpan<byte> bytes)
     {
@@ -158,17 +164,24 @@ internal sealed class RecordFilter(FilterCondition filter, string keyFormat = Va
 
                 return false;
             case JsonTokenType.Null:
-                return isThere && term.IsNull;
+                return isThere && term.IsNull && IsLastHit(ref json);
             case JsonTokenType.String:
                 Span<char> letters = Room(json.ValueSpan.Length);
-                return isThere && !term.IsNull && Compare(term, letters[..json.CopyString(letters)]);
+                return isThere && !term.IsNull && Compare(term, letters[..json.CopyString(letters)]) && IsLastHit(ref json);
             default:
-                return isThere && Compare(term, Letters(json.ValueSpan));
+                return isThere && Compare(term, Letters(json.ValueSpan)) && IsLastHit(ref json);
         }
     }
 
+    /// <summary>One hit is enough, unless all places are wanted.</summary>
+    private bool IsLastHit(ref Utf8JsonReader json)
+    {
+        _places?.Add((int)json.TokenStartIndex..(int)json.BytesConsumed);
+        return _places is null;
+    }
+
     /// <summary>Compares two numbers by their values, and other texts letter by letter. Only ~ ignores case.</summary>
-    private static bool Compare(FilterTerm term, ReadOnlySpan<char> found)
+    public static bool Compare(FilterTerm term, ReadOnlySpan<char> found)
     {
         if (term.Operator == "~") return found.Contains(term.Text, StringComparison.OrdinalIgnoreCase);
         bool isNumber = decimal.TryParse(term.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal wanted) && !term.IsQuoted;

@@ -22,6 +22,9 @@ internal sealed class ValueFormats
     /// <summary>The most bytes of a letter in UTF-8.</summary>
     public const int LetterBytesMax = 4;
 
+    /// <summary>A length for <see cref="Show"/> that cuts nothing.</summary>
+    public const int Whole = 1 << 30;
+
     private const int UuidBytes = 16;
     private const int HexRow = 16;
 
