@@ -1,84 +1,135 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using Chronik.Clients;
 using Chronik.Protocol.Messages;
 
 namespace Chronik.Cli;
 
-/// <summary><c>chronik consume</c>: prints the records of a topic.</summary>
-internal static class ConsumeCommand
+/// <summary><c>chronik consume</c>: prints the records of topics.</summary>
+internal sealed class ConsumeCommand(Runner run)
 {
-    public static Command Create(Runner run)
-    {
-        Argument<string> topic = run.Topic<string>("TOPIC");
-        Option<string?> from = new("--offset", "-o")
-        {
-            Description = $"Where to start: {Position.Forms} (start). With --group, only for partitions without a committed offset",
-            HelpName = "POSITION",
-        };
-        Option<long?> count = new("--count", "-n") { Description = "How many records at most" };
-        Option<bool> follow = new("--follow", "-f") { Description = "Wait for new records until Ctrl-C; as with -o end" };
-        Option<string?> group = new("--group", "-g")
-        {
-            Description = "Read as a member of this consumer group: start at its committed offsets, and commit new ones",
-        };
-        Option<int[]> partitions = new("--partition", "-p") { Description = "Only this partition; may be repeated" };
-        Option<string?> separator = new("--key-separator", "-K")
-        {
-            Description = @"Also print the key, followed by this text (\t is a tab)",
-            HelpName = "TEXT",
-        };
-        Option<bool> headers = new("--headers") { Description = "Also print the headers" };
-        Option<bool> timestamps = new("--timestamps")
-        {
-            Description = "Also print the time: local time in a terminal, UTC for programs",
-        };
-        Option<bool> offsets = new("--offsets") { Description = "Also print partition and offset" };
-        Command command = new("consume", "Prints the records of a topic, each on a line")
-        {
-            topic, from, count, follow, group, partitions, separator, headers, timestamps, offsets,
-        };
-        run.Set(command, async session =>
-        {
-            string name = session.Get(topic);
-            Position? position = session.Get(from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
-            bool isEndless = session.Get(follow) || position == Position.End;
-            MetadataResponse.MetadataResponseTopic described = await session.Cluster.TopicAsync(name);
-            int[] wanted = described.Choose(session.Get(partitions));
-            if (position is { } begin) await begin.RequireReachedAsync(session.Cluster, name, wanted);
-            RecordFormat format = new()
-            {
-                IsJson = session.IsJson,
-                KeySeparator = session.Get(separator) is { } between ? Separator.Parse(between) : null,
-                HasHeaders = session.Get(headers),
-                HasTimestamps = session.Get(timestamps),
-                IsForPeople = session.Terminal.IsOutputRead,
-                HasOffsets = session.Get(offsets),
-            };
-            RecordPrinter printer = new(session.Terminal.Output, format);
-            using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
-            Consumer consumer = new(session.Cluster, name, printer, progress, session.Get(count) ?? long.MaxValue);
-            try
-            {
-                if (session.Get(group) is { } member)
-                {
-                    if (wanted.Length < described.Partitions.Count)
-                        throw new CommandException("--group and --partition: the group assigns the partitions", ExitCodes.Usage);
-                    await new GroupReading(session, name, member, consumer, position, isEndless).RunAsync();
-                    return;
-                }
+    private readonly Argument<string[]> _topics = run.Topic<string[]>("TOPIC");
+    private readonly PrintOptions _print = new();
 
-                Dictionary<int, long> start = await (position ?? Position.Start).ResolveAsync(session.Cluster, name, wanted);
-                await consumer.ReadAsync(start, isEndless ? null : await EndsAsync(session, name, wanted));
-            }
-            catch (OperationCanceledException) when (session.Stop.IsCancellationRequested)
-            {
-                // Ctrl-C is the normal way to stop reading.
-            }
-        });
-        return command;
-    }
+    private readonly Option<string?> _from = new("--offset", "-o")
+    {
+        Description = $"Where to start: {Position.Forms} (start). With --group, only for partitions without a committed offset",
+        HelpName = "POSITION",
+    };
+
+    private readonly Option<long?> _count = new("--count", "-n") { Description = "How many records to print at most, of all topics" };
+    private readonly Option<bool> _follow = new("--follow", "-f") { Description = "Wait for new records until Ctrl-C; as with -o end" };
+
+    private readonly Option<string?> _group = new("--group", "-g")
+    {
+        Description = "Read as a member of this consumer group: start at its committed offsets, and commit new ones",
+    };
+
+    private readonly Option<int[]> _partitions = new("--partition", "-p") { Description = "Only this partition; may be repeated" };
+
+    public static Command Create(Runner run) => new ConsumeCommand(run).Describe();
 
     /// <summary>The end of the committed records in each partition.</summary>
     public static Task<Dictionary<int, long>> EndsAsync(Session session, string topic, IReadOnlyCollection<int> partitions) =>
         PartitionOffsets.ListAsync(session.Cluster, topic, partitions, PartitionOffsets.End, isCommitted: true);
+
+    private Command Describe()
+    {
+        _topics.Arity = ArgumentArity.OneOrMore;
+        Command command = new("consume", "Prints the records of topics, each on a line")
+        {
+            _topics, _from, _count, _follow, _group, _partitions,
+        };
+        foreach (Option option in _print.All) command.Add(option);
+        command.SetAction((parsed, stop) => InSessionAsync(parsed, session => RunAsync(parsed, session), stop));
+        return command;
+    }
+
+    /// <summary>Runs an action in a new session, which has connections of its own.</summary>
+    private Task<int> InSessionAsync(ParseResult parsed, Func<Session, Task> action, CancellationToken stop)
+    {
+        Command carrier = new("consume");
+        run.Set(carrier, action);
+        return ((AsynchronousCommandLineAction)carrier.Action!).InvokeAsync(parsed, stop);
+    }
+
+    private async Task RunAsync(ParseResult parsed, Session session)
+    {
+        string[] topics = [.. session.Get(_topics).Distinct()];
+        Position? position = session.Get(_from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
+        RecordPrinter printer = new(session.Terminal.Output, _print.FormatOf(session, hasTopics: topics.Length > 1));
+        using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
+        long most = session.Get(_count) ?? long.MaxValue;
+        RecordOutput output = new(printer, _print.FilterOf(session), progress, most, session.Terminal.Errors);
+        Reading reading = new(output, position, session.Get(_follow) || position == Position.End, session.Get(_group));
+
+        // A mistake in the last topic must not show only after the first one is printed and committed.
+        List<Source> sources = [];
+        foreach (string topic in topics) sources.Add(new Source(topic, await ChooseAsync(session, topic, reading)));
+        bool waits = reading.IsEndless || reading.Group is not null;
+        if (waits && sources.Count > 1) await ReadTogetherAsync(parsed, sources, reading, session.Stop);
+        else await ReadInTurnAsync(session, sources, reading);
+        bool isWhole = !waits && position is null && session.Get(_partitions) is null or [];
+        output.Explain(hasReadAll: isWhole && !session.Stop.IsCancellationRequested);
+    }
+
+    private async Task<int[]> ChooseAsync(Session session, string topic, Reading reading)
+    {
+        MetadataResponse.MetadataResponseTopic described = await session.Cluster.TopicAsync(topic);
+        int[] wanted = described.Choose(session.Get(_partitions));
+        if (reading.Position is { } begin) await begin.RequireReachedAsync(session.Cluster, topic, wanted);
+        if (reading.Group is not null && wanted.Length < described.Partitions.Count)
+            throw new CommandException("--group and --partition: the group assigns the partitions", ExitCodes.Usage);
+        return wanted;
+    }
+
+    /// <summary>Each topic has its own connections, and its own member in a group. A failure or the last record ends all of them.</summary>
+    private async Task ReadTogetherAsync(ParseResult parsed, List<Source> sources, Reading reading, CancellationToken stop)
+    {
+        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        await Task.WhenAll(sources.Select(async source =>
+        {
+            bool mayOthersGoOn = false;
+            try
+            {
+                await InSessionAsync(parsed, session => ReadInTurnAsync(session, [source], reading), over.Token);
+                mayOthersGoOn = !reading.Output.HasEnough;
+            }
+            finally
+            {
+                if (!mayOthersGoOn) await over.CancelAsync();
+            }
+        }));
+    }
+
+    private static async Task ReadInTurnAsync(Session session, List<Source> sources, Reading reading)
+    {
+        try
+        {
+            foreach (Source source in sources) await ReadAsync(session, source, reading);
+        }
+        catch (OperationCanceledException) when (session.Stop.IsCancellationRequested)
+        {
+            // Ctrl-C is the normal way to stop reading.
+        }
+    }
+
+    private static async Task ReadAsync(Session session, Source source, Reading reading)
+    {
+        (string topic, int[] partitions) = source;
+        Consumer consumer = new(session.Cluster, topic, reading.Output);
+        if (reading.Group is { } group)
+        {
+            await new GroupReading(session, topic, group, consumer, reading.Position, reading.IsEndless).RunAsync();
+            return;
+        }
+
+        Dictionary<int, long> start = await (reading.Position ?? Position.Start).ResolveAsync(session.Cluster, topic, partitions);
+        await consumer.ReadAsync(start, reading.IsEndless ? null : await EndsAsync(session, topic, partitions));
+    }
+
+    private sealed record Source(string Topic, int[] Partitions);
+
+    /// <summary>The choices that hold for all topics.</summary>
+    private sealed record Reading(RecordOutput Output, Position? Position, bool IsEndless, string? Group);
 }

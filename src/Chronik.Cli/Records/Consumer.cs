@@ -7,7 +7,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Cli;
 
 /// <summary>Reads partitions of a topic from all their leaders at the same time, and prints committed records.</summary>
-internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter printer, Progress progress, long most)
+internal sealed class Consumer(KafkaCluster cluster, string topic, RecordOutput output)
 {
     private const short Version = 11;
     private const int PartitionBytes = 1 << 20;
@@ -21,9 +21,9 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
     private IReadOnlyDictionary<int, long>? _ends;
 
     /// <summary>True once the wanted number of records was printed.</summary>
-    public bool HasEnough => progress.Records >= most;
+    public bool HasEnough => output.HasEnough;
 
-    /// <summary>The offset after the last record that was read, by partition.</summary>
+    /// <summary>The offset after the last record that was printed or did not match, by partition.</summary>
     public IReadOnlyDictionary<int, long> Next => _next;
 
     /// <param name="from">The first offset to read, by partition.</param>
@@ -60,8 +60,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
             Fetched fetched = await await Task.WhenAny(fetches.Values);
             fetches.Remove(fetched.Broker);
             List<int> gone = []; // Partitions whose next records were deleted by retention.
-            bool isWhole = Take(fetched, gone);
-            printer.Flush(); // Ctrl-C may end any of the next steps. Records that count as read must be printed by then.
+            bool isWhole = TakeAndFlush(fetched, gone);
             foreach ((int partition, long start) in await PartitionOffsets.ListAsync(cluster, topic, gone, PartitionOffsets.Start))
                 _next[partition] = start;
             if (!isWhole)
@@ -93,6 +92,22 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
             return new Fetched(broker, partitions, null, lost.Message);
         }
     }
+
+    private bool TakeAndFlush(Fetched fetched, List<int> gone)
+    {
+        lock (output.Turn)
+        {
+            bool isWhole = Take(fetched, gone);
+            output.Flush(); // Ctrl-C may end any of the next steps. Records that count as read must be printed by then.
+
+            // Without an end, a wrong filter would look like a quiet topic.
+            if (_ends is null && IsCaughtUp(fetched)) output.Explain(hasReadAll: false);
+            return isWhole;
+        }
+    }
+
+    private bool IsCaughtUp(Fetched fetched) => fetched.Answer is { } answer
+        && answer.Responses.SelectMany(one => one.Partitions).All(one => _next[one.PartitionIndex] >= one.LastStableOffset);
 
     // Returns false if a partition could not be read.
     private bool Take(Fetched fetched, List<int> gone)
@@ -149,8 +164,7 @@ internal sealed class Consumer(KafkaCluster cluster, string topic, RecordPrinter
         {
             if (record.Offset.Value < _next[partition]) continue;
             if (HasEnough) return false;
-            printer.Print(partition, record);
-            progress.Add(1);
+            output.Take(topic, partition, record);
             _next[partition] = record.Offset.Value + 1;
         }
 

@@ -1,40 +1,50 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using Chronik.Clients;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Cli;
 
-/// <summary>What to print beside the value of a record.</summary>
+/// <summary>How to print a record.</summary>
 internal sealed record RecordFormat
 {
-    public bool IsJson { get; init; }
+    /// <summary>Null for JSON.</summary>
+    public IReadOnlyList<LayoutPart>? Layout { get; init; }
 
-    /// <summary>The text between key and value; null to print no key.</summary>
-    public string? KeySeparator { get; init; }
+    /// <summary>True if the JSON names the topic.</summary>
+    public bool HasTopics { get; init; }
 
-    public bool HasHeaders { get; init; }
+    /// <summary>One of <see cref="ValueFormats.All"/>, or auto; null for the bytes as they are.</summary>
+    public string? KeyFormat { get; init; }
 
-    public bool HasTimestamps { get; init; }
+    public string? ValueFormat { get; init; }
 
-    public bool HasOffsets { get; init; }
-
-    /// <summary>True if the output is a terminal. Times are then local.</summary>
+    /// <summary>True if the output is a terminal. Times are then local, and no control character of a record is printed.</summary>
     public bool IsForPeople { get; init; }
 }
 
-/// <summary>Prints each record on a line. Buffers the output until <see cref="Flush"/>, or until it exceeds 1 MiB.</summary>
+/// <summary>Prints records. Buffers the output until <see cref="Flush"/>, or until it exceeds 1 MiB.</summary>
 internal sealed class RecordPrinter(Stream output, RecordFormat format)
 {
     private const int FlushAt = 1 << 20;
+    private const int NumberBytesMax = 20;
 
     private readonly ArrayBufferWriter<byte> _text = new();
+    private readonly ArrayBufferWriter<byte> _json = new();
+    private readonly ValueFormats _formats = new();
+    private readonly LayoutPart[] _layout = [.. format.Layout ?? []];
 
-    public void Print(int partition, in RecordView record)
+    /// <summary>Replaces the characters that a terminal would obey by escapes. Tabs and ends of lines stay.</summary>
+    public static string Harmless(string text) => text.Any(IsCommand)
+        ? string.Concat(text.Select(one => IsCommand(one) ? $"\\x{(int)one:x2}" : $"{one}"))
+        : text;
+
+    public void Print(string topic, int partition, in RecordView record)
     {
-        if (format.IsJson) RecordJson.Write(_text, partition, record);
-        else PrintText(partition, record);
+        if (format.Layout is null) PrintJson(topic, partition, record);
+        foreach (LayoutPart part in _layout) Print(part, topic, partition, record);
         if (_text.WrittenCount > FlushAt) Flush();
     }
 
@@ -46,38 +56,74 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         _text.ResetWrittenCount();
     }
 
-    private void PrintText(int partition, in RecordView record)
+    private static bool IsCommand(char one) => char.IsControl(one) && one is not ('\t' or '\n' or '\r');
+
+    private void PrintJson(string topic, int partition, in RecordView record)
     {
-        if (format.HasTimestamps)
+        if (!format.HasTopics)
         {
-            Put(LocalTime.Format(record.Timestamp, format.IsForPeople));
-            Put("\t");
+            RecordJson.Write(_text, partition, record);
+            return;
         }
 
-        if (format.HasOffsets) Put(string.Create(CultureInfo.InvariantCulture, $"{partition}\t{record.Offset.Value}\t"));
-        if (format.HasHeaders)
+        _json.ResetWrittenCount();
+        RecordJson.Write(_json, partition, record);
+        Put("{\"topic\":\"");
+        Put(topic); // The letters of a topic's name need no escapes.
+        Put("\",");
+        _text.Write(_json.WrittenSpan[1..]);
+    }
+
+    private void Print(LayoutPart part, string topic, int partition, in RecordView record)
+    {
+        switch (part.Kind)
         {
-            bool isFirst = true;
-            foreach (RecordHeaderView header in record.Headers)
-            {
-                if (!isFirst) Put(",");
-                isFirst = false;
-                _text.Write(header.Key);
-                Put("=");
-                _text.Write(header.Value);
-            }
-
-            Put("\t");
+            case LayoutKind.Text: _text.Write(part.Text.AsSpan()); break;
+            case LayoutKind.Topic: Put(topic); break;
+            case LayoutKind.Partition: Put(partition); break;
+            case LayoutKind.Offset: Put(record.Offset.Value); break;
+            case LayoutKind.Key: Put(record.Key, format.KeyFormat); break;
+            case LayoutKind.Value: Put(record.Value, format.ValueFormat); break;
+            case LayoutKind.Headers: PrintHeaders(record); break;
+            case LayoutKind.Milliseconds: Put(record.Timestamp); break;
+            default: Put(LocalTime.Format(record.Timestamp, format.IsForPeople)); break;
         }
+    }
 
-        if (format.KeySeparator is not null)
+    private void PrintHeaders(in RecordView record)
+    {
+        bool isFirst = true;
+        foreach (RecordHeaderView header in record.Headers)
         {
-            _text.Write(record.Key);
-            Put(format.KeySeparator);
+            if (!isFirst) Put(",");
+            isFirst = false;
+            Put(header.Key, chosen: null);
+            Put("=");
+            Put(header.Value, chosen: null);
         }
+    }
 
-        _text.Write(record.Value);
-        Put("\n");
+    private void Put(ReadOnlySpan<byte> bytes, string? chosen)
+    {
+        if (format.IsForPeople) Put(Harmless(chosen is null ? Readable(bytes) : Show(bytes, chosen).Text));
+        else if (chosen is null) _text.Write(bytes);
+        else Put(Show(bytes, chosen).Text);
+    }
+
+    /// <summary>Text stays as it is, also a line of a log with colours. Other bytes are shown as in the console.</summary>
+    private string Readable(ReadOnlySpan<byte> bytes)
+    {
+        if (ValueFormats.IsText(bytes)) return Encoding.UTF8.GetString(bytes);
+        bool hasColours = bytes.IndexOf("\e["u8) >= 0 && !bytes.Contains((byte)0) && Utf8.IsValid(bytes);
+        return Show(bytes, hasColours ? ValueFormats.Text : ValueFormats.Auto).Text;
+    }
+
+    private ShownValue Show(ReadOnlySpan<byte> bytes, string chosen) => _formats.Show(bytes, chosen, ValueFormats.Whole, hasLines: false);
+
+    private void Put(long number)
+    {
+        number.TryFormat(_text.GetSpan(NumberBytesMax), out int length, default, CultureInfo.InvariantCulture);
+        _text.Advance(length);
     }
 
     private void Put(string text) => Encoding.UTF8.GetBytes(text, _text);

@@ -1,0 +1,35 @@
+using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Cli;
+
+/// <summary>Takes the records of all topics of one <c>consume</c>: filters, prints and counts them.</summary>
+/// <param name="most">How many records to print.</param>
+internal sealed class RecordOutput(RecordPrinter printer, ExplainedFilter filter, Progress progress, long most, TextWriter errors)
+{
+    private bool _hasExplained;
+
+    /// <summary>Topics may be read at the same time. Each holds this lock while it prints.</summary>
+    public Lock Turn { get; } = new();
+
+    /// <summary>True once the wanted number of records was printed.</summary>
+    public bool HasEnough => progress.Records >= most;
+
+    public void Take(string topic, int partition, in RecordView record)
+    {
+        if (!filter.Matches(record)) return;
+        printer.Print(topic, partition, record);
+        progress.Add(1);
+    }
+
+    public void Flush() => printer.Flush();
+
+    /// <summary>Says once why no record has matched, if that is known.</summary>
+    /// <param name="hasReadAll">True if all records of the topics were read.</param>
+    public void Explain(bool hasReadAll)
+    {
+        if (_hasExplained || filter.Explain(hasReadAll) is not { } hint) return;
+        _hasExplained = true;
+        errors.WriteLine($"chronik: {RecordPrinter.Harmless(hint.Text)}");
+    }
+}
