@@ -16,22 +16,28 @@ internal static class RecordRoutes
         new("value", "string", "The format of values, as for keys"),
     ];
 
-    private static readonly ApiParameter[] Search =
+    private static readonly ApiParameter[] Results =
     [
         new("from", "string", $"The start of the range: {Position.Forms}; or a bookmark of an earlier answer. By default start"),
         new("to", "string", "The end of the range, in the same forms. By default end"),
-        Order("oldest (the default) or newest: which records come first"),
         new("filter", "string", $"Only matching records: {RecordFilter.Forms}"),
         new("partition", "integer", "Only this partition"),
-        new("limit", "integer", $"How many records to return: {RecordsApi.Records} by default, {RecordsApi.RecordsMax} at most"),
+        new("columns", "string", $"Up to {Columns.ChosenMax} fields to show beside those of the filter, such as total,header.source"),
         .. Formats,
+    ];
+
+    private static readonly ApiParameter[] Search =
+    [
+        .. Results,
+        Order("oldest (the default) or newest: which records come first"),
+        new("limit", "integer", $"How many records to return: {SearchApi.Records} by default, {SearchApi.RecordsMax} at most"),
     ];
 
     public static ApiRoute[] Create() =>
     [
         new(KafkaClients, "GET", "topics/{topic}/records",
             "Search records. Each line has a record or the progress; the last one says why it ended",
-            call => RecordsApi.SearchAsync(call, range: null))
+            call => SearchApi.SearchAsync(call, range: null))
         {
             Parameters = Search,
             Answer = ApiJson.Default.SearchLine,
@@ -39,18 +45,25 @@ internal static class RecordRoutes
         },
         new(KafkaClients, "POST", "topics/{topic}/search",
             "The same search, with the range in the body: bookmarks of many partitions are long",
-            async call => await RecordsApi.SearchAsync(call, await call.ReadAsync(ApiJson.Default.SearchRange)))
+            async call => await SearchApi.SearchAsync(call, await call.ReadAsync(ApiJson.Default.SearchRange)))
         {
             Parameters = Search,
             Body = ApiJson.Default.SearchRange,
             Answer = ApiJson.Default.SearchLine,
             ContentType = Lines,
         },
+        new(KafkaClients, "GET", "topics/{topic}/export",
+            "Download all results of a search, oldest first and not cut. If records are missing, the last line says so: it begins with "
+            + "INCOMPLETE in CSV, and has the field incomplete in JSON lines", SearchApi.ExportAsync)
+        {
+            Parameters = [.. Results, new("format", "string", "jsonl (the default), as `chronik produce --json` reads it; or csv")],
+            ContentType = Lines,
+        },
         Change(KafkaClients, "POST", "topics/{topic}/records", "Write a record. The body is an object as `chronik produce --json` reads it",
             ApiJson.Default.JsonElement, RecordsApi.WriteAsync, new ApiParameter("partition", "integer", "By default the key decides")),
         Change(KafkaClients, "DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
         Get(KafkaClients, "topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
-            ApiJson.Default.ShownRecord, RecordsApi.OneAsync, Formats),
+            ApiJson.Default.ShownRecord, RecordsApi.OneAsync, [.. Formats, new("filter", "string", "Marks the hits of this filter")]),
         new(KafkaClients, "GET", "topics/{topic}/records/{partition}/{offset}/{part}",
             "Download a record's key or value, or the whole record as `chronik consume --json` prints it", RecordsApi.DownloadAsync)
         {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using Chronik.Clients;
 using Chronik.Metadata;
@@ -10,41 +9,17 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Searches, shows, downloads and writes records.</summary>
+/// <summary>Shows, downloads and writes single records.</summary>
 internal static class RecordsApi
 {
-    public const int Records = 50;
-    public const int RecordsMax = 500;
-
-    private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     private delegate T Reader<T>(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable);
 
-    /// <param name="range">The range from the request's body; null if it has none.</param>
-    public static async Task SearchAsync(ApiCall call, SearchRange? range)
+    public static async Task<ShownRecord> OneAsync(ApiCall call)
     {
-        SearchRequest request = RequestOf(call, range);
-        SearchLimits limits = call.Api.Host.SearchLimits;
-        HttpResponse response = call.Context.Response;
-        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
-
-        // A caller that reads slowly must not keep the slot.
-        using CancellationTokenSource overdue = new(limits.Time + (4 * call.Timeout));
-        using CancellationTokenRegistration abort = overdue.Token.Register(call.Context.Abort);
-        RecordSearch search = new(call.Cluster, request, limits);
-        await search.PrepareAsync();
-        response.ContentType = "application/x-ndjson";
-        response.Headers["X-Accel-Buffering"] = "no"; // Tells nginx to pass each line on at once.
-        await foreach (SearchLine line in search.RunAsync())
-        {
-            using (Utf8JsonWriter json = new(response.BodyWriter, Readable))
-                JsonSerializer.Serialize(json, line, ApiJson.Default.SearchLine);
-            response.BodyWriter.Write("\n"u8);
-            if (line.Progress is not null) await response.BodyWriter.FlushAsync(call.Context.RequestAborted);
-        }
+        HitMarker marker = new(FilterParser.Parse(call.Text("filter") ?? ""));
+        RecordViewer viewer = new(SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value"), isOpened: true);
+        return marker.Mark(await FindAsync<ShownRecord>(call, viewer.Show));
     }
-
-    public static Task<ShownRecord> OneAsync(ApiCall call) => FindAsync(call, ViewerOf(call, isOpened: true).Show);
 
     public static async Task DownloadAsync(ApiCall call)
     {
@@ -82,7 +57,7 @@ internal static class RecordsApi
         string place = partition is null ? "any partition" : $"partition {partition}";
         Change change = new($"Write {size} to {place} of {image.Name}.", call.ProduceCommand(image.Name, named, record, body))
         {
-            Warnings = record.Value is null ? ["A tombstone has no value. In a compacted topic it deletes its key."] : [],
+            Warnings = WarningFor(record) is { } warning ? [warning] : [],
         };
         if (call.IsDry) return change;
         Producer producer = await Producer.OpenAsync(call.Cluster, topic, CompressionType.None);
@@ -99,17 +74,9 @@ internal static class RecordsApi
         return change with { Record = producer.Last is (int written, >= 0 and long offset) ? new RecordPlace(written, offset) : null };
     }
 
-    private static SearchRequest RequestOf(ApiCall call, SearchRange? range)
-    {
-        string topic = call.Topic(AclOperation.Read).Name;
-        string from = range?.From ?? call.Text("from") ?? "start";
-        string to = range?.To ?? call.Text("to") ?? "end";
-        int? partition = call.Number("partition");
-        bool isNewestFirst = call.Choice("order", "oldest", "oldest", "newest") == "newest";
-        int records = Math.Clamp(call.Number("limit") ?? Records, 1, RecordsMax);
-        RecordFilter filter = new(FilterParser.Parse(call.Text("filter") ?? ""), FormatOf(call, "key"), FormatOf(call, "value"));
-        return new SearchRequest(topic, from, to, partition, isNewestFirst, records, filter, ViewerOf(call, isOpened: false));
-    }
+    private static string? WarningFor(NewRecord record) => record.Value is { } value
+        ? JsonDamage.WarningFor(value.Span)
+        : "A tombstone has no value. In a compacted topic it deletes its key.";
 
     private static NewRecord Read(JsonElement body)
     {
@@ -122,10 +89,6 @@ internal static class RecordsApi
             throw ApiException.BadRequest($"the body is not a record: {e.Message}");
         }
     }
-
-    private static RecordViewer ViewerOf(ApiCall call, bool isOpened) => new(FormatOf(call, "key"), FormatOf(call, "value"), isOpened);
-
-    private static string FormatOf(ApiCall call, string part) => call.Choice(part, ValueFormats.Auto, ValueFormats.All);
 
     /// <summary>Fetches the record that the path names.</summary>
     private static async Task<T> FindAsync<T>(ApiCall call, Reader<T> read)

@@ -6,7 +6,8 @@ namespace Chronik.WebConsole;
 
 /// <summary>The options that all partitions of a search share.</summary>
 /// <param name="Ahead">How many found records a partition keeps before the search takes them.</param>
-internal sealed record ScanOptions(RecordFilter Filter, RecordViewer Viewer, bool IsNewestFirst, int Ahead);
+/// <param name="AheadBytes">The same in bytes, for the lines of an export.</param>
+internal sealed record ScanOptions(ExplainedFilter Filter, IRecordViewer Viewer, bool IsNewestFirst, int Ahead, long AheadBytes);
 
 /// <summary>
 /// One partition of a search: the range that is left, and the records that were found but not yet taken. It decides where to fetch, and
@@ -23,6 +24,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
 {
     private const int WindowGrowth = 8;
     private const int WindowFetchesMax = 4;
+    private const int LineOverheadBytes = 150; // The objects that hold a line.
 
     private readonly Queue<ShownRecord> _window = new(); // The newest matches of the current window.
     private readonly long _length = high - low;
@@ -35,6 +37,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     private long _windowOffsets;
     private long? _windowTime;
     private bool _hasDropped;
+    private long _lineBytes; // Of the records that the last fetch has found.
 
     public int Partition => partition;
 
@@ -80,6 +83,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     public bool Take(FetchResponse.PartitionData answer, int fetchBytes)
     {
         bool hasBatch = false;
+        _lineBytes = 0;
         for (BatchEnumerator batches = new(answer); _at < _high && batches.MoveNext();)
         {
             hasBatch = true;
@@ -109,12 +113,14 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
             long offset = record.Offset.Value;
             if (offset < _at) continue;
             if (offset >= _high) break;
-            if (Found.Count == options.Ahead) return false;
+            if (Found.Count == options.Ahead || _lineBytes > options.AheadBytes) return false;
             _at = offset + 1;
             if (options.IsNewestFirst) _windowTime ??= record.Timestamp;
             else Time = record.Timestamp;
             if (!options.Filter.Matches(record)) continue;
-            (options.IsNewestFirst ? _window : Found).Enqueue(options.Viewer.Show(partition, batch, record, isHidden, stable));
+            ShownRecord shown = options.Viewer.Show(partition, batch, record, isHidden, stable);
+            if (shown.Line is { } line) _lineBytes += line.Length + LineOverheadBytes;
+            (options.IsNewestFirst ? _window : Found).Enqueue(shown);
             if (_window.Count > options.Ahead) _hasDropped = _window.TryDequeue(out _);
         }
 

@@ -10,9 +10,15 @@ namespace Chronik.WebConsole;
 /// <param name="From">A position or a bookmark.</param>
 /// <param name="To">A position or a bookmark.</param>
 /// <param name="Partition">Null for all partitions.</param>
-/// <param name="Records">The most records to return.</param>
-internal sealed record SearchRequest(
-    string Topic, string From, string To, int? Partition, bool IsNewestFirst, int Records, RecordFilter Filter, RecordViewer Viewer);
+internal sealed record SearchRequest(string Topic, string From, string To, int? Partition, ExplainedFilter Filter, IRecordViewer Viewer)
+{
+    public bool IsNewestFirst { get; init; }
+
+    /// <summary>The most records to return; null for all, in an export.</summary>
+    public int? Records { get; init; }
+
+    public bool IsWholeTopic => this is { From: "start", To: "end", Partition: null };
+}
 
 /// <summary>
 /// Searches the partitions of a topic, and merges their records by time. It fetches only from the partitions that could have the next
@@ -21,6 +27,7 @@ internal sealed record SearchRequest(
 internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, SearchLimits limits)
 {
     private const int AheadOfAll = 4000; // Limits the memory for found records, however many partitions there are.
+    private const int AheadBytesOfAll = 32 << 20;
     private const int FirstFetchBytes = 16 << 10;
     private const int FetchBytesMax = 512 << 10;
     private const int PartitionsAtOnce = 200;
@@ -55,8 +62,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         int[] open = [.. led.Where(partition => _lows[partition] < _highs[partition])];
         Dictionary<int, long> stable =
             await PartitionOffsets.ListAsync(cluster, request.Topic, open, PartitionOffsets.End, isCommitted: true);
-        ScanOptions options = new(
-            request.Filter, request.Viewer, request.IsNewestFirst, Math.Clamp(AheadOfAll / (open.Length + 1), 1, request.Records));
+        int ahead = request.Records is { } most ? Math.Clamp(AheadOfAll / (open.Length + 1), 1, most) : int.MaxValue;
+        ScanOptions options = new(request.Filter, request.Viewer, request.IsNewestFirst, ahead, AheadBytesOfAll / (open.Length + 1));
         foreach (int i in open) _scans[i] = new PartitionScan(options, i, _lows[i], _highs[i], stable[i]);
         _offsets = _scans.Values.Sum(scan => scan.Left);
 
@@ -84,7 +91,7 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
     {
         (string Ended, string? Why)? end = null;
         long told = 0;
-        for (int count = 0; count < request.Records;)
+        for (int count = 0; count != request.Records;)
         {
             PartitionScan? best = _scans.Values.Where(scan => scan.Found.Count > 0).MinBy(scan => Rank(scan.Found.Peek().Timestamp));
             PartitionScan[] toFetch = end is null ? ScansToFetch(best) : [];
@@ -107,7 +114,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
 
         bool isDone = _scans.Values.All(scan => scan.Left == 0 || _unavailable.Contains(scan.Partition));
         (string ended, string? why) = isDone ? ("done", null) : end ?? ("records", $"limit = {request.Records}");
-        yield return new SearchLine(Progress: Progress() with { Ended = ended, Why = why });
+        FilterHint? hint = request.Filter.Explain(hasReadAll: isDone && request.IsWholeTopic && _unavailable.Count == 0);
+        yield return new SearchLine(Progress: Progress() with { Ended = ended, Why = why, Hint = hint });
     }
 
     // Smaller ranks come first.

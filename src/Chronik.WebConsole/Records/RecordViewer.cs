@@ -5,23 +5,41 @@ using Chronik.Replication;
 
 namespace Chronik.WebConsole;
 
+/// <summary>Copies what a search keeps of a record that it has found.</summary>
+internal interface IRecordViewer
+{
+    /// <param name="isHidden">True if consumers with read_committed pass over the batch.</param>
+    /// <param name="stable">The last stable offset of the partition.</param>
+    ShownRecord Show(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable);
+}
+
 /// <summary>Makes records ready to show. Long keys and values are cut here, so that they never reach a browser's page.</summary>
 /// <param name="keyFormat">One of <see cref="ValueFormats.All"/>, or auto.</param>
 /// <param name="valueFormat">The same for values.</param>
 /// <param name="isOpened">True for a single record, false for a row of a list.</param>
-internal sealed class RecordViewer(string keyFormat, string valueFormat, bool isOpened)
+internal sealed class RecordViewer(string keyFormat, string valueFormat, bool isOpened) : IRecordViewer
 {
+    private const int FieldBytes = 120;
+
+    private readonly FieldReader _fields = new();
     private readonly ValueFormats _formats = new();
     private readonly int _textBytes = isOpened ? 64 << 10 : 300;
     private readonly int _headerBytes = isOpened ? 1024 : 60;
     private readonly int _headers = isOpened ? 100 : 4;
 
-    /// <param name="isHidden">True if consumers with read_committed pass over the batch.</param>
-    /// <param name="stable">The last stable offset of the partition.</param>
+    public RecordField[] Columns { get; init; } = [];
+
+    /// <summary>The fields of the records that were shown.</summary>
+    public FieldNames Names { get; } = new();
+
+    public static string? TransactionOf(in RecordBatchView batch, in RecordView record, bool isHidden, long stable) =>
+        !batch.IsTransactional ? null : record.Offset.Value >= stable ? "pending" : isHidden ? "aborted" : "committed";
+
     public ShownRecord Show(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable)
     {
         ShownRecord shown = new(partition, record.Offset.Value, record.Timestamp);
         if (batch.IsControl) return shown with { Marker = TransactionMarkers.Read(batch) is { IsCommit: true } ? "commit" : "abort" };
+        if (!isOpened) Names.Sample(record);
         List<ShownHeader> headers = [];
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -37,7 +55,19 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
             Value = record.IsValueNull ? null : _formats.Show(record.Value, valueFormat, _textBytes, isOpened),
             Headers = headers,
             HeaderCount = record.HeaderCount,
-            Transaction = !batch.IsTransactional ? null : record.Offset.Value >= stable ? "pending" : isHidden ? "aborted" : "committed",
+            Transaction = TransactionOf(batch, record, isHidden, stable),
+            Fields = Columns.Length == 0 ? null : FieldsOf(record),
         };
+    }
+
+    private Dictionary<string, ShownValue> FieldsOf(in RecordView record)
+    {
+        Dictionary<string, ShownValue> fields = [];
+        foreach (RecordField column in Columns)
+        {
+            if (_fields.Show(column, record, FieldBytes) is { } shown) fields[column.Name] = shown;
+        }
+
+        return fields;
     }
 }

@@ -28,6 +28,13 @@ internal sealed record ShownRecord(int Partition, long Offset, long Timestamp)
 
     /// <summary>commit or abort for the marker that ends a transaction; null for a record of a client.</summary>
     public string? Marker { get; init; }
+
+    /// <summary>The record's value in each column of the search, if it has that field.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, ShownValue>? Fields { get; init; }
+
+    /// <summary>In an export, the record's line; empty to leave the record out.</summary>
+    internal byte[]? Line { get; init; }
 }
 
 /// <summary>The range of a search, as positions or bookmarks. Null leaves the parameter of the same name in force.</summary>
@@ -47,6 +54,17 @@ internal sealed record SearchProgress(long Read, long Left, long Bytes, string N
 
     /// <summary>The limit that has ended the search, with its key; or the error.</summary>
     public string? Why { get; init; }
+
+    /// <summary>In the last line: why no record has matched, if that is known. It is only about the records of this request.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FilterHint? Hint { get; init; }
+
+    /// <summary>The names of the columns: fields of the filter, then those of the parameter columns.</summary>
+    public IReadOnlyList<string> Columns { get; init; } = [];
+
+    /// <summary>In the last line: some fields that the found records have.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Fields { get; init; }
 }
 
 /// <summary>A line of a search's answer. It has one of its two fields.</summary>

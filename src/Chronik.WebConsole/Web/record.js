@@ -19,12 +19,26 @@ const transactions = {
 
 const isJson = shown => shown.format === 'json' || shown.format === 'msgpack';
 
+/** A piece of a text, with the search's hits marked. `start` is its place in the whole text. */
+function marked(piece, start, hits = []) {
+  const parts = [];
+  let at = 0;
+  for (const hit of hits.filter(one => one.end > start && one.start < start + piece.length)) {
+    const from = Math.max(0, hit.start - start);
+    parts.push(piece.slice(at, from), html`<mark>${piece.slice(from, at = hit.end - start)}</mark>`);
+  }
+  return parts.length ? [...parts, piece.slice(at)] : piece;
+}
+
 /** The text of a key or a value, with colours for JSON. */
 export function Code({ shown }) {
   const kindOf = token => token.endsWith(':') ? 'field' : token[0] === '"' ? 'string' : 'literal';
-  const text = isJson(shown) && shown.text.length < colouredLength
-    ? shown.text.split(tokens).map((part, i) => i % 2 ? html`<span class="json-${kindOf(part)}">${part}</span>` : part)
-    : shown.text;
+  let end = 0;
+  const text = (isJson(shown) && shown.text.length < colouredLength ? shown.text.split(tokens) : [shown.text]).map((part, i) => {
+    const piece = marked(part, end, shown.hits);
+    end += part.length;
+    return i % 2 ? html`<span class="json-${kindOf(part)}">${piece}</span>` : piece;
+  });
   return [text, shown.isCut && '…'];
 }
 
@@ -110,7 +124,7 @@ function Details({ record, path, params }) {
 export function RecordDrawer({ topic, params, places, send }) {
   const [partition, offset] = params.open.split('@');
   const path = `${topicPath(topic.name)}/records/${encodeURIComponent(partition)}/${encodeURIComponent(offset)}`;
-  const record = usePolled(path, { key: params.key, value: params.value }, 3600);
+  const record = usePolled(path, { key: params.key, value: params.value, filter: params.filter }, 3600);
   const [error, setError] = useState(null);
   const at = places.indexOf(params.open);
   const neighbour = by => at >= 0 && places[at + by];

@@ -1,0 +1,27 @@
+using System.Text.RegularExpressions;
+using Chronik.Clients;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Decides which fields the results of a search show by themselves.</summary>
+internal static partial class Columns
+{
+    public const int ChosenMax = 8;
+
+    private const int OfFilterMax = 4;
+
+    /// <summary>The first fields of the filter, then the chosen ones.</summary>
+    /// <param name="chosen">Fields with commas between them.</param>
+    /// <exception cref="ClientException">A name is not that of a field.</exception>
+    public static RecordField[] Of(FilterCondition filter, string chosen)
+    {
+        string[] names = [.. Name.Matches(chosen).Select(name => name.Value.Trim()).Where(name => name.Length > 0)];
+        if (names.Length > ChosenMax) throw ApiException.BadRequest($"columns: at most {ChosenMax} fields, not {names.Length}");
+        IEnumerable<RecordField> named = filter.Terms(isNegated: null).Select(term => term.Field).OfType<RecordField>();
+        return [.. named.DistinctBy(one => one.Id).Take(OfFilterMax).Concat(names.Select(RecordField.Parse)).DistinctBy(one => one.Id)];
+    }
+
+    /// <summary>A name in quotes may have commas.</summary>
+    [GeneratedRegex("""("[^"]*"|[^,])+""")]
+    private static partial Regex Name { get; }
+}
