@@ -230,6 +230,12 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>How many of this node's replicas know a leader, and how many replicas there are.</summary>
     internal (int Led, int All) Progress => _node?.Progress ?? default;
 
+    /// <summary>Tells a person where the console is. A browser cannot open the address that stands for all interfaces.</summary>
+    internal string ConsoleLine =>
+        $"Console: {(HttpAddress.Host is "0.0.0.0" or "[::]" ? new UriBuilder(HttpAddress) { Host = "localhost" }.Uri : HttpAddress)}";
+
+    internal void LogConsoleLine() => _log.Say(LogLevel.Information, ConsoleLine);
+
     /// <summary>Null while the node is starting.</summary>
     internal NodeConsole? Console => _console;
 

@@ -11,35 +11,6 @@ namespace Chronik.Server;
 /// <remarks>The package Chronik.Akka does not contain Chronik.Cli, so no field or signature may name one of its types.</remarks>
 internal static class CommandLine
 {
-    public const string Help = """
-        chronik: a broker that speaks Kafka's protocol
-
-          --data DIR           folder for all data (./data)                            chronik.data
-          --kafka HOST:PORT    where clients connect; may be repeated (127.0.0.1:9092) chronik.kafka.listeners
-          --advertise HOST:PORT  what clients are told to connect to                   chronik.kafka.advertise
-          --http HOST:PORT     health and metrics (127.0.0.1:9644)                     chronik.http
-          --node-id N          this broker's id (1)                                    chronik.node-id
-          --rack NAME          this broker's rack                                      chronik.rack
-          --datacenter NAME    this broker's data centre                               chronik.datacenter
-          --akka HOST:PORT     where other nodes reach this one                        akka.remote.dot-netty.tcp
-          --seed HOST:PORT     a node to join; may be repeated, the same on every node akka.cluster.seed-nodes
-          --bootstrap-expect N how many nodes create the cluster, once                 chronik.cluster.bootstrap-expect
-          --config FILE        a HOCON file with keys of reference.conf, or Kafka's server.properties; may be repeated
-          --set KEY=VALUE      one key; may be repeated
-          --check              checks the options and the file, shows whom each port admits, and starts nothing
-          --help               this text
-          take-over ...        makes a standby the first node of a new cluster: chronik take-over --help
-          local ...            starts a cluster on this machine: chronik local --help
-          cluster ...          manages a running cluster: chronik cluster --help
-          topic, produce, consume, group ...  works with topics, records and consumer groups: chronik topic --help
-          completion ...       lets your shell complete commands: chronik completion --help
-          --version            the version
-
-        Options override the file, in any order. The environment variables of chronik.follower-read override the file, but not options:
-        CHRONIK_FOLLOWER_READ_POLICY, CHRONIK_FETCH_FROM_FOLLOWERS, CHRONIK_FETCH_FOLLOWER_MAX_WAIT_MS and CHRONIK_READ_INDEX_TIMEOUT.
-        So does OTEL_EXPORTER_OTLP_ENDPOINT, which is that of chronik.client-metrics.
-        """;
-
     private static readonly Dictionary<string, string> Keys = new(StringComparer.Ordinal)
     {
         ["--data"] = "chronik.data",
@@ -70,7 +41,7 @@ internal static class CommandLine
         text = string.Empty;
         if (args.Contains("--help") || args.Contains("-h"))
         {
-            text = Help;
+            text = ProgramHelp.Text;
             return null;
         }
 

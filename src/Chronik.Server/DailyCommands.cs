@@ -17,7 +17,12 @@ internal static class DailyCommands
     /// <summary>Runs a command line. Returns the exit code.</summary>
     public static int Run(string[] args)
     {
-        if (args[0] == LocalCommand.Name) return new LocalCommand(Console.Out).RunAsync(args[1..], Console.Error).GetAwaiter().GetResult();
+        if (args[0] == LocalCommand.Name)
+        {
+            LocalCommand local = new(Console.Out, Console.Error, new ProfileStore(Environment.GetEnvironmentVariable));
+            return local.RunAsync(args[1..]).GetAwaiter().GetResult();
+        }
+
         using Terminal terminal = Terminal.OfProcess();
         return CommandTree.RunAsync(args, terminal).GetAwaiter().GetResult();
     }

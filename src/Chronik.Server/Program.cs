@@ -4,6 +4,7 @@ using Chronik.Server;
 using Chronik.Server.Configuration;
 
 if (OperatingSystem.IsWindows()) RedirectedOutput.UseUtf8();
+args = CommandWords.Plain(args);
 if (args is [var command, ..] && DailyCommands.Has(command)) return DailyCommands.Run(args);
 
 // Runs the continuations of socket operations on the thread that noticed the event. They frame requests and send messages to actors, and
@@ -37,7 +38,9 @@ try
     if (await Task.WhenAny(host.Ready, stop.Task) == host.Ready)
     {
         await host.Ready;
-        Console.WriteLine(host.ReadyLine);
+        // Scripts match the whole line, so they get it without the console. Its address then goes to the log.
+        Console.WriteLine(Console.IsOutputRedirected ? host.ReadyLine : $"{host.ReadyLine}. {host.ConsoleLine}");
+        if (Console.IsOutputRedirected) host.LogConsoleLine();
         profile?.Keep();
     }
 

@@ -11,13 +11,20 @@ internal static class TakeOverCommand
     private const string Yes = BrokerCommand.Yes;
 
     private const string Help = """
-        chronik take-over: makes a standby the first node of a new cluster, with its copy of a lost cluster
+        Description:
+          Makes a standby the first node of a new cluster, with its copy of a lost cluster. Stop the node first.
+          Afterwards, start it with --seed HOST:PORT, its own --akka address. Other nodes join it with empty folders.
+          Never start the old cluster again: the records that it accepts are lost.
 
-          chronik take-over OPTIONS        shows what would be lost, and changes nothing
-          chronik take-over OPTIONS --yes  gives the folder to a new cluster; you cannot undo this
+        Usage:
+          chronik take-over <OPTIONS>... [options]
 
-        OPTIONS are the options that the node is started with. Stop the node first. Afterwards, start it with --seed HOST:PORT, its own
-        --akka address. Other nodes join it with empty folders. Never start the old cluster again: the records that it accepts are lost.
+        Arguments:
+          <OPTIONS>  The options that the node is started with
+
+        Options:
+          --yes       Give the folder to a new cluster; you cannot undo this. Without it, only show what would be lost
+          -h, --help  Show help and usage information
         """;
 
     /// <summary>Runs a command line without its first word. Returns the exit code.</summary>

@@ -15,6 +15,7 @@ internal static class CommandTree
         try
         {
             ParseResult parsed = Create(terminal).Parse(args);
+            if (AsksForHelp(parsed)) parsed = Create(terminal).Parse([.. args.Where(word => word != "help"), "--help"]);
             if (Misuse.Of(parsed, args) is { } misuse) throw new CommandException(misuse, ExitCodes.Usage);
             int code = await parsed.InvokeAsync(new InvocationConfiguration
             {
@@ -46,9 +47,10 @@ internal static class CommandTree
         }
     }
 
-    public static Command Create(Terminal terminal)
+    public static Command Create(Terminal terminal) => Create(terminal, new CommonOptions(terminal));
+
+    public static Command Create(Terminal terminal, CommonOptions common)
     {
-        CommonOptions common = new(terminal);
         common.ProfileName.CompletionSources.Add(_ => common.Profiles.Names);
         Runner run = new(common, terminal);
         Command root = new("chronik", "Works with topics, records and consumer groups of any Kafka broker, and manages clusters")
@@ -70,6 +72,10 @@ internal static class CommandTree
 
         return root;
     }
+
+    /// <summary>True for the word help in place of a command, as in <c>topic help</c>.</summary>
+    private static bool AsksForHelp(ParseResult parsed) =>
+        parsed.UnmatchedTokens is ["help", ..] && parsed.CommandResult.Command.Subcommands.Count > 0;
 }
 
 /// <summary>Connects commands with their actions, and arguments with their completions.</summary>
@@ -83,7 +89,15 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
     public void Set(Command command, Func<Session, Task> action) => command.SetAction(async (parsed, stop) =>
     {
         using Session session = new(parsed, common, terminal, stop);
-        await action(session);
+        try
+        {
+            await action(session);
+        }
+        catch (ClientException e) when (TopicSuggestion.IsMissing(e))
+        {
+            CommandException.ThrowIfAny(await TopicSuggestion.MessagesAsync(session.Cluster, [e]));
+        }
+
         return ExitCodes.Done;
     });
 

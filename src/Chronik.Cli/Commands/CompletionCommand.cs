@@ -38,7 +38,7 @@ internal static class CompletionCommand
             int program = typed.IndexOf(' ', StringComparison.Ordinal) + 1; // The parser expects no program name.
             Command all = CommandTree.Create(terminal);
             // The program runs these outside the tree, because they do not take its common options.
-            all.Add(new LocalCommand(terminal.Text).Create());
+            all.Add(new LocalCommand(terminal.Text, terminal.Errors, new ProfileStore(terminal.Variables)).Create());
             all.Add(BrokerCommand.CreateTakeOver());
             foreach (Option option in BrokerCommand.Create().Options) all.Add(option);
             return all.Parse(typed[program..]).GetCompletions(Math.Clamp(at - program, 0, typed.Length - program));

@@ -10,7 +10,7 @@ internal static class TopicCommands
 {
     public static Command Create(Runner run) => new("topic", "Lists, describes and changes topics")
     {
-        List(run), Describe(run), Add(run), Empty(run), Delete(run), ConfigCommand.Create(run), Grow(run),
+        List(run), Describe(run), Add(run), TopicDeletion.Empty(run), TopicDeletion.Delete(run), ConfigCommand.Create(run), Grow(run),
     };
 
     private static Command List(Runner run)
@@ -94,62 +94,34 @@ internal static class TopicCommands
     private static Command Add(Runner run)
     {
         Argument<string[]> names = new("TOPIC") { Arity = ArgumentArity.OneOrMore };
-        Option<int> partitions = new("--partitions", "-p")
+        Option<int?> partitions = new("--partitions", "-p")
         {
-            Description = "The number of partitions (the broker's default)",
-            DefaultValueFactory = _ => TopicChanges.Default,
+            Description = "The number of partitions; without it, the broker's default",
+            HelpName = "COUNT",
         };
-        Option<short> replicas = new("--replicas", "-r")
+        Option<short?> replicas = new("--replicas", "-r")
         {
-            Description = "The replicas of each partition (the broker's default)",
-            DefaultValueFactory = _ => TopicChanges.Default,
+            Description = "The replicas of each partition; without it, the broker's default",
+            HelpName = "COUNT",
         };
+        Option<bool> mayExist = new("--if-not-exists") { Description = "A topic that exists is no error, and stays as it is" };
         Option<string[]> settings = new("--config", "-c")
         {
-            Description = "A setting of the topic; may be repeated",
+            Description = "A setting, such as retention.ms=7d or retention.bytes=1GB; may be repeated",
             HelpName = "KEY=VALUE",
         };
-        Command command = new("create", "Creates topics") { names, partitions, replicas, settings };
+        Command command = new("create", "Creates topics") { names, partitions, replicas, settings, mayExist };
         run.Set(command, async session =>
         {
             List<string> refusals = [];
             foreach (CreateTopicsResponse.CreatableTopicResult topic in await TopicChanges.CreateAsync(
-                session.Cluster, session.Get(names), session.Get(partitions), session.Get(replicas),
-                (session.Get(settings) ?? []).Select(ConfigCommand.Split)))
+                session.Cluster, session.Get(names), session.Get(partitions) ?? TopicChanges.Default,
+                session.Get(replicas) ?? TopicChanges.Default, (session.Get(settings) ?? []).Select(ConfigCommand.Split)))
             {
-                if (topic.ErrorCode != 0) refusals.Add(Refusal.Of(topic.Name, (KafkaError)topic.ErrorCode, topic.ErrorMessage).Message);
+                KafkaError error = (KafkaError)topic.ErrorCode;
+                if (error == KafkaError.TopicAlreadyExists && session.Get(mayExist)) session.Say($"{topic.Name} exists already");
+                else if (error != KafkaError.None) refusals.Add(Refusal.Of(topic.Name, error, topic.ErrorMessage).Message);
                 else session.Say($"{topic.Name} is created: partitions {topic.NumPartitions}, replicas {topic.ReplicationFactor}");
-            }
-
-            CommandException.ThrowIfAny(refusals);
-        });
-        return command;
-    }
-
-    private static Command Empty(Runner run)
-    {
-        Argument<string> name = run.Topic<string>("TOPIC");
-        Command command = new("empty", "Deletes all records of a topic. The topic and its settings stay.") { name };
-        run.Set(command, async session =>
-        {
-            await TopicChanges.EmptyAsync(session.Cluster, session.Get(name));
-            session.Say($"{session.Get(name)} is empty");
-        });
-        return command;
-    }
-
-    private static Command Delete(Runner run)
-    {
-        Argument<string[]> names = run.Topic<string[]>("TOPIC");
-        names.Arity = ArgumentArity.OneOrMore;
-        Command command = new("delete", "Deletes topics with all their records") { names };
-        run.Set(command, async session =>
-        {
-            List<string> refusals = [];
-            foreach (DeleteTopicsResponse.DeletableTopicResult topic in await TopicChanges.DeleteAsync(session.Cluster, session.Get(names)))
-            {
-                if (topic.ErrorCode != 0) refusals.Add(Refusal.Of(topic.Name!, (KafkaError)topic.ErrorCode, topic.ErrorMessage).Message);
-                else session.Say($"{topic.Name} is deleted");
             }
 
             CommandException.ThrowIfAny(refusals);

@@ -18,30 +18,55 @@ internal sealed class LocalCluster(string folder)
             .Where(id => id > 0).Order().Select(Node)
         : [];
 
+    public bool Exists => File.Exists(ExpectFile);
+
+    /// <summary>The options with which a start has worked.</summary>
+    public string OptionsFile => Path.Combine(folder, "options");
+
+    public bool UsesSavedOptions => File.Exists(OptionsFile) && !File.Exists(NewOptionsFile);
+
     private string ExpectFile => Path.Combine(folder, "expect");
 
-    private string OptionsFile => Path.Combine(folder, "options");
+    /// <summary>The options that the next start tries.</summary>
+    private string NewOptionsFile => Path.Combine(folder, "options.new");
 
     public LocalNode Node(int id) => new(this, id, Address(_kafkaPort, id), Address(_httpPort, id));
 
-    /// <summary>Stores how many nodes create the cluster, unless it exists already, and the options of all nodes.</summary>
+    /// <summary>Stores how many nodes create the cluster, unless it exists already, and the options for the next start.</summary>
     public void Prepare(int count, string[] options)
     {
         Directory.CreateDirectory(folder);
-        if (!File.Exists(ExpectFile)) File.WriteAllText(ExpectFile, $"{count}\n");
-        if (options.Length > 0) File.WriteAllLines(OptionsFile, options);
+        if (!Exists) File.WriteAllText(ExpectFile, $"{count}\n");
+        if (options.Length > 0) File.WriteAllLines(NewOptionsFile, options);
+    }
+
+    /// <summary>Returns false if there are no new options.</summary>
+    public bool SaveNewOptions()
+    {
+        if (!File.Exists(NewOptionsFile)) return false;
+        File.Move(NewOptionsFile, OptionsFile, overwrite: true);
+        return true;
+    }
+
+    public void DropNewOptions() => File.Delete(NewOptionsFile);
+
+    /// <summary>Lets the next start choose the number of nodes, if no node has written data.</summary>
+    public void ForgetSizeIfEmpty()
+    {
+        if (!Nodes.Any(node => Directory.Exists(node.Data))) File.Delete(ExpectFile);
     }
 
     public string[] ArgumentsOf(LocalNode node)
     {
         int expect = int.Parse(File.ReadAllText(ExpectFile), CultureInfo.InvariantCulture);
+        string options = UsesSavedOptions ? OptionsFile : NewOptionsFile;
         return
         [
             "--node-id", $"{node.Id}", "--data", node.Data, "--kafka", node.Kafka, "--http", node.Http,
             "--akka", Address(_akkaPort, node.Id),
             .. Enumerable.Range(1, expect).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
             "--bootstrap-expect", $"{expect}", "--set", $"chronik.broker.default.replication.factor={Math.Min(expect, 3)}",
-            .. File.Exists(OptionsFile) ? File.ReadAllLines(OptionsFile) : [],
+            .. File.Exists(options) ? File.ReadAllLines(options) : [],
         ];
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using System.Globalization;
 
@@ -6,26 +7,25 @@ namespace Chronik.Cli;
 
 /// <summary><c>chronik local ...</c>: runs a cluster of several processes on this machine, on the loopback interface.</summary>
 /// <param name="output">Gets the results at once, because a command may wait for long between them.</param>
-internal sealed class LocalCommand(TextWriter output)
+/// <param name="errors">Also gets notes for people, because scripts read the output.</param>
+internal sealed class LocalCommand(TextWriter output, TextWriter errors, ProfileStore profiles)
 {
     public const string Name = "local";
 
     private const string DefaultFolder = "data/cluster";
     private const int DefaultCount = 3;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
-    private readonly Option<string> _folder = new("-d") { HelpName = "FOLDER" };
-    private readonly Argument<string> _node = new("N");
-    private readonly Option<bool> _follow = new("-f") { Arity = ArgumentArity.Zero };
+    private readonly Option<string> _folder = new("-d") { Description = "The cluster's folder; before the command", HelpName = "FOLDER" };
+    private readonly Argument<string> _node = new("N") { Description = "The number of a node" };
+    private readonly Option<bool> _follow = new("-f") { Description = "Follow the log until Ctrl-C", Arity = ArgumentArity.Zero };
 
     /// <summary>Runs a command line without its first word. Returns the exit code.</summary>
-    public async Task<int> RunAsync(string[] args, TextWriter errors)
+    public async Task<int> RunAsync(string[] args)
     {
         try
         {
             if (args is [LocalProcess.Verb, var log, var program, .. var arguments]) return LocalProcess.Become(log, program, arguments);
-            await RunAsync(args);
+            await InvokeAsync(args);
             return ExitCodes.Done;
         }
         catch (CommandException e)
@@ -38,62 +38,65 @@ internal sealed class LocalCommand(TextWriter output)
     public Command Create() => new(Name)
     {
         _folder,
-        Verb("up", UpAsync, new Argument<string[]>("OPTIONS")),
-        Verb("down", (cluster, _) => DownAsync(cluster)),
-        Verb("status", (cluster, _) => StatusAsync(cluster)),
-        NodeVerb("kill", node => node.Running.Kill()),
-        NodeVerb("pause", node => node.Pause()),
-        NodeVerb("resume", node => node.Resume()),
-        Verb("restart", (cluster, parsed) => RestartAsync(NodeOf(cluster, parsed)), _node),
-        Verb("logs", (cluster, parsed) => CopyLogAsync(NodeOf(cluster, parsed), parsed.GetValue(_follow)), _node, _follow),
+        Verb("up", "Starts nodes 1 to N, waits until they serve, and selects the profile local", UpAsync, new Argument<string[]>("OPTIONS")
+        {
+            Description = $"N ({DefaultCount}), then -- and options for every node, as in `up 3 -- --set KEY=VALUE`. Later starts use them",
+        }),
+        Verb("down", "Stops every node, and selects the former profile again. The data stays.", (cluster, _) => DownAsync(cluster)),
+        Verb("status", "Shows which nodes run, and their addresses", (cluster, _) => StatusAsync(cluster)),
+        NodeVerb("kill", "Kills a node, like a crash", node => node.Running.Kill()),
+        NodeVerb("pause", "Suspends a node; not on Windows", node => node.Pause()),
+        NodeVerb("resume", "Lets a suspended node continue", node => node.Resume()),
+        Verb("restart", "Stops a node if it runs, and starts it again", RestartAsync, _node),
+        Verb("logs", "Prints a node's log", (cluster, parsed) => NodeOf(cluster, parsed).CopyLogAsync(output, parsed.GetValue(_follow)),
+            _node, _follow),
     };
 
-    private static string Help(string folder) => $"""
-        usage: chronik local [-d FOLDER] COMMAND
+    private void ShowHelp(string folder, string? verb)
+    {
+        Command local = Create();
+        local.Description = $"""
+            Runs a cluster on this machine. New topics have three replicas, or fewer if there are fewer nodes.
+            Its folder has the nodes' data, logs and process ids ({folder}). Delete it for a new cluster.
+            Ports count up from 19092 (Kafka), 19192 (between nodes) and 19292 (console and health).
+            CHRONIK_CLUSTER, CHRONIK_KAFKA_PORT, CHRONIK_AKKA_PORT and CHRONIK_HTTP_PORT change these; CHRONIK names another executable.
+            """;
+        string[] path = local.Subcommands.Any(command => command.Name == verb) ? [Name, verb!] : [Name];
+        Command root = new("chronik") { local, new HelpOption { Recursive = true } };
+        LiteralParser.Parse(root, [.. path, "--help"]).Invoke(new InvocationConfiguration { Output = output });
+    }
 
-          up [N] [-- OPTIONS]   start nodes 1 to N (3) and wait until they serve; OPTIONS go to every node, such as --set KEY=VALUE
-          down                  stop every node; its data stays
-          kill N                kill node N, like a crash
-          pause N, resume N     suspend node N, and let it continue; not on Windows
-          restart N             stop node N if it runs, and start it again
-          status                show which nodes run, and their addresses
-          logs N                print the log of node N; -f follows it
-
-        FOLDER has the nodes' data, logs and process ids ({folder}). CHRONIK_CLUSTER sets another one. Delete it for a new cluster.
-        New topics have three replicas, or fewer if there are fewer nodes.
-        Ports count up from 19092 (Kafka), 19192 (between nodes) and 19292 (health), or from CHRONIK_KAFKA_PORT, CHRONIK_AKKA_PORT and
-        CHRONIK_HTTP_PORT. CHRONIK names another executable for the nodes.
-        """;
-
-    private async Task RunAsync(string[] args)
+    private async Task InvokeAsync(string[] args)
     {
         ParseResult parsed = LiteralParser.Parse(Create(), args);
         string[] words = args is ["-d", _, .. var rest] ? rest : args;
         // Also among the options for the nodes: with --help, a node would end at once.
-        if (words is [] or ["help"] || words.Any(word => word is "-h" or "--help"))
+        if (words is [] or ["help", ..] || words.Any(word => word is "-h" or "--help" or "-?"))
         {
-            await output.WriteLineAsync(Help(FolderOf(parsed)));
+            ShowHelp(FolderOf(parsed), words.FirstOrDefault(word => word != "help"));
             return;
         }
 
         // The parser ignores a first word in brackets, and all but the last -d.
         bool ignoresWords = parsed.Tokens.Any(token => token.Type == TokenType.Directive) || words[0] == "-d";
+        string? hint = Hints.ForCommand($"{Name} {words[0]}");
         if (parsed.Errors.Count > 0 || ignoresWords)
-            throw new CommandException($"local {string.Join(' ', words)}: see chronik local --help", ExitCodes.Usage);
+            throw new CommandException($"local {string.Join(' ', words)}: see chronik local --help{hint}", ExitCodes.Usage);
         // Ctrl-C ends the process at once.
         await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }
 
-    private Command Verb(string name, Func<LocalCluster, ParseResult, Task> action, Argument? argument = null, Option? option = null)
+    private Command Verb(
+        string name, string description, Func<LocalCluster, ParseResult, Task> action, Argument? argument = null, Option? option = null)
     {
-        Command command = new(name);
+        Command command = new(name, description);
         if (argument is not null) command.Add(argument);
         if (option is not null) command.Add(option);
         command.SetAction((parsed, _) => action(new LocalCluster(FolderOf(parsed)), parsed));
         return command;
     }
 
-    private Command NodeVerb(string name, Action<LocalNode> action) => Verb(name, (cluster, parsed) =>
+    private Command NodeVerb(string name, string description, Action<LocalNode> action) => Verb(name, description, (cluster, parsed) =>
     {
         action(NodeOf(cluster, parsed));
         return Task.CompletedTask;
@@ -127,17 +130,31 @@ internal sealed class LocalCommand(TextWriter output)
         }
 
         if (options is ["--", ..]) options = options[1..];
-        cluster.Prepare(count, options);
         LocalNode[] nodes = [.. Enumerable.Range(1, count).Select(cluster.Node)];
-        LocalNode[] started = [.. nodes.Where(node => node.Process is null)];
-        foreach (LocalNode node in started) node.Start();
-        foreach (LocalNode node in started) await AwaitAsync(node);
-        await output.WriteLineAsync($"bootstrap: {string.Join(',', nodes.Select(node => node.Kafka))}");
+        await new LocalStart(cluster, output, errors).UpAsync(nodes, options);
+        string brokers = string.Join(',', nodes.Select(node => node.Kafka));
+        await output.WriteLineAsync($"bootstrap: {brokers}");
+        await errors.WriteLineAsync($"Console: http://{nodes[0].Http}/");
+        ChangeProfile(profile => profile.Select(cluster.Folder, brokers, nodes[0].Http));
     }
 
-    private static async Task DownAsync(LocalCluster cluster)
+    private async Task DownAsync(LocalCluster cluster)
     {
         foreach (LocalNode node in cluster.Nodes) await node.StopAsync();
+        ChangeProfile(profile => profile.Release(cluster.Folder));
+    }
+
+    private void ChangeProfile(Func<LocalProfile, string?> change)
+    {
+        try
+        {
+            if (change(new LocalProfile(profiles, LocalProfile.IsListening)) is { } note) errors.WriteLine(note);
+        }
+        catch (CommandException e)
+        {
+            // The cluster works without a profile, as for a user who cannot write to a home folder.
+            errors.WriteLine($"chronik: warning: the selected profile stays as it is: {e.Message}");
+        }
     }
 
     private async Task StatusAsync(LocalCluster cluster)
@@ -146,28 +163,11 @@ internal sealed class LocalCommand(TextWriter output)
             await output.WriteLineAsync($"node {node.Id}: {node.Addresses}: {await node.StateAsync()}");
     }
 
-    private async Task RestartAsync(LocalNode node)
+    private async Task RestartAsync(LocalCluster cluster, ParseResult parsed)
     {
+        LocalNode node = NodeOf(cluster, parsed);
+        if (!cluster.Exists) throw new CommandException($"{cluster.Folder} has no cluster yet; `chronik local up` starts one");
         await node.StopAsync();
-        node.Start();
-        await AwaitAsync(node);
-    }
-
-    private async Task AwaitAsync(LocalNode node)
-    {
-        await node.WaitAsync();
-        await output.WriteLineAsync($"node {node.Id} serves: {node.Addresses}");
-    }
-
-    private async Task CopyLogAsync(LocalNode node, bool follows)
-    {
-        using FileStream log = new(node.Log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        using StreamReader reader = new(log);
-        do
-        {
-            await output.WriteAsync(await reader.ReadToEndAsync());
-            if (follows) await Task.Delay(Pause); // The loop ends with Ctrl-C.
-        }
-        while (follows);
+        await new LocalStart(cluster, output, errors).StartAsync(node);
     }
 }

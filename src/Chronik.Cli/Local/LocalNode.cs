@@ -105,6 +105,18 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
         return $"{state}, process {process.Id}";
     }
 
+    public async Task CopyLogAsync(TextWriter output, bool follows)
+    {
+        using FileStream log = new(Log, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using StreamReader reader = new(log);
+        do
+        {
+            await output.WriteAsync(await reader.ReadToEndAsync());
+            if (follows) await Task.Delay(Interval); // The loop ends with Ctrl-C.
+        }
+        while (follows);
+    }
+
     private async Task<bool> ServesAsync()
     {
         using HttpClient client = new() { Timeout = TimeSpan.FromSeconds(2) };

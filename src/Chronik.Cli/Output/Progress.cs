@@ -18,7 +18,7 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
     {
         Records += records;
         if (!_isShown || Stopwatch.GetElapsedTime(_told) < Interval) return;
-        _shown = $"{Records.ToString("N0", CultureInfo.InvariantCulture)} records";
+        _shown = Records == 1 ? "1 record" : $"{Records.ToString("N0", CultureInfo.InvariantCulture)} records";
         terminal.Errors.Write($"\r{_shown}");
         _told = Stopwatch.GetTimestamp();
     }

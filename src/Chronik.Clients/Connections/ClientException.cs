@@ -8,6 +8,9 @@ internal class ClientException(string message) : Exception(message)
     /// <summary>The broker's error; none if the client has failed by itself.</summary>
     public KafkaError Error { get; init; }
 
+    /// <summary>The topic, partition or group that the broker's error is about.</summary>
+    public string? Subject { get; init; }
+
     /// <summary>True if the user's input is not understood.</summary>
     public bool IsMisuse { get; init; }
 

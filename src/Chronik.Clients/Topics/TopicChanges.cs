@@ -28,7 +28,11 @@ internal static class TopicChanges
                 Name = name,
                 NumPartitions = partitions,
                 ReplicationFactor = replicas,
-                Configs = [.. settings.Select(one => new CreateTopicsRequest.CreatableTopicConfig { Name = one.Name, Value = one.Value })],
+                Configs = [.. settings.Select(one => new CreateTopicsRequest.CreatableTopicConfig
+                {
+                    Name = one.Name,
+                    Value = Amounts.Plain(one.Name, one.Value),
+                })],
             })],
         };
         return (await (await cluster.AnyAsync()).AskAsync(request, CreateVersion)).Topics;

@@ -9,6 +9,8 @@ public sealed class LocalClusterTests : IDisposable
     private readonly string _akka = $"{FreePort.Next()}";
     private readonly string _http = $"{FreePort.Next()}";
 
+    private string Profiles => $"CHRONIK_PROFILES={Path.Combine(_folder, "profiles")}";
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
@@ -17,8 +19,13 @@ public sealed class LocalClusterTests : IDisposable
         string address = $"kafka 127.0.0.1:{_kafka}, http://127.0.0.1:{_http}";
         try
         {
+            // Neither the number of nodes nor the options of a failed start are kept.
+            await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync("up", "1", "--", "--set", "chronik.typo=1"));
+            Assert.Empty(Directory.GetFiles(_folder));
             Assert.Equal($"node 1 serves: {address}\nbootstrap: 127.0.0.1:{_kafka}\n", await RunAsync("up", "1", "--", "--rack", "a"));
             Assert.Matches($"^node 1: {address}: serves, process [0-9]+\n$", await RunAsync("status"));
+            Assert.Equal(["--rack", "a"], await File.ReadAllLinesAsync(Path.Combine(_folder, "options")));
+            await Shell.RunAsync("env", Profiles, Shell.Chronik, "topic", "list", "--profile", "local");
             await RunAsync("kill", "1");
             await RunAsync("restart", "1");
             await RunAsync("pause", "1");
@@ -31,6 +38,7 @@ public sealed class LocalClusterTests : IDisposable
             await RunAsync("down");
         }
 
+        Assert.Empty(Directory.GetFiles(Path.Combine(_folder, "profiles")));
         Assert.Equal($"node 1: {address}: down\n", await RunAsync("status"));
         Assert.Contains("stopped", await RunAsync("logs", "1"), StringComparison.Ordinal); // In order.
     }
@@ -38,6 +46,6 @@ public sealed class LocalClusterTests : IDisposable
     private Task<string> RunAsync(params string[] command) => Shell.RunAsync("env",
     [
         $"CHRONIK_CLUSTER={_folder}", $"CHRONIK_KAFKA_PORT={_kafka}", $"CHRONIK_AKKA_PORT={_akka}", $"CHRONIK_HTTP_PORT={_http}",
-        Path.Combine(Shell.Repository, "deploy", "local", "cluster"), .. command,
+        Profiles, Path.Combine(Shell.Repository, "deploy", "local", "cluster"), .. command,
     ]);
 }

@@ -47,8 +47,9 @@ public sealed class CommandLineTests
     {
         string folder = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
         StringWriter output = new();
-        Assert.Equal(exitCode, await new LocalCommand(output).RunAsync(["-d", folder, .. line.Split(' ')], TextWriter.Null));
-        Assert.Equal(exitCode == ExitCodes.Done, output.ToString().StartsWith("usage: chronik local", StringComparison.Ordinal));
+        LocalCommand local = new(output, TextWriter.Null, new ProfileStore(_ => folder));
+        Assert.Equal(exitCode, await local.RunAsync(["-d", folder, .. line.Split(' ')]));
+        Assert.Equal(exitCode == ExitCodes.Done, output.ToString().Contains("chronik local up", StringComparison.Ordinal));
         Assert.False(Directory.Exists(folder));
     }
 }
