@@ -48,6 +48,25 @@ public sealed class CommandConfigTests : IDisposable
         Assert.Contains($"use --http http://{host.HttpAddress.Authority}", said.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain("inner exception", said.ToString(), StringComparison.Ordinal);
 
+        // A profile stores the same, from options or from the file.
+        string[] create = ["profile", "create", "secure", "-b", $"{host.KafkaEndpoints[0]}"];
+        string[] login = ["--ca", Write("the Ä authority.pem", _authority.Root), "--user", "admin", "--password-file"];
+        Assert.Equal((0, ""), await ListWithProfileAsync([.. login, Write("right", "first\n")]));
+        Assert.Equal((0, ""), await ListWithProfileAsync(["--command-config", config]));
+        (_, errors) = await ListWithProfileAsync([.. login, Write("other", "wrong")]);
+        Assert.Matches("^chronik: profile secure: .* refuses the login of admin", errors);
+
+        async Task<(int Code, string Errors)> ListWithProfileAsync(string[] options)
+        {
+            StringWriter errors = new();
+            using Terminal terminal = new(Stream.Null, Stream.Null, errors)
+            {
+                Variables = name => name == ProfileStore.FolderVariable ? Path.Combine(_folder, "profiles") : null,
+            };
+            Assert.Equal(0, await CommandTree.RunAsync([.. create, .. options], terminal));
+            return (await CommandTree.RunAsync(["topic", "list"], terminal), errors.ToString());
+        }
+
         async Task<(int Code, string Errors)> RunAsync(string command, string file)
         {
             StringWriter errors = new();
