@@ -47,5 +47,5 @@ public static class FeatureLevel
     /// <summary>The end of an error text that begins with "… needs". It tells how to raise the cluster's level.</summary>
     public static string HowToReach(int level, int current) =>
         $"{Name} {level}, this cluster is at {current}. Once every broker is of a version that speaks it, raise it: "
-        + $"kafka-features.sh upgrade --feature {Name}={level}.";
+        + $"chronik cluster level {level}.";
 }

@@ -7,16 +7,19 @@ namespace Chronik.Cli;
 /// <summary><c>chronik cluster</c>: manages a running cluster through any of its nodes.</summary>
 internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 {
+    private const string DefaultHttp = "127.0.0.1:9644";
     private const string Waits = "--wait";
     private const string LeavesAtOnce = "--no-wait";
 
     private readonly Option<string> _http = new("--http")
     {
-        Description = "Any node of the cluster",
+        Description = $"The HTTP port of any node (that of the brokers or the profile, or {DefaultHttp})",
         HelpName = "HOST:PORT",
-        DefaultValueFactory = _ => "127.0.0.1:9644",
-        Recursive = true,
     };
+
+    private readonly Option<bool> _leaves = new(LeavesAtOnce) { Description = "Return at once; the operation continues" };
+
+    private readonly Option<bool> _waits = new(Waits) { Description = "Follow the operation; only add does not do so by itself" };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
@@ -24,7 +27,6 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 0,
         CustomParser = CommonOptions.ReadSeconds,
-        Recursive = true,
     };
 
     private readonly Option<bool> _dry = new("--dry-run")
@@ -48,15 +50,29 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    public Command Create() => new(
+    /// <summary>The options of the commands that use HTTP. They may stand before or after the verb.</summary>
+    private Option[] HttpOptions => [_http, _leaves, _waits, _timeout];
+
+    public Command Create()
+    {
+        Command cluster = WithHttpVerbs();
+        foreach (Option option in HttpOptions) cluster.Add(option);
+        foreach (Command command in ClusterProtocolCommands.Create(new Runner(common, terminal)))
+        {
+            command.Add(common.Timeout);
+            command.Validators.Add(RefuseHttpOptions);
+            cluster.Add(command);
+        }
+
+        return cluster;
+    }
+
+    private Command WithHttpVerbs() => new(
         "cluster",
         "Manages a running cluster. It carries out an operation by itself: Ctrl-C only stops following it. Exit codes: 0 done; 1 refused, "
         + "no answer, or no controller; 2 wrong command; 3 not done in time, or not possible at the moment; 130 after Ctrl-C.")
     {
-        _http,
-        new Option<bool>(LeavesAtOnce) { Description = "Return at once; the operation continues", Recursive = true },
-        new Option<bool>(Waits) { Description = "Follow the operation; only add does not do so by itself", Recursive = true },
-        _timeout,
+        common.Brokers,
         Verb("status", "Shows the nodes, problems and moves of the cluster", run => run.StatusAsync()),
         Verb("add", "Prints the command that starts and joins a new node; --wait follows it until it is balanced",
             run => run.AddAsync(), _next),
@@ -74,7 +90,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     private Command Verb(string name, string description, Func<ClusterRun, Task<int>> action, params Symbol[] symbols)
     {
         Command command = new(name, description);
-        foreach (Symbol symbol in symbols)
+        foreach (Symbol symbol in symbols.Concat(HttpOptions))
         {
             if (symbol is Argument argument) command.Add(argument);
             else command.Add((Option)symbol);
@@ -85,9 +101,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             double seconds = parsed.GetValue(_timeout);
             string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is Waits or LeavesAtOnce);
             using ClientSecurity? security = common.SecurityOf(parsed, terminal.Errors);
-            using ClusterClient client = new(parsed.GetValue(_http)!, security);
             try
             {
+                using ClusterClient client = await ConnectAsync(parsed, security, stop);
                 return await action(new ClusterRun(client, terminal.Text, stop)
                 {
                     Verb = name,
@@ -106,6 +122,24 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             }
         });
         return command;
+    }
+
+    private async Task<ClusterClient> ConnectAsync(ParseResult parsed, ClientSecurity? security, CancellationToken stop)
+    {
+        if ((parsed.GetValue(_http) ?? common.HttpOf(parsed)) is { } http) return new ClusterClient(http, security);
+        if (common.BrokersOf(parsed) is null) return new ClusterClient(DefaultHttp, security);
+        using SocketDialer dialer = common.DialerOf(parsed, TextWriter.Null); // Reading the security has shown the warnings.
+        bool isOnlyVariable = parsed.GetValue(common.Brokers) is null && common.ProfileOf(parsed) is null;
+        return isOnlyVariable
+            ? await HttpFinder.OpenOrAsync(DefaultHttp, dialer, security, terminal.Errors, stop)
+            : await HttpFinder.OpenAsync(dialer, security, stop);
+    }
+
+    // Otherwise `cluster --http ADDRESS config ...` would change another cluster than the one at that address.
+    private void RefuseHttpOptions(CommandResult command)
+    {
+        if (HttpOptions.FirstOrDefault(option => command.GetResult(option) is { Implicit: false }) is { } given)
+            command.AddError($"{Misuse.NameOf(command)} takes no {given.Name} before its name; --help lists its options");
     }
 
     private static int? ReadId(ArgumentResult given)

@@ -65,7 +65,9 @@ internal static class ClusterText
                 $"filling {transfer.Topic}-{transfer.Partition} on {transfer.To} from {transfer.From}: {done}");
         }
 
-        foreach (PartitionTrouble trouble in status.UnderReplicated.Take(TroublesShown))
+        IEnumerable<PartitionTrouble> worstFirst =
+            status.UnderReplicated.OrderBy(one => one.Leader.IsSome).ThenBy(one => TopicNames.IsInternal(one.Topic));
+        foreach (PartitionTrouble trouble in worstFirst.Take(TroublesShown))
         {
             text.AppendLine(
                 CultureInfo.InvariantCulture,

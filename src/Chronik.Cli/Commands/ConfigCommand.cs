@@ -1,44 +1,35 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Chronik.Clients;
+using Chronik.Metadata;
 
 namespace Chronik.Cli;
 
-/// <summary><c>chronik topic config</c>: shows and changes the settings of a topic.</summary>
+/// <summary><c>chronik topic config</c>, <c>group config</c> and <c>cluster config</c>: show and change settings.</summary>
 internal static class ConfigCommand
 {
+    private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(1);
+
     public static Command Create(Runner run)
     {
         Argument<string> topic = run.Topic<string>("TOPIC");
-        Argument<string[]> changes = new("KEY=VALUE")
-        {
-            Description = "Settings to change; without any, all are shown",
-            Arity = ArgumentArity.ZeroOrMore,
-        };
-        Option<string[]> resets = new("--reset")
-        {
-            Description = "A setting to reset to its default; may be repeated",
-            HelpName = "KEY",
-        };
-        Command command = new("config", "Shows the settings of a topic, or changes some") { topic, changes, resets };
-        run.Set(command, async session =>
-        {
-            string name = session.Get(topic);
-            List<(string Name, string? Value)> wanted =
-            [
-                .. session.Get(changes).Select(Split).Select(pair => (pair.Name, (string?)pair.Value)),
-                .. (session.Get(resets) ?? []).Select(key => (key, (string?)null)),
-            ];
-            if (wanted.Count > 0) await TopicSettings.AlterAsync(session.Cluster, name, wanted);
-            IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(session.Cluster, name);
-            if (wanted.Count > 0) settings = [.. settings.Where(setting => wanted.Any(one => one.Name == setting.Name))];
-            session.Show(settings, Json.Default.IReadOnlyListSettingRow, rows =>
-            {
-                Table table = new("SETTING", "VALUE", "FROM");
-                foreach (SettingRow row in rows) table.Add(row.Name, row.Value ?? "(secret)", row.Source);
-                return table;
-            });
-        });
-        return command;
+        Command command = new("config", "Shows the settings of a topic, or changes some") { topic };
+        return WithSettings(run, command, session => TopicSettings.Of(session.Get(topic)));
+    }
+
+    public static Command OfGroup(Runner run)
+    {
+        Argument<string> group = run.Group<string>("GROUP");
+        Command command = new("config", "Shows the settings of a group, or changes some; also before the group exists") { group };
+        return WithSettings(run, command, session => new SettingsOwner(ConfigResourceKind.Group, session.Get(group)));
+    }
+
+    public static Command OfBrokers(Runner run)
+    {
+        Option<string> broker = new("--broker") { Description = "Only this broker, with its read-only settings", HelpName = "N" };
+        Command command = new("config", "Shows the settings of all brokers, or changes some without a restart") { broker };
+        return WithSettings(
+            run, command, session => SettingsOwner.OfBroker(session.Get(broker) is { } id ? WholeNumbers.Broker(id) : null));
     }
 
     /// <exception cref="CommandException">The text is not KEY=VALUE.</exception>
@@ -54,5 +45,68 @@ internal static class ConfigCommand
         return equals > 0
             ? (text[..equals], text[(equals + 1)..])
             : throw new CommandException($"{text}: {form}", ExitCodes.Usage);
+    }
+
+    private static Command WithSettings(Runner run, Command command, Func<Session, SettingsOwner> ownerOf)
+    {
+        Argument<string[]> changes = new("KEY=VALUE")
+        {
+            Description = "Settings to change, with units such as 7d or 1GB; without any, all are shown",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
+        Option<string[]> resets = new("--reset")
+        {
+            Description = "A setting to reset to its default; may be repeated",
+            HelpName = "KEY",
+        };
+        command.Add(changes);
+        command.Add(resets);
+        run.Set(command, async session =>
+        {
+            SettingsOwner owner = ownerOf(session);
+            List<(string Name, string? Value)> wanted =
+            [
+                .. session.Get(changes).Select(Split).Select(pair => (pair.Name, (string?)pair.Value)),
+                .. (session.Get(resets) ?? []).Select(key => (key, (string?)null)),
+            ];
+            IReadOnlyList<SettingRow> settings =
+                wanted.Count > 0 ? await ChangeAsync(session, owner, wanted) : await ReadAsync(session, owner);
+            session.Show(settings, Json.Default.IReadOnlyListSettingRow, rows =>
+            {
+                Table table = new("SETTING", "VALUE", "FROM");
+                foreach (SettingRow row in rows) table.Add(row.Name, row.IsSecret ? "(secret)" : row.Value ?? "", row.Source);
+                return table;
+            });
+        });
+        return command;
+    }
+
+    /// <returns>The changed settings. Waits for the new values: a broker learns them a moment after the controller.</returns>
+    private static async Task<IReadOnlyList<SettingRow>> ChangeAsync(
+        Session session, SettingsOwner owner, List<(string Name, string? Value)> wanted)
+    {
+        await owner.AlterAsync(session.Cluster, wanted);
+        long changed = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            SettingRow[] rows = [.. (await ReadAsync(session, owner)).Where(row => wanted.Exists(one => one.Name == row.Name))];
+            if (rows.All(IsNew) || Stopwatch.GetElapsedTime(changed) > SpreadTimeout) return rows;
+            await Task.Delay(RetryTimeout.Backoff, session.Stop);
+        }
+
+        bool IsNew(SettingRow row) => wanted.FindLast(one => one.Name == row.Name).Value is { } value
+            ? row.Source == owner.OwnSource && row.Value == Amounts.Plain(row.Name, value)
+            : row.Source != owner.OwnSource;
+    }
+
+    // All brokers together have only the settings that somebody has set. One broker knows what else can be set.
+    private static async Task<IReadOnlyList<SettingRow>> ReadAsync(Session session, SettingsOwner owner)
+    {
+        IReadOnlyList<SettingRow> own = await owner.ReadAsync(session.Cluster);
+        if (owner != SettingsOwner.OfBroker(null)) return own;
+        SettingsOwner first = SettingsOwner.OfBroker((await session.Cluster.BrokersAsync()).Min());
+        IEnumerable<SettingRow> others =
+            (await first.ReadAsync(session.Cluster)).Where(row => !row.IsReadOnly && row.Source != first.OwnSource);
+        return [.. own.UnionBy(others, row => row.Name).OrderBy(row => row.Name, StringComparer.Ordinal)];
     }
 }

@@ -8,40 +8,32 @@ namespace Chronik.Cli;
 /// <summary><c>chronik group</c>: lists, describes, resets and deletes consumer groups.</summary>
 internal static class GroupCommands
 {
-    private const short ListVersion = 4;
     private const short DeleteVersion = 1;
 
     public static Command Create(Runner run) => new("group", "Shows consumer groups with their lag, and moves or deletes them")
     {
-        List(run), Describe(run), ResetCommand.Create(run), Delete(run),
+        List(run), Describe(run), ResetCommand.Create(run), ConfigCommand.OfGroup(run), Delete(run),
     };
 
-    /// <summary>Lists the groups of all brokers. Each broker knows only the groups that it coordinates.</summary>
-    public static async Task<IReadOnlyList<GroupRow>> ListAsync(KafkaCluster cluster)
-    {
-        List<GroupRow> groups = [];
-        foreach (int broker in await cluster.BrokersAsync())
-        {
-            groups.AddRange(await cluster.RetryAsync($"broker {broker}", async () =>
-            {
-                ListGroupsResponse answer = await (await cluster.BrokerAsync(broker)).AskAsync(new ListGroupsRequest(), ListVersion);
-                return (answer.Groups.Select(group => new GroupRow(group.GroupId, group.GroupState)), (KafkaError)answer.ErrorCode);
-            }));
-        }
-
-        return [.. groups.OrderBy(group => group.Group, StringComparer.Ordinal)];
-    }
+    public static Task<IReadOnlyList<GroupEntry>> ListAsync(KafkaCluster cluster) => GroupListing.ListAsync(cluster);
 
     private static Command List(Runner run)
     {
-        Command command = new("list", "Lists all groups");
-        run.Set(command, async session => session.Show(
-            await ListAsync(session.Cluster), Json.Default.IReadOnlyListGroupRow, rows =>
+        Command command = new("list", "Lists all groups; in a terminal and in JSON with their lag");
+        run.Set(command, async session =>
+        {
+            IReadOnlyList<GroupEntry> groups = await ListAsync(session.Cluster);
+            bool hasLag = session.IsJson || session.Terminal.IsOutputRead; // Scripts rely on two columns.
+            Dictionary<string, long> lags = hasLag ? await GroupListing.LagsAsync(session.Cluster, groups) : [];
+            IReadOnlyList<GroupRow> all = [.. groups.Select(group => new GroupRow(group.Group, group.State, lags.Find(group.Group)))];
+            session.Show(all, Json.Default.IReadOnlyListGroupRow, rows =>
             {
-                Table table = new("GROUP", "STATE");
-                foreach (GroupRow row in rows) table.Add(row.Group, row.State);
+                Table table = new("GROUP", "STATE", "LAG");
+                foreach (GroupRow row in rows)
+                    table.Add(hasLag ? [row.Group, row.State, WholeNumbers.Text(row.Lag)] : [row.Group, row.State]);
                 return table;
-            }));
+            });
+        });
         return command;
     }
 
@@ -70,7 +62,11 @@ internal static class GroupCommands
 
                 Table table = new("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT");
                 foreach (LagRow row in group.Partitions)
-                    table.Add(row.Topic, $"{row.Partition}", Text(row.Committed), Text(row.End), Text(row.Lag), row.Client ?? "-");
+                {
+                    IEnumerable<string> offsets = new[] { row.Committed, row.End, row.Lag }.Select(WholeNumbers.Text);
+                    table.Add([row.Topic, $"{row.Partition}", .. offsets, row.Client ?? "-"]);
+                }
+
                 table.Write(session.Terminal);
                 if (!session.Terminal.IsOutputRead || group.Members.Count == 0) continue;
                 session.Say(string.Empty);
@@ -85,17 +81,16 @@ internal static class GroupCommands
             }
         });
         return command;
-
-        static string Text(long? number) => number is { } known ? $"{known}" : "-";
     }
 
     private static Command Delete(Runner run)
     {
         Argument<string[]> names = run.Group<string[]>("GROUP");
         names.Arity = ArgumentArity.OneOrMore;
-        Command command = new("delete", "Deletes groups without members, with their offsets") { names };
+        Command command = new("delete", "Deletes groups without members, with their offsets") { names, run.Yes };
         run.Set(command, async session =>
         {
+            session.Confirm($"Delete {string.Join(", ", session.Get(names))}, with the committed offsets?");
             List<string> refusals = [];
             foreach (string name in session.Get(names))
             {

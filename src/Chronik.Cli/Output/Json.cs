@@ -14,7 +14,8 @@ internal sealed record PartitionRow(
 
 internal sealed record TopicDetails(string Name, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<SettingRow> Settings);
 
-internal sealed record GroupRow(string Group, string State);
+/// <param name="Lag">Null if it is unknown, or if the group has no offsets.</param>
+internal sealed record GroupRow(string Group, string State, long? Lag);
 
 /// <summary>The output of --json: names in camelCase, one document for each command.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

@@ -26,6 +26,15 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     private const short DescribeVersion = 3;
     private const short AlterVersion = 0;
 
+    /// <summary>The <see cref="SettingRow.Source"/> of the values that are set for this owner.</summary>
+    public string OwnSource => Kind switch
+    {
+        ConfigResourceKind.Topic => "topic",
+        ConfigResourceKind.Group => "group",
+        ConfigResourceKind.ClientMetrics => "subscription",
+        _ => Broker is null ? "cluster" : "broker",
+    };
+
     /// <summary>The only broker that knows and checks these settings; null if any broker does.</summary>
     private int? Broker { get; init; }
 
@@ -93,12 +102,10 @@ internal sealed record SettingsOwner(ConfigResourceKind Kind, string Name)
     // The numbers are those of Kafka's ConfigSource.
     private string SourceOf(sbyte source) => (source, Kind) switch
     {
-        (1, _) => "topic",
+        (1 or 7 or 8, _) => OwnSource,
         (3, ConfigResourceKind.Broker) => "cluster",
         (4, ConfigResourceKind.Broker) => "file",
         (5, _) => "default",
-        (7, _) => "subscription",
-        (8, _) => "group",
         _ => "broker",
     };
 }

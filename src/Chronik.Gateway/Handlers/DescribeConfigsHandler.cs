@@ -1,3 +1,4 @@
+using Chronik.Clients;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
@@ -11,9 +12,14 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class DescribeConfigsHandler(GatewayServices services)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>(services, ApiKey.DescribeConfigs)
 {
-    protected override void Authorize(DescribeConfigsRequest body, RequestAccess<DescribeConfigsResponse> access) => access.Filter(
-        body.Resources, AclOperation.DescribeConfigs, asked => AclResource.OfConfigs(asked.ResourceType, asked.ResourceName),
-        (answer, asked, error) => answer.Results.Add(Refused(asked, error, null)));
+    protected override void Authorize(DescribeConfigsRequest body, RequestAccess<DescribeConfigsResponse> access)
+    {
+        // Whoever may see the cluster's status may learn at which port.
+        if (HttpPortQuestion.Is(body) && access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
+        access.Filter(
+            body.Resources, AclOperation.DescribeConfigs, asked => AclResource.OfConfigs(asked.ResourceType, asked.ResourceName),
+            (answer, asked, error) => answer.Results.Add(Refused(asked, error, null)));
+    }
 
     protected override ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest body, Request request)
     {
@@ -28,6 +34,7 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
                 if (asked.ConfigurationKeys is null || asked.ConfigurationKeys.Count == 0
                     || asked.ConfigurationKeys.Contains(config.Key.Name))
                     result.Configs.Add(Describe(config, body));
+            if (HttpPortQuestion.Is(body) && request.Connection.Listener.HttpAddress is { } http) result.Configs.Add(DescribeHttp(http));
             response.Results.Add(result);
         }
 
@@ -79,6 +86,15 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
             Documentation = body.IncludeDocumentation ? config.Key.Doc : null,
             Synonyms = body.IncludeSynonyms ? [.. config.Synonyms.Select(Describe)] : [],
         };
+
+    private static DescribeConfigsResponse.DescribeConfigsResourceResult DescribeHttp(string address) => new()
+    {
+        Name = HttpPortQuestion.Key,
+        Value = address,
+        ReadOnly = true,
+        ConfigSource = (sbyte)ConfigSource.StaticBroker,
+        ConfigType = (sbyte)ConfigType.String,
+    };
 
     private static DescribeConfigsResponse.DescribeConfigsSynonym Describe(ConfigSynonym synonym) =>
         new() { Name = synonym.Name, Value = synonym.Value, Source = (sbyte)synonym.Source };

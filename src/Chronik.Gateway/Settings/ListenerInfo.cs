@@ -41,6 +41,9 @@ public sealed record ListenerInfo(string Name, ListenerProtocol Protocol)
     /// <summary>How clients log in; null where they do not.</summary>
     public SaslOptions? Login { get; init; }
 
+    /// <summary>Where this node listens for HTTP, as a URL. <c>chronik cluster</c> asks for it; null: clients are not told.</summary>
+    internal string? HttpAddress { get; init; }
+
     /// <summary>Makes the names of users out of those of certificates; null: both are the same.</summary>
     public PrincipalMapper? Names { get; init; }
 

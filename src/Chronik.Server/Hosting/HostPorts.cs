@@ -47,6 +47,7 @@ internal sealed class HostPorts
             .AddHocon(ConfigurationFactory.FromResource("akka.conf", typeof(ChronikHost).Assembly), HoconAddMode.Append)
             .AddHocon(ChronikNode.DefaultConfig(), HoconAddMode.Append)
             .AddSetup(ChronikNode.LogFilter()));
+        string scheme = options.Http.Tls is null ? "http" : "https";
         builder.WebHost.UseChronikKafkaTransport().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -66,7 +67,7 @@ internal sealed class HostPorts
                     if (Certificates.Of(address) is { } own) listener.Use(new TlsPort(own, address.Tls!, protocol, log).Secure);
                     listener.Run(connection =>
                     {
-                        connection.Features.Set(address.Info);
+                        connection.Features.Set(address.Info with { HttpAddress = $"{scheme}://{Http}" });
                         return clients.ServeAsync(connection);
                     });
                 });

@@ -56,14 +56,14 @@ public sealed class ReleasedDataTests
         {
             if (level > 1) await RaiseAsync(level);
             CreateTopicsException refused = await Assert.ThrowsAsync<CreateTopicsException>(() => admin.CreateTopicsAsync([compacted]));
-            Assert.Contains("upgrade --feature chronik.level=3", refused.Results[0].Error.Reason, StringComparison.Ordinal);
+            Assert.Contains("chronik cluster level 3", refused.Results[0].Error.Reason, StringComparison.Ordinal);
             IncrementalAlterConfigsException altered =
                 await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => admin.IncrementalAlterConfigsAsync(new()
                 {
                     [new() { Type = ResourceType.Topic, Name = "plain" }] =
                     [new() { Name = "cleanup.policy", Value = "compact", IncrementalOperation = AlterConfigOpType.Set }],
                 }));
-            Assert.Contains("upgrade --feature chronik.level=3", altered.Results[0].Error.Reason, StringComparison.Ordinal);
+            Assert.Contains("chronik cluster level 3", altered.Results[0].Error.Reason, StringComparison.Ordinal);
             using IProducer<string, string> early = Producer(broker, "early");
             Assert.ThrowsAny<KafkaException>(() => early.InitTransactions(Eventually.Timeout));
             using IProducer<string, string> plain = Producer(broker, null);

@@ -34,7 +34,7 @@ public sealed class SecurityTests
         Decision decision = old.Do(command);
         World.Refused(
             decision.Results.Single(), KafkaError.UnsupportedVersion, "needs chronik.level 4, this cluster is at 3",
-            "kafka-features.sh upgrade --feature chronik.level=4");
+            "chronik cluster level 4");
         Assert.Empty(decision.Records);
         Assert.Equal(FeatureLevel.Secured, command.Since);
     }

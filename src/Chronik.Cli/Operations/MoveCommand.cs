@@ -1,0 +1,104 @@
+using System.CommandLine;
+using Chronik.Clients;
+using Chronik.Model;
+
+namespace Chronik.Cli;
+
+/// <summary><c>chronik partition move</c>: gives partitions other replicas.</summary>
+internal static class MoveCommand
+{
+    private const long LeastRate = 1024;
+    private const string Forms = "partition move needs TOPIC PARTITION BROKERS, such as `orders 0 1,2,3`, or only --plan FILE";
+    private const string Later = "Run this command again without --no-wait: it follows the move, and then removes the throttle.";
+
+    public static Command Create(Runner run)
+    {
+        Argument<string?> topic = PartitionCommands.Topic(run, "The partition's topic");
+        Argument<string?> partition = PartitionCommands.Partition("The partition's number");
+        Argument<string?> brokers = new("BROKERS")
+        {
+            Description = "The ids of the brokers that get a replica, such as 1,2,3. The first is the preferred leader",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        Option<string> plan = new("--plan")
+        {
+            Description = $"Several moves, in Kafka's format: {MovePlan.Example}; - reads the input",
+            HelpName = "FILE",
+        };
+        Option<string> throttle = new("--throttle")
+        {
+            Description = "The most that a broker copies in a second, such as 50MB. It is removed after the move",
+            HelpName = "SIZE",
+        };
+        Option<bool> leaves = new("--no-wait") { Description = "Return at once; the move continues" };
+        Command command = new("move", "Moves partitions to other brokers, or changes their number of replicas. Ctrl-C only stops following")
+        {
+            topic, partition, brokers, plan, throttle, leaves,
+        };
+        run.Set(command, async session =>
+        {
+            long? rate = session.Get(throttle) is { } size ? RateOf(size) : null;
+            Dictionary<TopicPartition, IReadOnlyList<int>> wanted = (session.Get(plan), session.Get(topic), session.Get(brokers)) switch
+            {
+                ({ } file, null, null) => await MovePlan.ReadAsync(session, file),
+                (null, { } name, { } ids) => new()
+                {
+                    [new TopicPartition(name, WholeNumbers.Partition(session.Get(partition)!))] =
+                        [.. ids.Split(',', StringSplitOptions.TrimEntries).Select(WholeNumbers.Broker)],
+                },
+                _ => throw new CommandException(Forms, ExitCodes.Usage),
+            };
+            await MoveAsync(session, await PartitionMoves.PlanAsync(session.Cluster, wanted), rate, !session.Get(leaves));
+        });
+        return command;
+    }
+
+    private static long RateOf(string size) => HoconUnits.Size(size) is >= LeastRate and long rate
+        ? rate
+        : throw new CommandException($"--throttle {size}: must be a size of at least 1KiB, such as 50MB", ExitCodes.Usage);
+
+    private static async Task MoveAsync(Session session, IReadOnlyList<PartitionMove> moves, long? rate, bool waits)
+    {
+        Dictionary<TopicPartition, string> refused = await StartAsync(session.Cluster, moves, rate);
+        PartitionMove[] started = [.. moves.Where(move => !refused.ContainsKey(move.Key))];
+        if (started.Length > 0) PartitionCommands.Show(session, started);
+        await session.Terminal.Text.FlushAsync(session.Stop);
+        List<string> failures = [.. refused.Values];
+        if (waits) failures.AddRange(await FollowAsync(session, started, rate is not null));
+        if (rate is not null) await MoveThrottle.RemoveAsync(session.Cluster, waits ? moves : moves.Except(started));
+        if (rate is not null && !waits && started.Length > 0) await session.Terminal.Errors.WriteLineAsync($"The throttle stays. {Later}");
+        CommandException.ThrowIfAny(failures);
+        if (session.Terminal.IsOutputRead) session.Say(waits ? "Moved." : "Started. `chronik partition moves` shows the progress.");
+    }
+
+    private static async Task<Dictionary<TopicPartition, string>> StartAsync(
+        KafkaCluster cluster, IReadOnlyList<PartitionMove> moves, long? rate)
+    {
+        if (rate is null) return await PartitionMoves.StartAsync(cluster, moves);
+        try
+        {
+            await MoveThrottle.SetAsync(cluster, moves, rate.Value);
+            return await PartitionMoves.StartAsync(cluster, moves);
+        }
+        catch (ClientException)
+        {
+            await MoveThrottle.RemoveAsync(cluster, moves);
+            throw;
+        }
+    }
+
+    private static async Task<IEnumerable<string>> FollowAsync(Session session, PartitionMove[] moves, bool isThrottled)
+    {
+        try
+        {
+            return await MoveFollowing.FollowAsync(session, moves);
+        }
+        catch (OperationCanceledException)
+        {
+            string throttle = isThrottled ? ", with its throttle" : "";
+            throw new CommandException(
+                $"the move continues{throttle}. The same command follows it again; `chronik partition cancel` cancels it.",
+                ExitCodes.Interrupted);
+        }
+    }
+}

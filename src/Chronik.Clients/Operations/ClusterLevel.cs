@@ -1,0 +1,48 @@
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>The level of a cluster's formats: chronik.level, or metadata.version in Apache Kafka.</summary>
+/// <param name="Newest">The highest level that all running brokers know.</param>
+internal sealed record ClusterLevel(string Feature, int Level, int Newest)
+{
+    private const string KafkaFeature = "metadata.version";
+    private const short FeaturesVersion = 3;
+    private const short UpdateVersion = 1;
+
+    public static async Task<bool> IsChronikAsync(ClientConnection broker) =>
+        (await FeaturesAsync(broker)).SupportedFeatures.Exists(one => one.Name == FeatureLevel.Name);
+
+    /// <exception cref="ClientException">The cluster has no level.</exception>
+    public static async Task<ClusterLevel> ReadAsync(KafkaCluster cluster)
+    {
+        string feature = await IsChronikAsync(await cluster.AnyAsync()) ? FeatureLevel.Name : KafkaFeature;
+        List<ApiVersionsResponse> all = [];
+        foreach (int broker in await cluster.BrokersAsync()) all.Add(await FeaturesAsync(await cluster.BrokerAsync(broker)));
+        int? level = all.SelectMany(one => one.FinalizedFeatures).Where(one => one.Name == feature).Max(one => (int?)one.MaxVersionLevel);
+        int? newest = all.SelectMany(one => one.SupportedFeatures).Where(one => one.Name == feature).Min(one => (int?)one.MaxVersion);
+        return level is null || newest is null
+            ? throw new ClientException($"the brokers name no {feature}")
+            : new ClusterLevel(feature, level.Value, newest.Value);
+    }
+
+    /// <param name="isDry">True to let the cluster only check the change.</param>
+    /// <exception cref="ClientException">The cluster refuses.</exception>
+    public async Task RaiseAsync(KafkaCluster cluster, short level, bool isDry)
+    {
+        UpdateFeaturesResponse answer = await (await cluster.AnyAsync()).AskAsync(new UpdateFeaturesRequest
+        {
+            FeatureUpdates = [new() { Feature = Feature, MaxVersionLevel = level }],
+            TimeoutMs = cluster.TimeoutMs,
+            ValidateOnly = isDry,
+        }, UpdateVersion);
+        Refusal.Require($"level {level}", answer.ErrorCode, answer.ErrorMessage);
+        foreach (UpdateFeaturesResponse.UpdatableFeatureResult result in answer.Results)
+            Refusal.Require($"level {level}", result.ErrorCode, result.ErrorMessage);
+    }
+
+    // Kafka refuses the request without a name and a version.
+    private static Task<ApiVersionsResponse> FeaturesAsync(ClientConnection broker) =>
+        broker.AskAsync(new ApiVersionsRequest { ClientSoftwareName = "chronik", ClientSoftwareVersion = "1" }, FeaturesVersion);
+}

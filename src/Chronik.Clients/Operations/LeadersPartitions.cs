@@ -1,0 +1,14 @@
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>Sorts partitions by their leaders, so that one request asks a broker about all topics.</summary>
+internal static class LeadersPartitions
+{
+    /// <summary>For each leader, its partitions by topic. Leaves out partitions without a leader.</summary>
+    public static Dictionary<int, ILookup<string, int>> Of(IEnumerable<MetadataResponse.MetadataResponseTopic> topics) => topics
+        .SelectMany(topic => topic.Partitions, (topic, one) => (Topic: topic.Name!, one.PartitionIndex, one.LeaderId))
+        .Where(one => one.LeaderId >= 0)
+        .GroupBy(one => one.LeaderId)
+        .ToDictionary(led => led.Key, led => led.ToLookup(one => one.Topic, one => one.PartitionIndex));
+}
