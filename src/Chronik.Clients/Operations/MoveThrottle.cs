@@ -35,7 +35,8 @@ internal static class MoveThrottle
     /// <exception cref="ClientException">The cluster refuses.</exception>
     public static async Task RemoveAsync(KafkaCluster cluster, IEnumerable<PartitionMove> moves)
     {
-        IReadOnlyList<PartitionMove> moving = await PartitionMoves.ListAsync(cluster);
+        // A cancelled move is listed until its new replicas are gone, but it copies nothing.
+        PartitionMove[] moving = [.. (await PartitionMoves.ListAsync(cluster)).Where(move => move.To.Except(move.From).Any())];
         HashSet<int> brokers = [];
         IEnumerable<TopicPartition> ended = moves.Select(move => move.Key).Except(moving.Select(move => move.Key));
         foreach (IGrouping<string, TopicPartition> topic in ended.GroupBy(one => one.Topic))

@@ -39,7 +39,7 @@ public sealed class MoveTests : IAsyncLifetime
         Assert.StartsWith("orders\t0\t3,2\t3,2,1\t", await RunAsync("partition moves"), StringComparison.Ordinal);
         await AssertThrottleAsync(isSet: true);
         Assert.Equal("orders\t0\t3,2\t3,2,1\n", await RunAsync("partition cancel orders"));
-        Assert.Empty(await RunAsync("partition moves"));
+        await Eventually.TrueAsync(async () => (await RunAsync("partition moves")).Length == 0);
         await AssertThrottleAsync(isSet: false);
     }
 
