@@ -11,6 +11,7 @@ namespace Chronik.WebConsole;
 internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Samples samples, ClusterSamples heard)
 {
     private const int TransfersMax = 100;
+    private const string HttpEndpoint = "HTTP";
 
     private static readonly Lazy<DateTime> StartTime = new(() => Process.GetCurrentProcess().StartTime);
 
@@ -48,6 +49,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
             UptimeSeconds = (long)(DateTime.Now - StartTime.Value).TotalSeconds,
             Clock = DateTimeOffset.UtcNow.ToUnixTimeSeconds(),
             Problem = host.Problem() ?? _node.DiskProblem,
+            Console = ConsoleAddress(),
             Directory = status.DataDirectory,
             DiskTotal = status.TotalBytes,
             DiskFree = status.FreeBytes,
@@ -67,6 +69,20 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
                     one.Remaining?.TotalSeconds)),
             ],
         };
+    }
+
+    /// <summary>A port that listens at all addresses gets the host that Kafka clients are told.</summary>
+    private string? ConsoleAddress()
+    {
+        string? listener = host.Endpoints.FirstOrDefault(endpoint => endpoint.Name == HttpEndpoint)?.Address;
+        if (!Uri.TryCreate($"{(host.HasTls ? "https" : "http")}://{listener}", UriKind.Absolute, out Uri? address)) return null;
+        if (address.Port == 0) return null;
+        if (!IsAnyAddress(address.IdnHost)) return address.AbsoluteUri;
+        string? advertised = _node.Metadata.Brokers.GetValueOrDefault(_node.Id)?.Endpoints.FirstOrDefault().Host;
+        if (advertised is null || IsAnyAddress(advertised) || Uri.CheckHostName(advertised) == UriHostNameType.Unknown) return null;
+        return new UriBuilder(address) { Host = advertised }.Uri.AbsoluteUri;
+
+        static bool IsAnyAddress(string name) => name is "0.0.0.0" or "::";
     }
 
     private IReadOnlyList<LedReport> Partitions(NodeRequest request, int most)

@@ -41,7 +41,7 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
             List<NodeId> missing = [.. replicas.Where(node => !isThere(node))];
             int majority = (replicas.Count / 2) + 1;
             return new(PartitionProblem.Leaderless, behind, replicas.Count - missing.Count < majority
-                ? $"no majority: {Nodes(missing)} of {replicas.Count} replicas cannot be reached, {majority} are needed{stopped}"
+                ? WithoutMajority(missing, replicas.Count, majority) + stopped
                 : $"no leader is known: an election is under way, or its replicas cannot reach each other{stopped}");
         }
 
@@ -60,6 +60,10 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
             ? new(PartitionProblem.Moving, behind, $"moves from {Nodes(image.Origin)} to {Nodes(image.Target)}{stopped}")
             : new(PartitionProblem.None, behind, failure is null ? null : stopped[2..]);
     }
+
+    private static string WithoutMajority(List<NodeId> missing, int replicas, int majority) => replicas == 1
+        ? $"its only replica is on {Nodes(missing)}, which cannot be reached"
+        : $"no majority: it needs {majority} of its {replicas} replicas, but {Nodes(missing)} cannot be reached";
 
     private static string Nodes(IReadOnlyCollection<NodeId> nodes) =>
         nodes.Count == 1 ? $"node {nodes.First()}" : $"nodes {string.Join(", ", nodes)}";

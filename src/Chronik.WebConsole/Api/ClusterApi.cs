@@ -8,15 +8,9 @@ namespace Chronik.WebConsole;
 /// <summary>The caller's session, and changes of nodes.</summary>
 internal static class ClusterApi
 {
-    public static Task<SessionAnswer> SessionAsync(ApiCall call)
-    {
-        bool mayCreate = call.May(AclOperation.Create, AclResource.Cluster)
-            || call.Caller.Access!.AllowsAny(call.Caller.Client, AclOperation.Create, AclResourceType.Topic);
-        return Task.FromResult(new SessionAnswer(
-            call.Caller.Client.Principal.Text, call.Api.Node.Id.Value, call.KafkaAddress(),
-            call.OperationsOn(AclResource.Cluster), mayCreate,
-            call.Caller.ClientDenialReason));
-    }
+    public static Task<SessionAnswer> SessionAsync(ApiCall call) => Task.FromResult(new SessionAnswer(
+        call.Caller.Client.Principal.Text, call.Api.Node.Id.Value, call.KafkaAddress(), call.OperationsOn(AclResource.Cluster),
+        TopicsApi.MayCreate(call), call.Caller.ClientDenialReason));
 
     /// <param name="drains">False to use the node again.</param>
     public static async Task<Change> DrainAsync(ApiCall call, bool drains)

@@ -14,7 +14,7 @@ internal static class TopicChangesApi
     public static async Task<Change> CreateAsync(ApiCall call, TopicCreation topic)
     {
         (string Name, string Value)[] settings =
-            [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, one.Value!))];
+            [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, Amounts.Plain(one.Key, one.Value!)))];
         if (TopicNames.Refusal(topic.Name) is not null) throw Refusal.Of(topic.Name, KafkaError.InvalidTopicException);
         CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(
             call.Cluster, [topic.Name], topic.Partitions ?? TopicChanges.Default, topic.Replicas ?? TopicChanges.Default, settings,
@@ -52,6 +52,7 @@ internal static class TopicChangesApi
     {
         string topic = call.Topic(AclOperation.AlterConfigs).Name;
         if (changes.Count == 0) throw ApiException.BadRequest("name a setting, such as {\"retention.ms\": \"3600000\"}");
+        changes = changes.ToDictionary(one => one.Key, one => one.Value is null ? null : Amounts.Plain(one.Key, one.Value));
         Dictionary<string, string?> before =
             (await TopicSettings.ReadAsync(call.Cluster, topic)).ToDictionary(one => one.Name, one => one.Value);
         await TopicSettings.AlterAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)), call.IsDry);

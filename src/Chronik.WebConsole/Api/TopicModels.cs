@@ -8,11 +8,24 @@ namespace Chronik.WebConsole;
 /// <param name="Trouble">The worst problem of a partition.</param>
 /// <param name="Troubled">How many partitions have that problem.</param>
 internal sealed record TopicSummary(
-    string Name, int Partitions, int Replicas, long? Records, long? Bytes, PartitionProblem Trouble, int Troubled, bool IsInternal);
+    string Name, int Partitions, int Replicas, long? Records, long? Bytes, PartitionProblem Trouble, int Troubled, bool IsInternal)
+{
+    /// <summary>True if the partitions have their trouble only because they are new.</summary>
+    public bool IsStarting { get; init; }
+
+    /// <summary>The offsets added each second since an earlier request; null for the first one, and if a leader did not answer.</summary>
+    public double? RecordsPerSecond { get; init; }
+}
 
 /// <param name="Total">How many topics there are on all pages.</param>
 /// <param name="Hidden">How many internal topics were left out.</param>
-internal sealed record TopicPage(int Total, int Offset, IReadOnlyList<TopicSummary> Rows, int Hidden);
+/// <param name="Defaults">Null unless the caller may create topics.</param>
+internal sealed record TopicPage(int Total, int Offset, IReadOnlyList<TopicSummary> Rows, int Hidden, TopicDefaults? Defaults);
+
+/// <summary>What a topic gets that is created without these numbers.</summary>
+/// <param name="RetentionMs">-1 for no limit; null without DescribeConfigs on the cluster.</param>
+/// <param name="RetentionBytes">-1 for no limit; null without DescribeConfigs on the cluster.</param>
+internal sealed record TopicDefaults(int Partitions, int Replicas, long? RetentionMs, long? RetentionBytes);
 
 /// <param name="May">The caller's permissions on the topic.</param>
 internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May);

@@ -1,7 +1,9 @@
+using Chronik.Broker;
 using Chronik.Broker.Partitions;
 using Chronik.Clients;
 using Chronik.Gateway.Access;
 using Chronik.Metadata;
+using Chronik.Model;
 
 namespace Chronik.WebConsole;
 
@@ -11,23 +13,32 @@ internal static class TopicsApi
     public static async Task<TopicPage> ListAsync(ApiCall call)
     {
         ListQuery query = call.List;
-        string order = call.Choice("order", "name", "name", "partitions", "records", "size");
+        string order = call.Choice("order", "name", "name", "partitions", "records", "size", "traffic");
         if (order == "size") call.Require(AclOperation.Describe, AclResource.Cluster);
         bool withInternal = call.Flag("internal");
         TopicImage[] seen =
             [.. call.Metadata.Topics.Values.Where(topic => query.Matches(topic.Name) && call.Caller.SeesTopic(topic.Name))];
         TopicImage[] shown = [.. seen.Where(topic => withInternal || !TopicNames.IsInternal(topic.Name))];
-        Dictionary<string, LogFigures?[]>? logs = order is "records" or "size" ? await call.Api.AllLogs.GetAsync() : null;
+        Dictionary<string, LogFigures?[]>? logs = order is "name" or "partitions" ? null : await call.Api.AllLogs.GetAsync();
+
+        // A topic without a leader has no figures. It comes first, so that it does not drop out of a short list.
         IReadOnlyList<TopicImage> page = query.PageOf(shown.OrderByDescending(topic => order switch
         {
             "partitions" => topic.Partitions.Length,
-            "records" => RecordsOf(logs!.GetValueOrDefault(topic.Name)) ?? -1,
-            "size" => logs!.GetValueOrDefault(topic.Name).Sum(log => log.Size) ?? -1,
+            "records" => RecordsOf(logs!.GetValueOrDefault(topic.Name)) ?? double.MaxValue,
+            "size" => logs!.GetValueOrDefault(topic.Name).Sum(log => log.Size) ?? double.MaxValue,
+            "traffic" => call.Api.View.Traffic.RecordsPerSecond(topic.Id, logs!.GetValueOrDefault(topic.Name)) ?? double.MaxValue,
             _ => TopicNames.IsInternal(topic.Name) ? 0 : 1,
         }).ThenBy(topic => topic.Name, StringComparer.Ordinal));
         logs ??= await ClusterLogs.CollectAsync(call.Api.Node, [.. page.Select(topic => topic.Name)]);
-        return new TopicPage(shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs))], seen.Length - shown.Length);
+        return new TopicPage(
+            shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs))], seen.Length - shown.Length,
+            MayCreate(call) ? DefaultsOf(call) : null);
     }
+
+    /// <summary>Whether the caller may create at least some topics.</summary>
+    public static bool MayCreate(ApiCall call) => call.May(AclOperation.Create, AclResource.Cluster)
+        || call.Caller.Access!.AllowsAny(call.Caller.Client, AclOperation.Create, AclResourceType.Topic);
 
     public static async Task<TopicAnswer> DescribeAsync(ApiCall call)
     {
@@ -42,8 +53,8 @@ internal static class TopicsApi
         TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
 
     public static Task<PartitionPage> AllPartitionsAsync(ApiCall call) => call.Api.View.PartitionsAsync(
-        call.List with { Order = call.Choice("order", "name", "name", "lag", "size") }, call.Flag("problems"), call.Flag("internal"),
-        call.Caller.SeesTopic);
+        call.List with { Order = call.Choice("order", "name", "name", "state", "lag", "size") }, call.Flag("problems"),
+        call.Flag("internal"), call.Caller.SeesTopic);
 
     /// <summary>Without Describe on the cluster, sizes are -1, and followers are left out.</summary>
     public static async Task<PartitionPage> PartitionsAsync(ApiCall call)
@@ -60,11 +71,28 @@ internal static class TopicsApi
     private static TopicSummary Summarize(ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs)
     {
         LogFigures?[]? own = logs.GetValueOrDefault(topic.Name);
-        (PartitionProblem trouble, int troubled) = call.Api.View.TroubleOf(call.Metadata, topic);
+        (PartitionProblem trouble, int troubled, bool isStarting) = call.Api.View.States.TroubleOf(call.Metadata, topic);
         return new TopicSummary(
             topic.Name, topic.Partitions.Length, topic.Partitions[0].Target.Length, RecordsOf(own),
             SeesSizes(call) ? own.Sum(log => log.Size) : null, trouble, trouble == PartitionProblem.None ? 0 : troubled,
-            TopicNames.IsInternal(topic.Name));
+            TopicNames.IsInternal(topic.Name))
+        {
+            IsStarting = isStarting,
+            RecordsPerSecond = call.Api.View.Traffic.RecordsPerSecond(topic.Id, own),
+        };
+    }
+
+    private static TopicDefaults DefaultsOf(ApiCall call)
+    {
+        ChronikNode node = call.Api.Node;
+        TopicImage plain = new() { Name = "", Id = default, Partitions = [new PartitionImage([node.Id])] };
+        TopicConfig? config = call.May(AclOperation.DescribeConfigs, AclResource.Cluster)
+            ? TopicConfigs.Parse(node.Metadata, plain, node.Id, node.Settings)
+            : null;
+        return new TopicDefaults(
+            Number("num.partitions"), Number("default.replication.factor"), config?.RetentionMs, config?.RetentionBytes);
+
+        int Number(string key) => BrokerConfigs.IntValue(node.Metadata, node.Id, node.Settings, key);
     }
 
     private static long? RecordsOf(LogFigures?[]? logs) => logs.Sum(log => log.End - log.Start);

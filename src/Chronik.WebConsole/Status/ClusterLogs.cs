@@ -5,7 +5,11 @@ using Chronik.Model;
 namespace Chronik.WebConsole;
 
 /// <summary>The first offset, the end and the bytes of a partition, as its leader has them.</summary>
-internal readonly record struct LogFigures(long Start, long End, long Size);
+internal readonly record struct LogFigures(long Start, long End, long Size)
+{
+    /// <summary>When the leader's answer came, by <see cref="Environment.TickCount64"/>.</summary>
+    public long AtMs { get; init; }
+}
 
 /// <summary>Collects the figures of many partitions with one request to each node.</summary>
 internal static class ClusterLogs
@@ -90,9 +94,10 @@ internal static class ClusterLogs
     // Another node may know more partitions than this one.
     private static void Fill(LogFigures?[] logs, IReadOnlyList<long> figures)
     {
+        long now = Environment.TickCount64;
         for (int i = 0; i + Figures <= figures.Count; i += Figures)
         {
-            if (figures[i] < logs.Length) logs[figures[i]] = new LogFigures(figures[i + 1], figures[i + 2], figures[i + 3]);
+            if (figures[i] < logs.Length) logs[figures[i]] = new LogFigures(figures[i + 1], figures[i + 2], figures[i + 3]) { AtMs = now };
         }
     }
 }

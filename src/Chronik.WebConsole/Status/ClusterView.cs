@@ -27,8 +27,13 @@ internal sealed class ClusterView : IDisposable
     {
         _node = node;
         _heard = heard;
+        States = new PartitionStates(node);
         _ = WatchAsync();
     }
+
+    public PartitionStates States { get; }
+
+    public TopicTraffic Traffic { get; } = new();
 
     /// <summary>The groups that this node coordinates. Created on first use.</summary>
     public NodeGroups OwnGroups => LazyInitializer.EnsureInitialized(ref _ownGroups, () => new NodeGroups(_node));
@@ -45,8 +50,8 @@ internal sealed class ClusterView : IDisposable
     public void NoteChange() => _report?.Forget();
 
     /// <summary>Returns one page of the partitions, filtered and sorted.</summary>
-    /// <param name="query">The filter is a part of the name, topic-number. The order is lag or size; anything else sorts by name.</param>
-    /// <param name="onlyProblems">True for only the partitions with problems, if they are sorted by name.</param>
+    /// <param name="query">The filter is a part of topic-number. The order is state, lag or size; anything else sorts by name.</param>
+    /// <param name="onlyProblems">True for only the partitions with problems, if they are sorted by name or state.</param>
     /// <param name="withInternal">Whether to include internal topics. Their partitions with problems are always included.</param>
     /// <param name="ofTopic">Chooses topics by their names.</param>
     public async Task<PartitionPage> PartitionsAsync(ListQuery query, bool onlyProblems, bool withInternal, Func<string, bool> ofTopic)
@@ -57,18 +62,11 @@ internal sealed class ClusterView : IDisposable
         List<(TopicImage Topic, int Partition)> all = [.. All(image, query.Filter, ofTopic)];
         List<(TopicImage Topic, int Partition)> shown =
             withInternal || isTroubled ? all : all.FindAll(one => !TopicNames.IsInternal(one.Topic.Name));
+        if (query.Order == "state") shown = [.. shown.OrderByDescending(one => States.AlarmOf(image, one.Topic, one.Partition))];
         PartitionPage page = isRanked
             ? await RankedAsync(image, shown, query).ConfigureAwait(false)
             : await NamedAsync(image, shown, isTroubled, query.Offset, query.Limit).ConfigureAwait(false);
         return page with { Hidden = all.Count - shown.Count };
-    }
-
-    /// <summary>The worst problem of a topic's partitions, and how many partitions have it.</summary>
-    public (PartitionProblem Problem, int Partitions) TroubleOf(MetadataImage image, TopicImage topic)
-    {
-        KeyValuePair<PartitionProblem, int> worst = Enumerable.Range(0, topic.Partitions.Length)
-            .CountBy(partition => ProblemOf(image, topic, partition)).MaxBy(count => count.Key);
-        return (worst.Key, worst.Value);
     }
 
     private async Task WatchAsync()
@@ -77,6 +75,7 @@ internal sealed class ClusterView : IDisposable
         {
             try
             {
+                States.Step();
                 List<int> due = _heard.Due(_node.Metadata.Brokers.Keys.Where(IsOtherAndThere).Select(id => id.Value));
                 await AskNodesAsync([_node.Id, .. due.Select(id => new NodeId(id))]).ConfigureAwait(false);
             }
@@ -116,14 +115,24 @@ internal sealed class ClusterView : IDisposable
         NodeReply[] answers = await AskNodesAsync(image.Brokers.Keys).ConfigureAwait(false);
         Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
         IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
+        PartitionTally tally = new(_node, image, States);
         return new ClusterReport
         {
             ClusterId = _node.ClusterId,
             Self = _node.Id.Value,
             Controller = _node.Controller.Value,
             Level = image.Level,
-            Partitions = Count(image),
-            Nodes = [.. brokers.Select(broker => Row(broker, byNode) with { Use = UseOf(broker) })],
+            Partitions = tally.Problems,
+            Moves = tally.Moves,
+            Nodes =
+            [
+                .. brokers.Select(broker => Row(broker, byNode) with
+                {
+                    Use = UseOf(broker),
+                    Leads = tally.LedBy(broker.Id),
+                    Holds = image.ReplicaCounts.GetValueOrDefault(broker.Id),
+                }),
+            ],
             Samples = _heard.Together(),
         };
     }
@@ -148,23 +157,11 @@ internal sealed class ClusterView : IDisposable
         string address = broker.Endpoints.Length == 0 ? "" : $"{broker.Endpoints[0].Host}:{broker.Endpoints[0].Port}";
         (NodeId _, NodeAnswer? answer, string? why) = answers.GetValueOrDefault(broker.Id);
         long? heardAt = _heard.HeardAt(broker.Id.Value);
-        if (answer?.Self is { } report) return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, report);
+        if (answer?.Self is { } report)
+            return new NodeRow(broker.Id.Value, address, broker.Place, "up", NoteOn(broker), heardAt, States.WithoutFalseAlarm(report));
         return _node.IsThere(broker.Id)
             ? new NodeRow(broker.Id.Value, address, broker.Place, "silent", $"does not answer: {why}", heardAt, null)
             : new NodeRow(broker.Id.Value, address, broker.Place, "down", "cannot be reached", heardAt, null);
-    }
-
-    private ProblemCounts Count(MetadataImage image)
-    {
-        int[] counts = new int[Enum.GetValues<PartitionProblem>().Length];
-        foreach (TopicImage topic in image.Topics.Values)
-        {
-            for (int partition = 0; partition < topic.Partitions.Length; partition++) counts[(int)ProblemOf(image, topic, partition)]++;
-        }
-
-        return new ProblemCounts(
-            image.Topics.Count, counts.Sum(), counts[(int)PartitionProblem.Leaderless], counts[(int)PartitionProblem.UnderMinIsr],
-            counts[(int)PartitionProblem.UnderReplicated], counts[(int)PartitionProblem.Moving]);
     }
 
     private async Task<PartitionPage> NamedAsync(
@@ -174,7 +171,7 @@ internal sealed class ClusterView : IDisposable
         List<PartitionRow> rows = new();
         foreach ((TopicImage? topic, int partition) in all)
         {
-            if (onlyProblems && ProblemOf(image, topic, partition) == PartitionProblem.None) continue;
+            if (onlyProblems && States.ProblemOf(image, topic, partition) == PartitionProblem.None) continue;
             if (total++ >= offset && rows.Count < limit && Row(image, topic, partition, null) is { } row) rows.Add(row);
         }
 
@@ -230,7 +227,7 @@ internal sealed class ClusterView : IDisposable
     private PartitionRow? Row(MetadataImage image, TopicImage topic, int partition, LedReport? led)
     {
         if (_node.Locate(topic.Id, partition) is not { } location) return null;
-        PartitionHealth health = HealthOf(image, topic, partition);
+        PartitionHealth health = States.HealthOf(image, topic, partition);
         return new PartitionRow
         {
             Topic = topic.Name,
@@ -240,22 +237,9 @@ internal sealed class ClusterView : IDisposable
             Replicas = [.. location.Replicas.Select(id => id.Value)],
             Isr = [.. location.Isr.Select(id => id.Value)],
             Trouble = health.Problem,
+            IsStarting = States.IsStarting(topic, partition, health.Problem),
             Why = health.Why,
             Led = led,
         };
     }
-
-    /// <summary>Most partitions are well, and need no explanation. That saves most of the time for thousands of them.</summary>
-    private PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition) =>
-        _node.Locate(topic.Id, partition) is { Leader.IsSome: true } location && location.Isr.Count == location.Replicas.Count
-        && !topic.Partitions[partition].IsMoving
-            ? PartitionProblem.None
-            : HealthOf(image, topic, partition).Problem;
-
-    private PartitionHealth HealthOf(MetadataImage image, TopicImage topic, int partition) =>
-        _node.Locate(topic.Id, partition) is not { } location
-            ? new PartitionHealth(PartitionProblem.Leaderless, [], "it is being created or deleted")
-            : PartitionHealth.Of(
-                location, topic.Partitions[partition], () => TopicConfigs.Parse(image, topic, _node.Id, _node.Settings).MinInsyncReplicas,
-                _node.IsThere, _node.Find(topic.Id, partition)?.View.Failure);
 }

@@ -100,6 +100,9 @@ internal sealed record NodeReport
     /// <summary>Why the node does not serve clients, or refuses writes; null if it is well.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>The address of the node's console; null from old versions, and if the system has chosen the port.</summary>
+    public string? Console { get; init; }
+
     public required string Directory { get; init; }
 
     public required long DiskTotal { get; init; }
@@ -160,6 +163,8 @@ internal sealed record ClusterReport
 
     public required ProblemCounts Partitions { get; init; }
 
+    public required IReadOnlyList<MoveCount> Moves { get; init; }
+
     public required IReadOnlyList<NodeRow> Nodes { get; init; }
 
     /// <summary>The samples of all nodes from the last 15 minutes, including nodes that are gone.</summary>
@@ -167,7 +172,9 @@ internal sealed record ClusterReport
 }
 
 /// <summary>Numbers of partitions by their worst trouble.</summary>
-internal sealed record ProblemCounts(int Topics, int All, int Leaderless, int UnderMinIsr, int UnderReplicated, int Moving);
+/// <param name="Starting">New partitions that are not ready yet. For some seconds, they count here instead of as a trouble.</param>
+internal sealed record ProblemCounts(
+    int Topics, int All, int Leaderless, int UnderMinIsr, int UnderReplicated, int Moving, int Starting);
 
 /// <param name="Address">Where clients reach the node.</param>
 /// <param name="Rack">The data centre and the rack.</param>
@@ -179,6 +186,12 @@ internal sealed record NodeRow(int Id, string Address, string? Rack, string Stat
 {
     /// <summary>draining, leaving or standby; null for a node in normal use.</summary>
     public string? Use { get; init; }
+
+    /// <summary>How many partitions the node leads, as far as the node that answers knows.</summary>
+    public int Leads { get; init; }
+
+    /// <summary>How many replicas the metadata places on the node.</summary>
+    public int Holds { get; init; }
 }
 
 /// <param name="Total">How many partitions there are on all pages.</param>
@@ -203,6 +216,9 @@ internal sealed record PartitionRow
     public required IReadOnlyList<int> Isr { get; init; }
 
     public required PartitionProblem Trouble { get; init; }
+
+    /// <summary>True if the partition has its trouble only because it is new.</summary>
+    public bool IsStarting { get; init; }
 
     /// <summary>The problem in words; null if there is none.</summary>
     public string? Why { get; init; }

@@ -10,6 +10,8 @@ export const topicPath = name => 'topics/' + encodeURIComponent(name);
 export const groupPlace = (id, below = '') =>
   /^\w[\w.-]*$/.test(id) ? { path: `groups/${id}${below}`, params: {} } : { path: `groups/-${below}`, params: { id } };
 
+const nodeLost = () => Object.assign(new Error('The broker does not answer.'), { isNodeLost: true });
+
 /** Sends a request. Throws an error with the broker's reason, and with the status if there is one. */
 export async function request({ method = 'GET', path, params, body, signal }) {
   let answer;
@@ -19,9 +21,10 @@ export async function request({ method = 'GET', path, params, body, signal }) {
     const json = body === undefined ? {} : { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
     answer = await fetch(url, { method, signal, ...json });
   } catch (failure) {
-    throw signal?.aborted ? failure : new Error('The broker does not answer. If it is part of a cluster, open another node.');
+    throw signal?.aborted ? failure : nodeLost();
   }
   if (answer.ok) return answer;
+  if (answer.status === 502 || answer.status === 504) throw nodeLost(); // A proxy answers for the node.
   const refusal = await answer.json().catch(() => ({}));
   throw Object.assign(new Error(refusal.message ?? `The broker answers with status ${answer.status}.`), { status: answer.status });
 }
@@ -44,6 +47,28 @@ export async function* lines(asked) {
 /** Makes all views ask again, after a change. */
 export const refresh = () => dispatchEvent(new Event('refresh'));
 
+// The polls whose last request did not reach the node, and when the node last answered one.
+const lostPolls = new Set();
+let answeredAt = firstAnswers.size ? Date.now() : null;
+
+function noteContact(poll, isLost) {
+  const wasLost = lostPolls.size > 0;
+  if (isLost) lostPolls.add(poll);
+  else lostPolls.delete(poll);
+  if (wasLost !== lostPolls.size > 0) dispatchEvent(new Event('contact'));
+}
+
+/** Returns { lastAt } while the node that serves the page does not answer, and otherwise null. */
+export function useLostNode() {
+  const [lost, setLost] = useState(null);
+  useLayoutEffect(() => {
+    const follow = () => setLost(lostPolls.size ? { lastAt: answeredAt } : null);
+    addEventListener('contact', follow);
+    return () => removeEventListener('contact', follow);
+  }, []);
+  return lost;
+}
+
 /**
  * Asks again and again while the tab is visible. Returns { data, error, at }. The last data stays beside a temporary error, and while other
  * parameters are loading. A path of null asks nothing.
@@ -61,12 +86,18 @@ export function usePolled(path, params, seconds = 3) {
       const { signal } = running = new AbortController();
       try {
         const data = await ask({ path, params, signal });
-        if (!signal.aborted) setState({ path, data, at: Date.now() });
+        if (signal.aborted) return;
+        const wasLost = lostPolls.has(load);
+        setState({ path, data, at: answeredAt = Date.now() });
+        noteContact(load, false);
+        if (wasLost) [...lostPolls].forEach(poll => poll()); // The slower polls need not wait for their turn.
       } catch (error) {
-        if (!signal.aborted) setState(old => old.path === path && !(error.status < 500) ? { ...old, error } : { path, error });
+        if (signal.aborted) return;
+        noteContact(load, error.isNodeLost);
+        setState(old => old.path === path && !(error.status < 500) ? { ...old, error } : { path, error });
         if (error.status === 401) return; // Each request would ask for the password again.
       }
-      if (!signal.aborted) timer = setTimeout(wake, seconds * 1000);
+      timer = setTimeout(wake, seconds * 1000);
     };
     if (first) timer = setTimeout(wake, seconds * 1000);
     else load();
@@ -75,6 +106,7 @@ export function usePolled(path, params, seconds = 3) {
     return () => {
       clearTimeout(timer);
       running?.abort();
+      noteContact(load, false);
       removeEventListener('refresh', load);
       removeEventListener('visibilitychange', wake);
     };

@@ -1,64 +1,82 @@
-// Lists the cluster's problems: since when, what clients notice, and what to do.
+// Shows the problems of the cluster and its groups: since when, what clients notice, and what to do.
 import { html } from './html.js';
-import { clock, known, plural } from './format.js';
+import { link } from './address.js';
+import { usePolled } from './api.js';
+import { clock, count, plural } from './format.js';
+import { findings, partitionsHave } from './outage.js';
+import { Command } from './parts.js';
 
-/** When a node last answered. */
-export const since = node => known(node.heardAt) ? 'since ' + clock(node.heardAt * 1000) : 'since before this node started';
+const namesMax = 6;
 
-/** All problems: how serious each one is, its name, what clients notice, and what to do. */
-export function findings(cluster) {
-  const counts = cluster.partitions;
-  const down = cluster.nodes.filter(node => node.state === 'down');
-  const found = [];
-  const add = (kind, what, clients, todo) => found.push({ kind, what, clients, todo });
-  const start = down.length ? `Start node ${down.map(node => node.id).join(' and node ')}.` : null;
-  for (const node of down) {
-    add('bad', `Node ${node.id} cannot be reached ${since(node)}.`,
-      'Connections to this node break. Clients go on with the other nodes by themselves.',
-      `Start node ${node.id} again: it catches up by itself. Stop no other node before all partitions are in sync. `
-      + `If it will not come back: chronik cluster remove ${node.id}`);
-  }
-  if (cluster.controller < 0) {
-    add('bad', 'There is no controller.', 'Topics cannot be created or changed. Partitions that have a leader go on.',
-      start || 'An election takes about a second. If it does not end, check the network between the nodes.');
-  }
-  if (counts.leaderless) {
-    add('bad', plural(counts.leaderless, 'partition') + ' without a leader.', 'Producers and consumers of these partitions wait.',
-      start || 'An election takes about a second. If it does not end, check the network between the nodes.');
-  }
-  if (counts.underMinIsr) {
-    add('bad', plural(counts.underMinIsr, 'partition') + ' with too few replicas in sync.',
-      'Writes with acks=all fail with NOT_ENOUGH_REPLICAS. Reads go on.', start || 'Wait: the replicas catch up by themselves.');
-  }
-  for (const node of cluster.nodes.filter(one => one.state === 'silent')) {
-    add('warn', `Node ${node.id} ${node.why}. Its figures are missing.`, 'Its answers may be late.',
-      'Open the page of that node, and read its log.');
-  }
-  for (const node of cluster.nodes.filter(one => one.report && one.report.problem)) {
-    add('warn', `Node ${node.id}: ${node.report.problem}.`);
-  }
-  if (counts.underReplicated) {
-    add('warn', plural(counts.underReplicated, 'partition') + ' with replicas out of sync.',
-      'Nothing. But the loss of another node may stop writes or reads.', start || 'Wait: the replicas catch up by themselves.');
-  }
-  return found;
+/** The findings of a polled cluster and of the groups, the serious ones first. An old report says nothing about the present. */
+export function allFindings(cluster, groupFindings) {
+  const all = [...cluster.data && !cluster.error ? findings(cluster.data) : [], ...groupFindings];
+  return [...all.filter(one => one.kind === 'bad'), ...all.filter(one => one.kind !== 'bad')];
 }
 
-export function Health({ cluster }) {
-  const counts = cluster.partitions;
-  const found = findings(cluster);
+/** The command names this node, so that a copy never changes another cluster. */
+const clusterCommand = words => `chronik cluster ${words} --http ${location.protocol === 'https:' ? location.origin : location.host}`;
+
+/** Names the first partitions without a leader. The broker lists those of internal topics last. */
+function Leaderless({ total }) {
+  const worst = { order: 'state', internal: true };
+  const page = usePolled('partitions', { ...worst, limit: Math.min(total, namesMax) });
+  const rows = (page.data?.rows ?? []).filter(row => row.trouble === 'Leaderless' && !row.isStarting).slice(0, total);
+  const names = rows.map((row, i) =>
+    [i ? ', ' : ': ', html`<a class="within" href=${link(['topics', row.topic, 'partitions'])}>${row.topic}-${row.partition}</a>`]);
+  const rest = rows.length > 0 && total > rows.length
+    && [' and ', html`<a class="within" href=${link(['partitions'], worst)}>${count(total - rows.length)} more</a>`];
+  return html`${partitionsHave(total)} no leader${names}${rest}. `;
+}
+
+function Finding({ finding: { kind, what, leaderless, more, clients, todo, command, href } }) {
+  return html`
+    <div class="notice finding ${kind}">
+      <b>${href ? html`<a class="within" href=${href}>${what}</a>` : what}</b>
+      ${(leaderless > 0 || !!more) && html`<p>${leaderless > 0 && html`<${Leaderless} total=${leaderless} />`}${more}</p>`}
+      ${clients && html`<p><strong>Clients notice:</strong> ${clients}</p>`}
+      ${todo && html`<p><strong>What to do:</strong> ${todo}</p>`}
+      ${command && html`<${Command} text=${clusterCommand(command)} />`}
+    </div>`;
+}
+
+function Well({ cluster: { nodes, partitions }, lacksGroups }) {
+  const inSync = partitions.all - partitions.starting;
+  const facts = [
+    `${plural(nodes.length, 'node')} up`, inSync > 0 && `${plural(inSync, 'partition')} in sync`,
+    partitions.starting > 0 && `${plural(partitions.starting, 'partition')} starting`,
+    partitions.moving > 0 && `${count(partitions.moving)} moving to other nodes`,
+  ];
+  const verdict = lacksGroups ? 'The nodes are well.' : 'All is well.';
+  return html`<p class="notice good"><b>${verdict}</b> ${facts.filter(Boolean).join(', ')}.</p>`;
+}
+
+/** Without a present report of the cluster, nobody can say that all is well. */
+export function Health({ cluster, groupFindings, lacksGroups }) {
+  const found = allFindings(cluster, groupFindings);
+  const isWell = !found.length && cluster.data && !cluster.error;
   return html`
     <div class="findings" aria-live="polite">
-      ${found.map(one => html`
-        <div class="notice ${one.kind}">
-          <b>${one.what}</b>
-          ${one.clients && html`<p>Clients notice: ${one.clients}</p>`}
-          ${one.todo && html`<p>What to do: ${one.todo}</p>`}
-        </div>`)}
-      ${!found.length && html`
-        <p class="notice good">
-          <b>All is well.</b> ${plural(cluster.nodes.length, 'node')} up${counts.all ? `, ${plural(counts.all, 'partition')} in sync` : ''}.
-        </p>`}
-      ${counts.moving > 0 && html`<p class="notice note">${plural(counts.moving, 'partition')} moving to other nodes.</p>`}
+      ${found.map(one => html`<${Finding} finding=${one} />`)}
+      ${isWell && html`<${Well} cluster=${cluster.data} lacksGroups=${lacksGroups} />`}
+    </div>`;
+}
+
+const isLoopback = host => /^(127\.|localhost$|\[::1\]$)/.test(host);
+
+/** The only message while the node that serves the page does not answer. It links to the same view on the other nodes. */
+export function NodeLost({ lastAt, session, cluster }) {
+  // A browser on another machine cannot reach a console that listens on loopback.
+  const isOpen = address => isLoopback(location.hostname) || !isLoopback(new URL(address).hostname);
+  const others = (cluster?.nodes ?? []).filter(node => node.id !== cluster.self && node.report?.console && isOpen(node.report.console));
+  const links = others.map((node, i) =>
+    [i ? ', ' : ': ', html`<a class="within" href=${node.report.console + location.hash}>node ${node.id}</a>`]);
+  const todo = others.length ? ['Start it again, or open another node', links, '.']
+    : cluster?.nodes.length === 1 ? 'Start it again.' : 'Start it again. If it is part of a cluster, you can open another node.';
+  return html`
+    <div class="notice finding bad" role="alert">
+      <b>${session ? `Node ${session.node}, which serves this page,` : 'The broker'} does not answer.</b>
+      ${lastAt && html`<p>This is the state of ${clock(lastAt)}. The page goes on by itself when the node is back.</p>`}
+      <p><strong>What to do:</strong> ${todo}</p>
     </div>`;
 }

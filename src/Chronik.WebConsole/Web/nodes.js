@@ -3,8 +3,10 @@ import { html } from './html.js';
 import { BrokerSettings } from './brokerSettings.js';
 import { ChangeDialog, Opener } from './change.js';
 import { last } from './charts.js';
+import { toneOf } from './clusterPicture.js';
 import { bytes, count, duration, known, milliseconds, plural } from './format.js';
-import { Health, since } from './health.js';
+import { Health } from './health.js';
+import { since } from './outage.js';
 import { Badge, Figure, Heading, Loaded, say, Section, Table } from './parts.js';
 
 function Drain({ node }) {
@@ -28,8 +30,7 @@ function compaction({ compaction: one, clock }) {
 
 function NodeCard({ node, cluster, mayDrain }) {
   const report = node.report;
-  const kind = node.state === 'down' ? 'bad' : node.state === 'up' && !report.problem ? 'good' : 'warn';
-  const why = node.state === 'down' ? `cannot be reached ${since(node)}` : report?.problem ?? node.why;
+  const why = node.state === 'down' ? `unreachable ${since(node, cluster)}` : report?.problem ?? node.why;
   const facts = [
     ['Address', node.address],
     ['Rack', node.rack],
@@ -52,7 +53,7 @@ function NodeCard({ node, cluster, mayDrain }) {
       <div class="titled between">
         <div class="titled">
           <h2>Node ${node.id}</h2>
-          <${Badge} kind=${kind}>${node.state}<//>
+          <${Badge} kind=${toneOf(node)}>${node.state}<//>
           ${node.use && html`<${Badge} kind="note">${node.use}<//>`}
           ${node.id === cluster.controller && html`<${Badge}>controller<//>`}
           ${node.id === cluster.self && cluster.nodes.length > 1 && html`<${Badge} title="This node serves the page">this one<//>`}
@@ -81,10 +82,10 @@ function Transfers({ cluster }) {
     <//>`;
 }
 
-export const Nodes = ({ session, cluster, params }) => html`
+export const Nodes = ({ session, cluster, groupFindings, params }) => html`
   <${Heading} title="Nodes" />
   <${Loaded} of=${cluster}>${report => html`
-    <${Health} cluster=${report} />
+    <${Health} cluster=${cluster} groupFindings=${groupFindings} />
     <div class="nodes">
       ${report.nodes.map(node =>
         html`<${NodeCard} key=${node.id} node=${node} cluster=${report} mayDrain=${!session.refusal && session.may.includes('Alter')} />`)}

@@ -3,13 +3,15 @@ import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
 import { ClusterCharts } from './charts.js';
+import { ClusterPicture } from './clusterPicture.js';
 import { count } from './format.js';
 import { GroupTable } from './groups.js';
 import { Health } from './health.js';
-import { Command, Facts, Heading, Loaded, Section, Soft } from './parts.js';
+import { outage } from './outage.js';
+import { Command, Facts, Figure, Heading, Loaded, Section, Soft } from './parts.js';
 import { CreateTopic, TopicTable } from './topics.js';
 
-function Welcome({ session }) {
+function Welcome({ session, defaults }) {
   return html`
     <section class="card welcome" aria-label="First steps">
       <h2>Your broker is running. Send it a first record.</h2>
@@ -17,7 +19,7 @@ function Welcome({ session }) {
         <div>
           <h3>Here</h3>
           <p>Records live in topics. Create one, and the console helps you with the record.</p>
-          <${CreateTopic} label="Create your first topic" />
+          <${CreateTopic} label="Create your first topic" defaults=${defaults} />
         </div>
         <div>
           <h3>In a terminal</h3>
@@ -37,27 +39,41 @@ function Welcome({ session }) {
 const largest = { order: 'records', limit: 5 };
 const slowest = { order: 'lag', limit: 5 };
 
-export function Overview({ session, cluster }) {
+function groupCount({ total, isIncomplete }) {
+  if (!isIncomplete) return count(total);
+  return total ? `at least ${count(total)}` : html`<${Figure} />`;
+}
+
+/** The message of an outage explains missing groups, so the table needs no warning of its own then. */
+const SlowGroups = ({ page, hasOutage }) => page.isIncomplete && hasOutage
+  ? html`<${GroupTable} page=${{ ...page, isIncomplete: false }} isShort nothing="The groups are not known at the moment." />`
+  : html`<${GroupTable} page=${page} isShort />`;
+
+export function Overview({ session, cluster, groupFindings }) {
   const topics = usePolled(session.refusal ? null : 'topics', largest);
   const groups = usePolled('groups', slowest, 5);
   const report = cluster.data;
   const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
-  const groupCount = groups.data && (groups.data.isIncomplete ? 'at least ' : '') + count(groups.data.total);
+  const isPresent = report && !cluster.error;
+  const picture = isPresent && html`<${Section} title="Cluster"><${ClusterPicture} cluster=${report} /><//>`;
   return html`
     <${Heading} title="Overview">${report && html`<${Soft}>Cluster ${report.clusterId}, seen by node ${report.self}<//>`}<//>
-    ${session.isOperator && html`<${Loaded} of=${cluster}>${() => html`<${Health} cluster=${report} />`}<//>`}
-    ${isFresh ? html`<${Welcome} session=${session} />` : html`
+    ${session.isOperator && html`<${Loaded} of=${cluster}>${() => null}<//>`}
+    <${Health} cluster=${cluster} groupFindings=${groupFindings}
+      lacksGroups=${!groups.data || groups.error || groups.data.isIncomplete} />
+    ${isFresh ? html`<${Welcome} session=${session} defaults=${topics.data.defaults} />${picture}` : html`
       <${Facts} facts=${[
         !session.refusal && { name: 'Topics', href: link(['topics']), value: count(topics.data?.total) },
-        { name: 'Groups', href: link(['groups']), value: groupCount ?? count(null) },
+        { name: 'Groups', href: link(['groups']), value: groups.data ? groupCount(groups.data) : count(null) },
         report && {
           name: 'All partitions', href: link(['partitions'], { internal: true }), value: count(report.partitions.all),
         },
         report && {
           name: 'Nodes up', href: link(['nodes']),
-          value: `${report.nodes.filter(one => one.state === 'up').length} of ${report.nodes.length}`,
+          value: isPresent ? `${report.nodes.filter(one => one.state === 'up').length} of ${report.nodes.length}` : html`<${Figure} />`,
         },
       ]} />
+      ${picture}
       <div class="pair">
         <${Section} title="Largest topics">
           ${session.refusal
@@ -65,7 +81,7 @@ export function Overview({ session, cluster }) {
             : html`<${Loaded} of=${topics}>${page => html`<${TopicTable} page=${page} isShort />`}<//>`}
         <//>
         <${Section} title="Groups with most lag">
-          <${Loaded} of=${groups}>${page => html`<${GroupTable} page=${page} isShort />`}<//>
+          <${Loaded} of=${groups}>${page => html`<${SlowGroups} page=${page} hasOutage=${report && outage(report)} />`}<//>
         <//>
       </div>`}
     ${report && !isFresh && html`<${Section} title="Activity"><${ClusterCharts} samples=${report.samples} /><//>`}`;

@@ -3,11 +3,12 @@ import { useLayoutEffect, useRef, useState } from './hooks.js';
 import { html } from './html.js';
 import { render } from './render.js';
 import { go, link, useAddress } from './address.js';
-import { firstAnswers, usePolled } from './api.js';
+import { firstAnswers, useLostNode, usePolled } from './api.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
+import { useGroupFindings } from './groupFindings.js';
 import { Groups } from './groups.js';
-import { findings } from './health.js';
+import { allFindings, NodeLost } from './health.js';
 import { Nodes } from './nodes.js';
 import { Overview } from './overview.js';
 import { Partitions } from './partitions.js';
@@ -80,10 +81,8 @@ function Said() {
   return html`<div class="said" role="status">${text && html`<p>${text}</p>`}</div>`;
 }
 
-function Alarm({ cluster }) {
-  const found = cluster.data && !cluster.error ? findings(cluster.data) : [];
-  return found.length > 0 && html`<a href=${link(['nodes'])}><${Badge} kind=${found[0].kind}>${plural(found.length, 'problem')}<//></a>`;
-}
+const Alarm = ({ found }) =>
+  found.length > 0 && html`<a href=${link([])}><${Badge} kind=${found[0].kind}>${plural(found.length, 'problem')}<//></a>`;
 
 function Console() {
   const { parts, params } = useAddress();
@@ -91,6 +90,9 @@ function Console() {
   const session = caller.data && { ...caller.data, isOperator: isOperator(caller.data) };
   const page = pages.find(one => one.part === (parts[0] ?? ''));
   const cluster = usePolled(session?.isOperator || (session && page?.part === 'nodes') ? 'cluster' : null);
+  const lost = useLostNode();
+  const lastGroupFindings = useGroupFindings();
+  const groupFindings = lost ? [] : lastGroupFindings;
   const [hasHelp, setHelp] = useState(false);
   const [, setUtc] = useState(showsUtc());
   const main = useRef();
@@ -116,7 +118,7 @@ function Console() {
           html`<a href=${link([one.part])} aria-current=${one === page ? 'page' : null}>${one.title}</a>`)}
       </nav>
       <div class="aside">
-        <${Alarm} cluster=${cluster} />
+        <${Alarm} found=${lost ? [{ kind: 'bad' }] : allFindings(cluster, groupFindings)} />
         ${session && session.user !== 'User:ANONYMOUS' && html`<span class="soft user">${session.user.replace(/^User:/, '')}</span>`}
         <button class="quiet" title="Switch between local time and UTC" onClick=${() => { switchZone(); setUtc(showsUtc()); }}>
           ${showsUtc() ? 'UTC' : 'Local time'}
@@ -125,7 +127,9 @@ function Console() {
       </div>
     </header>
     <main ref=${main} tabindex="-1">
-      ${session ? html`<${View} key=${place} ...${{ session, cluster, parts, params }} />` : html`<${Loaded} of=${caller} />`}
+      ${lost && html`<${NodeLost} lastAt=${lost.lastAt} session=${session} cluster=${cluster.data} />`}
+      ${session ? html`<${View} key=${place} ...${{ session, cluster, groupFindings, parts, params }} />`
+        : html`<${Loaded} of=${caller} />`}
       ${hasHelp && html`<${Help} onClose=${() => setHelp(false)} />`}
       <${Said} />
     </main>`;

@@ -12,8 +12,8 @@ const troubles = {
 };
 
 /** The state of a partition, or the worst one of a topic. */
-export function Trouble({ trouble, before = '' }) {
-  const [kind, word] = troubles[trouble] ?? ['warn', trouble];
+export function Trouble({ trouble, isStarting, before = '' }) {
+  const [kind, word] = isStarting ? ['note', 'starting'] : troubles[trouble] ?? ['warn', trouble];
   return html`<${Badge} kind=${kind}>${before}${word}<//>`;
 }
 
@@ -34,9 +34,12 @@ function PartitionTable({ page, topic, order, nothing }) {
         title: 'Partition', kind: 'name', order: 'name',
         cell: row => html`<a href=${records(row)}>${topic ? `Partition ${row.partition}` : `${row.topic}-${row.partition}`}</a>`,
       },
-      { title: 'State', kind: 'plain', cell: row => html`<${Trouble} trouble=${row.trouble} /> <${Soft}>${row.why}<//>` },
-      { title: 'Leader', cell: row => row.leader < 0 ? 'none' : `node ${row.leader}` },
-      { title: 'Replicas', cell: replicas },
+      {
+        title: 'State', kind: 'plain', order: 'state',
+        cell: row => html`<${Trouble} trouble=${row.trouble} isStarting=${row.isStarting} /> <${Soft}>${!row.isStarting && row.why}<//>`,
+      },
+      { title: 'Leader', kind: 'whole', cell: row => row.leader < 0 ? 'none' : `node ${row.leader}` },
+      { title: 'Replicas', kind: 'whole', cell: replicas },
       {
         title: 'Replica lag', kind: 'n', order: 'lag', hint: 'Records that the slowest replica has yet to copy',
         cell: row => html`<${Figure} value=${lagOf(row)} />`,

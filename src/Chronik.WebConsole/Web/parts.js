@@ -21,9 +21,10 @@ export function Problem({ error, at }) {
   return html`<p class="notice bad" role="alert">${text}${at ? ` This is the state of ${clock(at)}.` : ''}</p>`;
 }
 
-/** Shows an answer of usePolled when it has come. */
+/** Shows an answer of usePolled when it has come. The frame has the one message about a node that does not answer. */
 export const Loaded = ({ of, children }) => html`
-  <${Problem} error=${of.error} at=${of.at} />
+  ${of.error?.isNodeLost
+    ? !of.data && html`<p class="card nothing">Not known at the moment.</p>` : html`<${Problem} error=${of.error} at=${of.at} />`}
   ${of.data ? children(of.data) : !of.error && html`<p class="loading">Loading…</p>`}`;
 
 export function Heading({ title, above, beside, children }) {

@@ -4,14 +4,14 @@ import { html } from './html.js';
 import { link, setParams } from './address.js';
 import { topicPath, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
-import { bytes, known, plural } from './format.js';
+import { bytes, known, number, plural } from './format.js';
 import { GroupTable } from './groups.js';
 import { TopicPartitions } from './partitions.js';
 import { Heading, Loaded, Pager, say } from './parts.js';
 import { Records } from './records.js';
 import { SendDialog } from './send.js';
 import { Settings } from './settings.js';
-import { recordsHint, TopicState } from './topics.js';
+import { recordsHint, TopicState, trafficHint, withoutTraffic } from './topics.js';
 
 function AddPartitions({ topic }) {
   const requestOf = ({ count }) => ({ method: 'POST', path: topicPath(topic.name) + '/partitions', body: { count: +count } });
@@ -71,6 +71,9 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
         ${known(topic.bytes) && html`<span>${bytes(topic.bytes)}</span>`}
         <span>${plural(topic.partitions, 'partition')}</span>
         <span>${plural(topic.replicas, 'replica')}</span>
+        <span title=${trafficHint}>
+          ${known(topic.recordsPerSecond) ? `${number(topic.recordsPerSecond)} records/s` : `traffic: ${withoutTraffic(topic)}`}
+        </span>
       </p>
       <nav class="tabs" aria-label="Topic">${tabs()}</nav>
       ${content()}

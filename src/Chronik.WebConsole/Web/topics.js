@@ -4,26 +4,34 @@ import { html } from './html.js';
 import { go, link } from './address.js';
 import { refresh, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
-import { bytes, count } from './format.js';
+import { bytes, count, known, perSecond } from './format.js';
 import { Trouble } from './partitions.js';
-import { Badge, Figure, Filter, Heading, Loaded, Pager, say, Switch, Table } from './parts.js';
+import { Badge, Figure, Filter, Heading, Loaded, Pager, say, Soft, Switch, Table } from './parts.js';
 
-const day = 86400000;
+/** A number of the broker as the form takes it: in the largest unit that divides it. */
+function inUnits(value, units, without) {
+  if (!known(value)) return "the broker's default";
+  if (value <= 0) return value < 0 ? without : '0';
+  const [unit, size] = Object.entries(units).find(([, one]) => value % one === 0);
+  return value / size + unit;
+}
 
-const keeping = [
-  ["As long as the broker's default", {}],
-  ['For a day', { 'retention.ms': `${day}` }],
-  ['For 30 days', { 'retention.ms': `${30 * day}` }],
-  ['For ever', { 'retention.ms': '-1' }],
-  ['The last record of each key (compacted)', { 'cleanup.policy': 'compact' }],
-];
+const times = { d: 86400000, h: 3600000, m: 60000, s: 1000, ms: 1 };
+const sizes = { GiB: 2 ** 30, GB: 1e9, MiB: 2 ** 20, MB: 1e6, '': 1 };
 
-export function CreateTopic({ label }) {
-  const requestOf = ({ name, partitions, replicas, keep }) => ({
+function settingsOf({ age, size, compact }) {
+  const limits = { 'retention.ms': age.trim().replace(/^for ?ever$/i, '-1') || null, 'retention.bytes': size.trim() || null };
+  if (!compact) return limits;
+  // Compaction alone would ignore the limits.
+  return { ...limits, 'cleanup.policy': Object.values(limits).some(Boolean) ? 'compact,delete' : 'compact' };
+}
+
+export function CreateTopic({ label, defaults }) {
+  const requestOf = ({ name, partitions, replicas, ...keeping }) => ({
     method: 'POST',
     path: 'topics',
     body: { name: name.trim(), partitions: partitions ? +partitions : null, replicas: replicas ? +replicas : null,
-      settings: keeping[keep][1] },
+      settings: settingsOf(keeping) },
   });
   const done = (_, { body }) => { say(`${body.name} is created.`); go(['topics', body.name]); };
   return html`
@@ -34,21 +42,35 @@ export function CreateTopic({ label }) {
         <//>
         <div class="fields">
           <${Field} label="Partitions" hint="readers in parallel">
-            <input name="partitions" type="number" min="1" placeholder="default" />
+            <input name="partitions" type="number" min="1" placeholder=${defaults?.partitions} />
           <//>
           <${Field} label="Replicas" hint="copies of each">
-            <input name="replicas" type="number" min="1" max="999" placeholder="default" />
+            <input name="replicas" type="number" min="1" max="999" placeholder=${defaults?.replicas} />
           <//>
         </div>
-        <${Field} label="Keep records">
-          <select name="keep">${keeping.map(([text], i) => html`<option value=${i}>${text}</option>`)}</select>
-        <//>
+        <div class="fields">
+          <${Field} label="Keep for" hint="12h, 7d or forever">
+            <input name="age" placeholder=${inUnits(defaults?.retentionMs, times, 'forever')} autocomplete="off" />
+          <//>
+          <${Field} label="Keep at most" hint="per partition: 1GB">
+            <input name="size" placeholder=${inUnits(defaults?.retentionBytes, sizes, 'no limit')} autocomplete="off" />
+          <//>
+        </div>
+        <label class="switch"><input name="compact" type="checkbox" />Compact: keep the last record of each key</label>
       <//>`}
     <//>`;
 }
 
-export const TopicState = ({ topic }) =>
-  html`<${Trouble} trouble=${topic.trouble} before=${topic.troubled && topic.partitions > 1 ? `${count(topic.troubled)} ` : ''} />`;
+export const TopicState = ({ topic }) => html`
+  <${Trouble} trouble=${topic.trouble} isStarting=${topic.isStarting}
+    before=${topic.troubled && topic.partitions > 1 ? `${count(topic.troubled)} ` : ''} />`;
+
+export const trafficHint = 'The records written each second, over the last 5 to 10 s';
+
+/** A rate needs two looks at a topic, and the answers of all its leaders. */
+export const withoutTraffic = topic => known(topic.records) ? 'measuring' : 'unknown';
+
+const traffic = topic => known(topic.recordsPerSecond) ? perSecond(topic.recordsPerSecond) : html`<${Soft}>${withoutTraffic(topic)}<//>`;
 
 export const recordsHint = 'The offsets from the start to the end. Compaction and transactions leave fewer records than that.';
 
@@ -61,6 +83,7 @@ export function TopicTable({ page, order, isShort, hasSizes, nothing = 'There is
       !isShort && { title: 'Partitions', kind: 'n', order: 'partitions', cell: topic => count(topic.partitions) },
       !isShort && { title: 'Replicas', kind: 'n', cell: topic => topic.replicas },
       { title: 'Records', kind: 'n', order: 'records', hint: recordsHint, cell: topic => html`<${Figure} value=${topic.records} />` },
+      { title: 'Traffic', kind: 'n rate', order: 'traffic', hint: trafficHint, cell: traffic },
       hasSizes && { title: 'Size', kind: 'n', order: 'size', cell: topic => html`<${Figure} value=${topic.bytes} form=${bytes} />` },
     ]} />`;
 }
@@ -72,7 +95,9 @@ export function Topics({ session, params }) {
   // The browser has asked for a password, so the session is another one now.
   useEffect(() => { if (session.refusal && page.data) refresh(); }, [!page.data]);
   return html`
-    <${Heading} title="Topics">${session.mayCreateTopics && !page.error && html`<${CreateTopic} label="Create topic" />`}<//>
+    <${Heading} title="Topics">
+      ${session.mayCreateTopics && !page.error && html`<${CreateTopic} label="Create topic" defaults=${page.data?.defaults} />`}
+    <//>
     <div class="tools">
       <${Filter} value=${filter} label="Filter by name" />
       <${Switch} name="internal" params=${params}>Internal topics<//>

@@ -43,6 +43,12 @@ public sealed class PartitionHealthTests
         Assert.StartsWith("no leader is known", health.Why, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("its only replica is on node 3, which cannot be reached", 3)]
+    [InlineData("no majority: it needs 2 of its 2 replicas, but node 3 cannot be reached", 1, 3)]
+    public void A_partition_without_a_majority_names_the_missing_nodes(string why, params int[] replicas) =>
+        Assert.Equal(why, Look(new PartitionImage([.. replicas.Select(id => new NodeId(id))]), -1).Why);
+
     /// <summary>Node 3 is down, and the topic needs 2 in-sync replicas.</summary>
     private static PartitionHealth Look(PartitionImage image, int leader, params int[] isr)
     {

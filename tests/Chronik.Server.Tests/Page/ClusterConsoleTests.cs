@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Chronik.Clients;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 using Chronik.Server.Tests.Api;
@@ -51,11 +52,13 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
         Assert.Contains("at least 2 records left", reader.Text("findings.0.text"));
         (JsonElement[] records, JsonElement end) = await api.SearchAsync("single");
         Assert.Equal((2, $"{lost}"), (records.Length, end.Text("unavailable.0")));
+        await api.UntilAsync("topics?order=records&limit=1", page => page.Texts("rows.0.name", "rows.0.recordsPerSecond") == "single -");
         if (tab is null) return;
         await tab.GoAsync("#/topics/single");
         await tab.ShowsAsync("Number of records unknown", $"no leader answers for partition {lost}.", "2 records shown");
         await tab.GoAsync("#/nodes");
-        await tab.ShowsAsync("Node 3 cannot be reached since ", "What to do: Start node 3 again");
+        await tab.ShowsAsync(
+            "Node 3 has been unreachable since ", $"1 partition has no leader: single-{lost}.", "What to do: Start node 3 again");
         Assert.Matches(
             @"since \d\d:\d\d:\d\d UTC\+05:30[\s\S]*Leads\s+unknown", await tab.Page.GetByLabel("Node 3").First.InnerTextAsync());
         foreach ((string button, string plan, string verb, bool isDraining) in ((string, string, string, bool)[])
@@ -67,6 +70,14 @@ public sealed class ClusterConsoleTests(ConsoleBroker shared)
             await tab.ClickAsync(verb);
             await Eventually.TrueAsync(() => cluster[1].Node!.Metadata.Brokers[new NodeId(2)].IsDraining == isDraining);
         }
+
+        // A move without a leader never ends, so its arrow stays.
+        await TestCluster.ApplyAsync(cluster[1].Node!, new AlterReassignments([new Reassignment("single", lost, [new NodeId(1)])]));
+        await tab.GoAsync("#/");
+        await tab.UntilAsync("([text]) => !!document.querySelector('.picture')?.ariaLabel.includes(text)", "moving from node 3 to node 1");
+        await tab.ShowsAsync("Largest topics", "chronik cluster status --http 127.0.0.1:");
+        await tab.UntilAsync("() => document.querySelectorAll('.notice.bad').length === 1 && !!document.querySelector('.tile.bad')");
+        if (Chromium.Axe is not null) Assert.Empty(await tab.FindingsAsync());
     }
 
     /// <summary>Creates a topic, sends an order, finds it by its customer, sees why a consumer is behind, and resets it.</summary>

@@ -1,0 +1,63 @@
+using Chronik.Broker;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Judges partitions by what this node knows, and tells a partition that is starting from one with a problem.</summary>
+internal sealed class PartitionStates(ChronikNode node)
+{
+    private const string LeaderlessRemark = " partitions have no leader";
+
+    // The metadata has no times, so a partition is new while the oldest of these images lacks it: for two to three steps.
+    private volatile MetadataImage[] _past = [node.Metadata, node.Metadata, node.Metadata];
+
+    /// <summary>One thread calls this every <see cref="Samples.StepSeconds"/>.</summary>
+    public void Step() => _past = [.. _past[1..], node.Metadata];
+
+    /// <summary>Most partitions are well, and need no explanation. That saves most of the time for thousands of them.</summary>
+    public PartitionProblem ProblemOf(MetadataImage image, TopicImage topic, int partition) =>
+        node.Locate(topic.Id, partition) is { Leader.IsSome: true } location && location.Isr.Count == location.Replicas.Count
+        && !topic.Partitions[partition].IsMoving
+            ? PartitionProblem.None
+            : HealthOf(image, topic, partition).Problem;
+
+    public PartitionHealth HealthOf(MetadataImage image, TopicImage topic, int partition) =>
+        node.Locate(topic.Id, partition) is not { } location
+            ? new PartitionHealth(PartitionProblem.Leaderless, [], "it is being created or deleted")
+            : PartitionHealth.Of(
+                location, topic.Partitions[partition], () => TopicConfigs.Parse(image, topic, node.Id, node.Settings).MinInsyncReplicas,
+                node.IsThere, node.Find(topic.Id, partition)?.View.Failure);
+
+    /// <summary>True if a partition has this problem only because it is new: its replicas still elect a leader, or join it.</summary>
+    public bool IsStarting(TopicImage topic, int partition, PartitionProblem problem) =>
+        problem > PartitionProblem.Moving && IsNew(topic, partition) && topic.Partitions[partition].Replicas.All(node.IsThere);
+
+    /// <summary>The worst problem of a topic's partitions, how many have it, and whether all of these are starting.</summary>
+    public (PartitionProblem Problem, int Partitions, bool IsStarting) TroubleOf(MetadataImage image, TopicImage topic)
+    {
+        IGrouping<PartitionProblem, int> worst = Enumerable.Range(0, topic.Partitions.Length)
+            .GroupBy(partition => ProblemOf(image, topic, partition)).MaxBy(alike => alike.Key)!;
+        return (worst.Key, worst.Count(), worst.All(partition => IsStarting(topic, partition, worst.Key)));
+    }
+
+    /// <summary>The problem that an operator should know of: none while a partition is starting.</summary>
+    public PartitionProblem AlarmOf(MetadataImage image, TopicImage topic, int partition)
+    {
+        PartitionProblem problem = ProblemOf(image, topic, partition);
+        return IsStarting(topic, partition, problem) ? PartitionProblem.None : problem;
+    }
+
+    /// <summary>
+    /// Removes a node's remark about partitions without a leader while there are new partitions: each node makes it until they have one.
+    /// </summary>
+    public NodeReport WithoutFalseAlarm(NodeReport report)
+    {
+        if (report.Problem?.EndsWith(LeaderlessRemark, StringComparison.Ordinal) != true) return report;
+        bool hasNew = node.Metadata.Topics.Values.Any(topic => IsNew(topic, topic.Partitions.Length - 1));
+        return hasNew ? report with { Problem = null } : report;
+    }
+
+    private bool IsNew(TopicImage topic, int partition) =>
+        !_past[0].Topics.TryGetValue(topic.Name, out TopicImage? old) || old.Id != topic.Id || partition >= old.Partitions.Length;
+}
