@@ -10,13 +10,6 @@ public sealed partial class SecurityPageTests : IDisposable
     /// <summary>These sections begin with a new broker without security. In the others, settings add to those before.</summary>
     private static readonly string[] NewBeginnings = ["## Kafka clients", "## From plain to secure, without a stop"];
 
-    private static readonly Dictionary<string, string> Tools = new()
-    {
-        ["kafka-topics.sh"] = "org.apache.kafka.tools.TopicCommand",
-        ["kafka-configs.sh"] = "kafka.admin.ConfigCommand",
-        ["kafka-acls.sh"] = "org.apache.kafka.tools.AclCommand",
-    };
-
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-page-").FullName;
     private readonly Dictionary<string, int> _ports = [];
     private List<string> _arguments = [];
@@ -29,11 +22,11 @@ public sealed partial class SecurityPageTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    [ClientFact(Client.Java)]
+    [ClientFact(Client.Kcat)]
     [Trait("Tier", "3")]
     public async Task All_commands_work_as_printed_and_leave_no_endpoint_open()
     {
-        await FollowAsync(Tools.ToDictionary(tool => tool.Key, tool => $"java '{string.Join("' '", Installed.JavaOptions)}' {tool.Value}"));
+        await FollowAsync();
         string[] endpoints = [.. File.ReadLines(Path.Combine(_folder, "log")).Where(line => line.Contains(" endpoint "))];
         Assert.Equal(4, endpoints.Length);
         Assert.All(endpoints, line => Assert.Matches("with TLS, admits (clients|callers|nodes) with", line));
@@ -41,18 +34,14 @@ public sealed partial class SecurityPageTests : IDisposable
 
     [ClientFact(Client.Kcat)]
     [Trait("Tier", "2")]
-    public Task The_commands_for_TLS_and_the_first_login_work_as_printed() =>
-        FollowAsync(Tools.ToDictionary(tool => tool.Key, _ => "true"), until: "The broker reads the file once");
+    public Task The_commands_for_TLS_and_the_first_login_work_as_printed() => FollowAsync(until: "The broker reads the file once");
 
-    /// <param name="tools">The command for each of Kafka's tools.</param>
     /// <param name="until">The text at which to stop; null for the end of the page.</param>
-    private async Task FollowAsync(Dictionary<string, string> tools, string? until = null)
+    private async Task FollowAsync(string? until = null)
     {
         string page = await File.ReadAllTextAsync(Path.Combine(Shell.Repository, "docs", "security.md"));
         if (until is not null) page = page[..page.IndexOf(until, StringComparison.Ordinal)];
-        tools["chronik"] = $"'{Shell.Chronik}'";
-        IEnumerable<string> functions = tools.Select(one => $"{one.Key}() {{ {one.Value} \"$@\"; }}");
-        string shell = $"set -eu; cd '{_folder}'\n{string.Join('\n', functions)}\n";
+        string shell = $"set -eu; cd '{_folder}'; export CHRONIK_PROFILES=$PWD/profiles; chronik() {{ '{Shell.Chronik}' \"$@\"; }}\n";
         foreach (Match part in Part().Matches(page))
         {
             string code = Here(part.Groups["code"].Value);
