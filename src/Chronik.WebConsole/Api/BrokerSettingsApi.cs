@@ -51,11 +51,11 @@ internal static class BrokerSettingsApi
             : throw new ApiException(StatusCodes.Status404NotFound, $"No node has the id {id}.", KafkaError.BrokerIdNotRegistered);
     }
 
-    /// <summary>A setting of this node, as it is on nodes without a value of their own.</summary>
+    /// <summary>A setting of this node, as it is on nodes without a value of their own. A duration may be set in hours.</summary>
     private static SettingRow Shared(ApiCall call, SettingRow row)
     {
-        if (row.Source != "broker") return row;
         string value = BrokerConfigs.Value(call.Metadata, NodeId.None, call.Api.Node.Settings, row.Name);
+        if (row.Source != "broker") return row with { Value = value };
         if (IsSet(call, ConfigResource.AllBrokers, row.Name)) return row with { Value = value, Source = "cluster" };
         return row with { Value = value, Source = call.Api.Node.Settings.Find(row.Name) is null ? "default" : "file" };
     }

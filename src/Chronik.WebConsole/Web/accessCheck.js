@@ -44,7 +44,7 @@ function CheckDialog({ users, onClose }) {
       <form ref=${form} onSubmit=${check} onInput=${forget}>
         <${AclFields} users=${users} isCheck />
         <div class="fields">
-          <${TextField} label="From IP" name="host" hint="optional" isOptional />
+          <${TextField} label="From IP" name="host" isOptional />
           <button type="submit" class="primary">Check</button>
         </div>
       </form>

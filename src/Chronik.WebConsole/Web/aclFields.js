@@ -25,8 +25,8 @@ export const onChoice = take => (/** @type {Event} */ event) => take(/** @type {
 /** @param {{label: string, name: string, hint?: string, isOptional?: boolean, list?: string, value?: string | number}} props */
 export const TextField = ({ label, name, hint, isOptional, list, value }) => html`
   <${Field} label=${label} hint=${hint}>
-    <input name=${name} required=${!isOptional} list=${list} defaultValue=${value} autocomplete="off" autocapitalize="off"
-      spellcheck=${false} />
+    <input name=${name} required=${!isOptional} list=${list} defaultValue=${value} placeholder=${isOptional ? 'optional' : null}
+      autocomplete="off" autocapitalize="off" spellcheck=${false} />
   <//>`;
 
 /** @param {{isCheck: boolean, hint?: string}} props */
@@ -70,7 +70,7 @@ export function AclFields({ users, user, isCheck = false }) {
         <${TextField} label="Topic" name="topic" hint=${hint} />
         ${role === 'consumer'
           ? html`<${TextField} key="group" label="Group" name="group" hint=${hint} />`
-          : html`<${TextField} key="id" label="Transactional id" name="transactionalId" hint="optional" isOptional />`}
+          : html`<${TextField} key="id" label="Transactional id" name="transactionalId" isOptional />`}
       </div>` : html`<${OneOperation} isCheck=${isCheck} hint=${hint} />`}`;
 }
 

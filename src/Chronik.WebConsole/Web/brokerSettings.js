@@ -14,6 +14,9 @@ const common = ['log.retention.ms', 'log.retention.bytes', 'log.cleanup.policy',
 /** @type {Record<string, string | undefined>} */
 const changedFor = { broker: 'this node', cluster: 'all nodes' };
 
+/** @param {Setting[]} rows */
+const changeableFirst = rows => [...rows.filter(one => !one.isReadOnly), ...rows.filter(one => one.isReadOnly)];
+
 /** @param {Setting} setting */
 const sourceOf = ({ source }) => changedFor[source]
   ? html`<${Badge} kind="note">${changedFor[source]}<//>` : html`<${Soft}>${source === 'file' ? 'configuration' : source}<//>`;
@@ -34,7 +37,7 @@ function SettingsOfBrokers({ mayChange, nodes, params }) {
 
   /** @param {Setting[]} rows */
   const table = rows => html`
-    <${Table} name="Broker settings" rows=${rows.filter(isShown)} keyOf=${(/** @type {Setting} */ one) => one.name}
+    <${Table} name="Broker settings" rows=${changeableFirst(rows.filter(isShown))} keyOf=${(/** @type {Setting} */ one) => one.name}
       nothing=${node ? 'No setting has such a name.' : 'No such setting can change for all nodes. Choose a node to see all its settings.'}
       columns=${[
         { title: 'Setting', kind: 'name', cell: settingName },

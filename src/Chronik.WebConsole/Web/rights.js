@@ -34,7 +34,7 @@ const Entrances = ({ rows }) => html`
       columns=${[
         { title: 'Endpoint', kind: 'name', cell: row => row.name },
         { title: 'Address', kind: 'plain', cell: row => html`<code>${row.address}</code>` },
-        { title: 'TLS', kind: 'plain', cell: row => row.hasTls ? 'yes' : 'no' },
+        { title: 'TLS', cell: row => row.hasTls ? 'yes' : 'no' },
         { title: 'Admits', kind: 'plain', cell: row => row.admits },
       ]} />
   </div>`;

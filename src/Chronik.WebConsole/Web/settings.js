@@ -19,7 +19,7 @@ function inWords({ name, value }) {
 export const settingName = one => html`<span title=${one.meaning}>${one.name}</span>`;
 
 export const settingValue = one => one.isSecret
-  ? html`<${Soft}>secret<//>` : html`<code>${one.value ?? '(none)'}</code> <${Soft}>${inWords(one) && `(${inWords(one)})`}<//>`;
+  ? html`<${Soft}>secret<//>` : html`<code>${one.value || '(none)'}</code> <${Soft}>${inWords(one) && `(${inWords(one)})`}<//>`;
 
 const exampleFor = name => name.endsWith('.ms') ? 'such as 7d; ' : name.includes('byte') ? 'such as 1GB; ' : '';
 

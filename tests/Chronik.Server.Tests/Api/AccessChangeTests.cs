@@ -100,7 +100,7 @@ public sealed class AccessChangeTests(ConsoleBroker shared) : IAsyncLifetime
         Dictionary<string, string?> change = new() { [Key] = "2d" };
         JsonElement plan = await _admin.CallAsync("PATCH", "settings?dry-run=true", change);
         Assert.StartsWith($"chronik cluster config {Key}=2d -b ", plan.Text("command"));
-        Assert.EndsWith("default", await ReadAsync("settings"));
+        Assert.Equal("604800000 default", await ReadAsync("settings"));
         Assert.DoesNotContain("changed the settings of all nodes: log.roll", _broker.Log);
         await _admin.CallAsync("PATCH", "settings", change);
         string own = $"settings?node={_broker.Host.Node!.Id}";
