@@ -298,7 +298,7 @@ public sealed class ClusterOperator
                         setup.Node.Peers.IsAlive);
                     if (health.OutOfSync.Count > 0) underReplicated++;
                     if (partition.IsMoving) _moves.Add(new MoveStatus(topic.Name, i, partition.Origin, partition.Target, null, -1, null));
-                    if (health.Problem >= PartitionProblem.UnderReplicated && _troubles.Count < TroublesShown)
+                    if (health.Problem >= PartitionProblem.UnderReplicated)
                         _troubles.Add(new PartitionTrouble(topic.Name, i, where.Leader, where.Replicas, where.Isr, health.Why!));
                 }
             }
@@ -308,7 +308,9 @@ public sealed class ClusterOperator
 
         public PartitionCounts Counts { get; }
 
-        public IReadOnlyList<PartitionTrouble> Troubles => _troubles;
+        /// <summary>The worst ones: those without a leader, and the users' topics before the internal ones.</summary>
+        public IReadOnlyList<PartitionTrouble> Troubles =>
+            [.. _troubles.OrderBy(one => one.Leader.IsSome).ThenBy(one => TopicNames.IsInternal(one.Topic)).Take(TroublesShown)];
 
         public IReadOnlyList<MoveStatus> Moves => _moves;
 
