@@ -21,6 +21,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     public async Task<JsonElement> AnswerAsync(JsonElement json)
     {
         NodeRequest request = json.Deserialize(StatusJson.Default.NodeRequest) ?? throw new JsonException("there is no request");
+        if (request.About == UnreadRecords.About) return await UnreadRecords.AnswerAsync(_node, json).ConfigureAwait(false);
         int most = Math.Clamp(request.Most, 0, NodeAnswer.RowsMax);
         NodeAnswer answer = request.About switch
         {
