@@ -1,15 +1,11 @@
 using System.CommandLine;
 using Chronik.Clients;
-using Chronik.Model;
-using Chronik.Protocol.Messages;
 
 namespace Chronik.Cli;
 
 /// <summary><c>chronik group</c>: lists, describes, resets and deletes consumer groups.</summary>
 internal static class GroupCommands
 {
-    private const short DeleteVersion = 1;
-
     public static Command Create(Runner run) => new("group", "Shows consumer groups with their lag, and moves or deletes them")
     {
         List(run), Describe(run), ResetCommand.Create(run), ConfigCommand.OfGroup(run), Delete(run),
@@ -96,7 +92,7 @@ internal static class GroupCommands
             {
                 try
                 {
-                    await DeleteAsync(session.Cluster, name);
+                    await GroupDeletion.DeleteAsync(session.Cluster, name);
                     session.Say($"{name} is deleted");
                 }
                 catch (ClientException e)
@@ -108,21 +104,5 @@ internal static class GroupCommands
             CommandException.ThrowIfAny(refusals);
         });
         return command;
-    }
-
-    private static Task DeleteAsync(KafkaCluster cluster, string group)
-    {
-        bool isAsked = false;
-        return cluster.RetryAsync(group, async () =>
-        {
-            ClientConnection coordinator = await cluster.CoordinatorAsync(group);
-            bool isAgain = isAsked;
-            isAsked = true;
-            DeleteGroupsRequest request = new() { GroupsNames = [group] };
-            DeleteGroupsResponse answer = await coordinator.AskAsync(request, DeleteVersion);
-            KafkaError error = (KafkaError)answer.Results[0].ErrorCode;
-            // An earlier request has deleted the group, but its answer was lost.
-            return (answer, isAgain && error == KafkaError.GroupIdNotFound ? KafkaError.None : error);
-        });
     }
 }
