@@ -37,13 +37,13 @@ internal static class ApiV1
         Change(KafkaClients, "DELETE", "nodes/{node}/drain", "Use a drained node again",
             call => ClusterApi.DrainAsync(call, drains: false)),
         Get(Operators, "partitions", "The partitions of all topics", StatusJson.Default.PartitionPage, TopicsApi.AllPartitionsAsync,
-            [.. Paging, Order("name (the default), lag or size"), Problems, Internal]),
+            [.. Paging, Order("name (the default), state, lag or size"), Problems, Internal]),
     ];
 
     private static ApiRoute[] OfTopics() =>
     [
         Get(KafkaClients, "topics", "The topics", ApiJson.Default.TopicPage, TopicsApi.ListAsync,
-            [.. Paging, Order("name (the default), partitions, records or size"), Internal]),
+            [.. Paging, Order("name (the default), partitions, records, size or traffic"), Internal]),
         Change(KafkaClients, "POST", "topics", "Create a topic", ApiJson.Default.TopicCreation, TopicChangesApi.CreateAsync),
         Get(KafkaClients, "topics/{topic}", "A topic, and the caller's permissions on it",
             ApiJson.Default.TopicAnswer, TopicsApi.DescribeAsync),

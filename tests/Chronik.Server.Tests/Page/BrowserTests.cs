@@ -93,7 +93,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
         long noon = new DateTimeOffset(2025, 12, 24, 12, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
         await broker.WriteAsync("typed", Enumerable.Range(0, 60).Select(n => Record($"k{n}", $$"""{"n":{{n}}}""", noon + (n * 60_000))));
         await using Tab tab = await OpenAsync("");
-        await tab.ShowsAsync("All is well");
+        await tab.ShowsAsync("Largest topics");
         await tab.PressAsync("?");
         await tab.ShowsAsync("Search or filter");
         await tab.PressAsync("Escape");
