@@ -107,7 +107,7 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
 
     /// <summary>An argument for existing groups, which the shell can complete.</summary>
     public Argument<T> Group<T>(string name) => Completed<T>(name, async cluster =>
-        (await GroupCommands.ListAsync(cluster)).Select(group => group.Group));
+        (await GroupListing.ListAsync(cluster)).Select(group => group.Group));
 
     private Argument<T> Completed<T>(string name, Func<KafkaCluster, Task<IEnumerable<string>>> list)
     {

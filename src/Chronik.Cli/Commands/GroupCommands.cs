@@ -11,14 +11,12 @@ internal static class GroupCommands
         List(run), Describe(run), ResetCommand.Create(run), ConfigCommand.OfGroup(run), Delete(run),
     };
 
-    public static Task<IReadOnlyList<GroupEntry>> ListAsync(KafkaCluster cluster) => GroupListing.ListAsync(cluster);
-
     private static Command List(Runner run)
     {
         Command command = new("list", "Lists all groups; in a terminal and in JSON with their lag");
         run.Set(command, async session =>
         {
-            IReadOnlyList<GroupEntry> groups = await ListAsync(session.Cluster);
+            IReadOnlyList<GroupEntry> groups = await GroupListing.ListAsync(session.Cluster);
             bool hasLag = session.IsJson || session.Terminal.IsOutputRead; // Scripts rely on two columns.
             Dictionary<string, long> lags = hasLag ? await GroupListing.LagsAsync(session.Cluster, groups) : [];
             IReadOnlyList<GroupRow> all = [.. groups.Select(group => new GroupRow(group.Group, group.State, lags.Find(group.Group)))];

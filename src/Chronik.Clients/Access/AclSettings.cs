@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -15,7 +16,6 @@ internal sealed record AclSettings(string? SuperUsers, bool? AllowsUnprotected, 
 
     private const string AuthorizerKey = "authorizer.class.name";
     private const short Version = 3;
-    private const sbyte BrokerResource = 4;
 
     /// <summary>Asks one broker. Nothing is known if the client may not describe its settings.</summary>
     /// <exception cref="ClientException">No broker answers.</exception>
@@ -24,7 +24,7 @@ internal sealed record AclSettings(string? SuperUsers, bool? AllowsUnprotected, 
         if (await cluster.BrokersAsync() is not [int broker, ..]) return (Of(null), KafkaError.None);
         DescribeConfigsRequest.DescribeConfigsResource asked = new()
         {
-            ResourceType = BrokerResource,
+            ResourceType = (sbyte)ConfigResourceKind.Broker,
             ResourceName = broker.ToString(CultureInfo.InvariantCulture),
             ConfigurationKeys = [SuperUsersKey, UnprotectedKey, AuthorizerKey],
         };

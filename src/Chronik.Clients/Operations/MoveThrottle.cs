@@ -83,7 +83,7 @@ internal static class MoveThrottle
         {
             try
             {
-                await BrokerSettings.AlterAsync(cluster, broker, Rates.Select(key => (key, rate)));
+                await SettingsOwner.OfBroker(broker).AlterAsync(cluster, Rates.Select(key => (key, rate)));
             }
             catch (ConnectionLostException lost) when (lost.Connection is null)
             {

@@ -327,7 +327,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             : new ObjectStoreSettings(store, interval, cache);
     }
 
-    private Metadata.BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))
+    private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))
     {
         HasObjectStore = hasObjectStore,
         MaxPartitionsPerBroker = Int("chronik.limits.partitions-per-broker", 1, int.MaxValue),

@@ -68,7 +68,9 @@ public sealed class AclCommandTests(SecuredFixture broker)
     {
         Client client = new(Principal.OfUser("guest"), AclRule.AnyName);
         AclSettings settings = new("", AllowsUnprotected: true, NamesAuthorizer: true);
-        AclCheck check = new(AclSets.Producer("other", "closed"), settings, client);
+        AclTarget closed = new(AclResourceType.Topic, "closed", AclPatternType.Literal);
+        AclSelection producer = new(IsProducer: true, IsConsumer: false, [], [closed], Host: null);
+        AclCheck check = new(producer.RulesFor("User:other", AclPermission.Allow), settings, client);
         Assert.Equal(AclReason.Unprotected, check.Decide(new Need(AclOperation.Read, AclResourceType.Topic, "open")).Reason);
         Assert.False(check.Decide(new Need(AclOperation.Read, AclResourceType.Topic, "closed")).IsAllowed);
     }
