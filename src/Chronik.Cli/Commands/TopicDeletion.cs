@@ -61,8 +61,7 @@ internal static class TopicDeletion
     private static string QuestionOf(string[] topics)
     {
         if (topics is [var only]) return $"Delete the topic {only} with all its records?";
-        string more = topics.Length > MaxNamesInQuestion ? $" and {topics.Length - MaxNamesInQuestion} more" : "";
-        return $"{string.Join(", ", topics.Take(MaxNamesInQuestion))}{more}\nDelete these {topics.Length} topics with all their records?";
+        return $"{Words.Some(topics, MaxNamesInQuestion)}\nDelete these {topics.Length} topics with all their records?";
     }
 
     /// <summary>No pattern matches the topics that brokers use themselves.</summary>

@@ -121,12 +121,6 @@ internal static class TransactionCommands
     private static string Duration(Session session, TimeSpan span)
     {
         long seconds = Math.Max(0, (long)span.TotalSeconds);
-        if (!session.Terminal.IsOutputRead) return $"{seconds}";
-        return seconds switch
-        {
-            < 120 => $"{seconds} s",
-            < 7200 => $"{seconds / 60} min",
-            _ => $"{seconds / 3600} h",
-        };
+        return session.Terminal.IsOutputRead ? Words.Duration(TimeSpan.FromSeconds(seconds)) : $"{seconds}";
     }
 }

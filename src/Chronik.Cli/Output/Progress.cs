@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
+using Chronik.Clients;
 
 namespace Chronik.Cli;
 
@@ -18,7 +18,7 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
     {
         Records += records;
         if (!_isShown || Stopwatch.GetElapsedTime(_told) < Interval) return;
-        _shown = Records == 1 ? "1 record" : $"{Records.ToString("N0", CultureInfo.InvariantCulture)} records";
+        _shown = Words.Count(Records, "record");
         terminal.Errors.Write($"\r{_shown}");
         _told = Stopwatch.GetTimestamp();
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using Chronik.Clients;
 using Chronik.Security;
 
 namespace Chronik.WebConsole;

@@ -1,3 +1,5 @@
+using Chronik.Clients;
+
 namespace Chronik.WebConsole;
 
 /// <summary>How a group copes with its records. Worse conditions come later, and those from Stopped on need attention.</summary>
