@@ -24,6 +24,9 @@ internal class CommandException(string message, int exitCode = ExitCodes.Refused
 {
     private int ExitCode { get; } = exitCode;
 
+    /// <summary>The command line is not understood.</summary>
+    public static CommandException Usage(string message) => new(message, ExitCodes.Usage);
+
     /// <summary>The exit code after a failure.</summary>
     public static int ExitCodeOf(Exception failure) => failure switch
     {

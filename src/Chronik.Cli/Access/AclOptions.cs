@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Chronik.Metadata;
 using Chronik.Model;
+using static Chronik.Cli.CommandException;
 
 namespace Chronik.Cli;
 
@@ -44,7 +45,7 @@ internal sealed class AclOptions
             .. Targets(_topics, AclResourceType.Topic), .. Targets(_groups, AclResourceType.Group),
             .. Targets(_transactionalIds, AclResourceType.TransactionalId),
         ];
-        if (session.Get(_prefix) && targets.Count == 0) throw Misused("--prefix needs --topic, --group or --transactional-id");
+        if (session.Get(_prefix) && targets.Count == 0) throw Usage("--prefix needs --topic, --group or --transactional-id");
         if (session.Get(_cluster)) targets.Add(new AclTarget(AclResourceType.Cluster, AclRule.ClusterName, AclPatternType.Literal));
         return new AclSelection(
             session.Get(_producer), session.Get(_consumer), [.. (session.Get(_operations) ?? []).Select(OperationOf)], targets,
@@ -53,13 +54,11 @@ internal sealed class AclOptions
         IEnumerable<AclTarget> Targets(Option<string[]> option, AclResourceType type) =>
             (session.Get(option) ?? []).Distinct().Select(name => name.Length > 0
                 ? new AclTarget(type, name, pattern)
-                : throw Misused($"{option.Name} is empty; '*' means all"));
+                : throw Usage($"{option.Name} is empty; '*' means all"));
     }
 
     private static Option<string[]> Repeated(string name, string description) =>
         new(name) { Description = $"{description}; may be repeated", HelpName = "NAME" };
-
-    private static CommandException Misused(string message) => new(message, ExitCodes.Usage);
 
     /// <summary>Accepts DescribeConfigs, describe-configs and DESCRIBE_CONFIGS.</summary>
     private static AclOperation OperationOf(string given)
@@ -68,8 +67,8 @@ internal sealed class AclOptions
         string? name = Array.Find(OperationNames, one => one.Equals(letters, StringComparison.OrdinalIgnoreCase));
         if (name is not null) return Enum.Parse<AclOperation>(name);
         string help = Nearest.Question(given, OperationNames);
-        throw Misused($"there is no operation {given}{(help.Length > 0 ? help : $"; there are {string.Join(", ", OperationNames)}")}");
+        throw Usage($"there is no operation {given}{(help.Length > 0 ? help : $"; there are {string.Join(", ", OperationNames)}")}");
     }
 
-    private static string? HostOf(string? given) => given is null or AclRule.AnyName ? given : HostAddress.Read("--host", given);
+    private static string? HostOf(string? given) => given is null or AclRule.AnyName ? given : HostOption.Read("--host", given);
 }

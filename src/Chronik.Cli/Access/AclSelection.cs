@@ -1,6 +1,7 @@
 using Chronik.Clients;
 using Chronik.Metadata;
 using Chronik.Security;
+using static Chronik.Cli.CommandException;
 
 namespace Chronik.Cli;
 
@@ -29,8 +30,8 @@ internal sealed record AclSelection(
     /// <exception cref="CommandException">Something is missing, or does not fit.</exception>
     public void RequireComplete(string command)
     {
-        if (!HasOperations) throw Misused($"{command} needs --producer, --consumer or --operation");
-        if (Targets.Count == 0) throw Misused($"{command} needs --topic, --group, --transactional-id or --cluster");
+        if (!HasOperations) throw Usage($"{command} needs --producer, --consumer or --operation");
+        if (Targets.Count == 0) throw Usage($"{command} needs --topic, --group, --transactional-id or --cluster");
         foreach (AclTarget target in Targets)
         {
             RequireName(target);
@@ -38,7 +39,7 @@ internal sealed record AclSelection(
         }
 
         bool isClient = IsProducer || IsConsumer;
-        if (isClient && !Has(AclResourceType.Topic)) throw Misused($"{(IsProducer ? "--producer" : "--consumer")} needs --topic");
+        if (isClient && !Has(AclResourceType.Topic)) throw Usage($"{(IsProducer ? "--producer" : "--consumer")} needs --topic");
     }
 
     /// <summary>The rules that --producer, --consumer and --operation stand for.</summary>
@@ -66,27 +67,25 @@ internal sealed record AclSelection(
     private static AclFilter Covering(AclTarget target) =>
         new(target.Type, target.Name, target.Pattern == AclPatternType.Literal ? AclPatternType.Match : target.Pattern);
 
-    private static CommandException Misused(string message) => new(message, ExitCodes.Usage);
-
     private static void RequireName(AclTarget target)
     {
         if (target is { Name: AclRule.AnyName, Pattern: AclPatternType.Literal }) return;
         string option = AclWords.OptionOf(target.Type, target.Name);
-        if (target.Name == AclRule.AnyName) throw Misused($"{option} means all names only without --prefix");
+        if (target.Name == AclRule.AnyName) throw Usage($"{option} means all names only without --prefix");
         if (target.Name.EndsWith('*'))
-            throw Misused($"{option}: ACLs have no wildcards. Write {AclWords.OptionOf(target.Type, target.Name.TrimEnd('*'))} --prefix");
+            throw Usage($"{option}: ACLs have no wildcards. Write {AclWords.OptionOf(target.Type, target.Name.TrimEnd('*'))} --prefix");
         if (target.Type == AclResourceType.Topic && TopicNames.Refusal(target.Name) is not null)
-            throw Misused($"{option}: no topic can have this name. For several topics, repeat --topic");
+            throw Usage($"{option}: no topic can have this name. For several topics, repeat --topic");
     }
 
     private void RequireOperations(AclResourceType type)
     {
         if (Operations.Count == 0 && !SetOn(type).Any())
-            throw Misused($"{(IsProducer ? "a producer" : "a consumer")} needs no --{type.Word()}");
+            throw Usage($"{(IsProducer ? "a producer" : "a consumer")} needs no --{type.Word()}");
         AclOperation[] possible = [.. AllOn(type), AclOperation.All];
         if (type == AclResourceType.TransactionalId) possible = [.. possible, AclOperation.TwoPhaseCommit];
         if (Operations.Except(possible).ToArray() is [AclOperation other, ..])
-            throw Misused($"a {type.Word()} has no operation {other}; it has {string.Join(", ", possible)}");
+            throw Usage($"a {type.Word()} has no operation {other}; it has {string.Join(", ", possible)}");
     }
 
     private bool Has(AclResourceType type) => Targets.Any(target => target.Type == type);

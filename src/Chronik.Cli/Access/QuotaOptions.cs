@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Chronik.Metadata;
+using static Chronik.Cli.CommandException;
 
 namespace Chronik.Cli;
 
@@ -27,13 +28,11 @@ internal sealed class QuotaOptions
         QuotaEntity entity = new(_user.Read(session), _client.Read(session), _ip.Read(session));
         bool namesClients = (entity.User ?? entity.ClientId) is not null;
         if (!namesClients && entity.Address is null)
-            throw Misused("a quota needs --user, --client, --ip, --default-user, --default-client or --default-ip");
-        if (namesClients && entity.Address is not null) throw Misused("the quota of an IP address cannot name a user or a client");
+            throw Usage("a quota needs --user, --client, --ip, --default-user, --default-client or --default-ip");
+        if (namesClients && entity.Address is not null) throw Usage("the quota of an IP address cannot name a user or a client");
         if (entity.User is { Length: > 0 } user) return entity with { User = UserNames.Read(user) };
-        return entity.Address is { Length: > 0 } address ? entity with { Address = HostAddress.Read("--ip", address) } : entity;
+        return entity.Address is { Length: > 0 } address ? entity with { Address = HostOption.Read("--ip", address) } : entity;
     }
-
-    private static CommandException Misused(string message) => new(message, ExitCodes.Usage);
 
     private sealed class Part(string option, string value, string subject)
     {
@@ -44,8 +43,8 @@ internal sealed class QuotaOptions
         public string? Read(Session session) => (session.Get(Named), session.Get(Default)) switch
         {
             (null, true) => QuotaEntity.Default,
-            (_, true) => throw Misused($"give either {Named.Name} or {Default.Name}"),
-            ("" or AclRule.AnyName, _) => throw Misused($"{Named.Name} needs one {subject}; for all, use {Default.Name}"),
+            (_, true) => throw Usage($"give either {Named.Name} or {Default.Name}"),
+            ("" or AclRule.AnyName, _) => throw Usage($"{Named.Name} needs one {subject}; for all, use {Default.Name}"),
             _ => session.Get(Named),
         };
     }

@@ -78,8 +78,7 @@ internal static class TokenCommands
     private static Argument<string?> Id() =>
         new("ID") { Description = "The token's id; without it, the command asks for the HMAC", Arity = ArgumentArity.ZeroOrOne };
 
-    private static Option<string> HmacFile() =>
-        new(Passwords.Option) { Description = "Read the token's HMAC from this file; - is the input", HelpName = "FILE" };
+    private static Option<string> HmacFile() => Passwords.NewOption("token's HMAC");
 
     private static Option<string> Duration(string name, string description) => new(name) { Description = description, HelpName = "TIME" };
 

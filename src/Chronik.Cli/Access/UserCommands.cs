@@ -29,7 +29,7 @@ internal static class UserCommands
     private static Command Add(Runner run)
     {
         Argument<string> user = new("NAME") { Description = "The name of the new user" };
-        Option<string> file = PasswordFile();
+        Option<string> file = Passwords.NewOption();
         Option<string> mechanism = Mechanism("both");
         Command command = new("create", "Creates a user, and asks for the password") { user, file, mechanism };
         run.Set(command, async session =>
@@ -51,7 +51,7 @@ internal static class UserCommands
     private static Command Password(Runner run)
     {
         Argument<string> user = new("NAME") { Description = "The name of a user" };
-        Option<string> file = PasswordFile();
+        Option<string> file = Passwords.NewOption();
         Option<string> mechanism = Mechanism("those that the user has");
         Command command = new("password", "Changes a password. The old one stops working for new logins.") { user, file, mechanism };
         run.Set(command, async session =>
@@ -117,9 +117,6 @@ internal static class UserCommands
             return 0;
         }
     }
-
-    private static Option<string> PasswordFile() =>
-        new(Passwords.Option) { Description = "Read the password from this file; - is the input", HelpName = "FILE" };
 
     private static Option<string> Mechanism(string otherwise) => new("--mechanism")
     {

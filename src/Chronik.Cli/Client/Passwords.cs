@@ -1,9 +1,14 @@
+using System.CommandLine;
+
 namespace Chronik.Cli;
 
 /// <summary>Reads a password from a file or a prompt. No option takes one, because other users of the machine see command lines.</summary>
 internal static class Passwords
 {
     public const string Option = "--password-file";
+
+    public static Option<string> NewOption(string secret = "password") =>
+        new(Option) { Description = $"Read the {secret} from this file; - is the input", HelpName = "FILE" };
 
     /// <param name="file">The value of <see cref="Option"/>: a path, - for the standard input, or null to ask.</param>
     /// <param name="isNew">Whether to ask twice.</param>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Chronik.Clients;
+using static Chronik.Cli.CommandException;
 
 namespace Chronik.Cli;
 
@@ -69,25 +70,23 @@ internal sealed class PrintOptions
         };
         if (session.Get(_filter) is not null) return format;
         if (session.IsJson && (format.KeyFormat ?? format.ValueFormat) is not null)
-            throw Misuse("--json prints the bytes as they are: with it, --key-format and --value-format are only for --filter");
+            throw Usage("--json prints the bytes as they are: with it, --key-format and --value-format are only for --filter");
         if (format.KeyFormat is not null && format.Layout!.All(part => part.Kind != LayoutKind.Key))
-            throw Misuse("--key-format: no key is printed. Add -K, or %k in --format");
+            throw Usage("--key-format: no key is printed. Add -K, or %k in --format");
         return format;
     }
 
     private static string? Chosen(Session session, Option<string?> option) =>
         session.Get(option) is { } name && !Formats.Contains(name)
-            ? throw Misuse($"{option.Name} {name}: must be one of {string.Join(", ", Formats)}")
+            ? throw Usage($"{option.Name} {name}: must be one of {string.Join(", ", Formats)}")
             : session.Get(option);
-
-    private static CommandException Misuse(string message) => new(message, ExitCodes.Usage);
 
     private List<LayoutPart>? LayoutOf(Session session, bool hasTopics)
     {
         List<LayoutPart> before = PartsBeforeValue(session, hasTopics);
         if (session.Get(_layout) is not { } text) return session.IsJson ? null : [.. before, new(LayoutKind.Value), LayoutPart.Of("\n")];
         if (session.IsJson || before.Count > 0)
-            throw Misuse("--format says all that is printed: leave out --json, -K, --headers, --timestamps and --offsets");
+            throw Usage("--format says all that is printed: leave out --json, -K, --headers, --timestamps and --offsets");
         return RecordLayout.Parse(text);
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Chronik.Protocol.Clients;
+using static Chronik.Cli.CommandException;
 
 namespace Chronik.Cli;
 
@@ -17,11 +18,7 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
     private readonly Option<string> _http = new("--http") { Description = "A node's HTTP port, for `cluster`", HelpName = "HOST:PORT" };
     private readonly Option<string> _user = new("--user") { Description = "Log in as this user; asks for the password", HelpName = "NAME" };
 
-    private readonly Option<string> _passwordFile = new(Passwords.Option)
-    {
-        Description = "Read the password from this file; - is the input",
-        HelpName = "FILE",
-    };
+    private readonly Option<string> _passwordFile = Passwords.NewOption();
 
     private readonly Option<string> _mechanism = new("--mechanism")
     {
@@ -43,8 +40,6 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
     public Command Create() => new("profile", "Stores the addresses, TLS and login of clusters") { Add(), List(), Use(), Show(), Delete() };
 
     private static string? Absolute(string? path) => string.IsNullOrEmpty(path) ? path : Path.GetFullPath(path);
-
-    private static CommandException Misused(string message) => new(message, ExitCodes.Usage);
 
     private static ProfileRow RowOf(Profile one, string? selected) => new(
         one.Name, one.Name == selected, one.Brokers, one.Http, one.User, one.Mechanism, one.Tls, one.Ca, one.Certificate,
@@ -84,11 +79,11 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
             CommandConfig = config,
             WorkingFolder = config is null ? null : Environment.CurrentDirectory,
         };
-        if (user is "" || profile.Http is "" || profile.Ca is "" || profile.Certificate is "") throw Misused("an option's value is empty");
+        if (user is "" || profile.Http is "" || profile.Ca is "" || profile.Certificate is "") throw Usage("an option's value is empty");
         if (config is not null && (profile.Tls || user is not null))
-            throw Misused("the file of --command-config has the login and TLS: leave out --user, --tls, --ca and --certificate");
+            throw Usage("the file of --command-config has the login and TLS: leave out --user, --tls, --ca and --certificate");
         if (user is null && (parsed.GetValue(_passwordFile) ?? parsed.GetValue(_mechanism)) is not null)
-            throw Misused($"{Passwords.Option} and --mechanism need --user");
+            throw Usage($"{Passwords.Option} and --mechanism need --user");
         SocketDialer.Check(profile.Brokers);
         if (profile.Http is { } http) new ClusterClient(http, security: null).Dispose(); // Checks the address.
         ClientSecurity.Of(profile, terminal.Errors)?.Dispose(); // Checks the files.
@@ -122,7 +117,7 @@ internal sealed class ProfileCommands(CommonOptions common, Terminal terminal)
         command.SetAction(parsed =>
         {
             Profile? profile = parsed.GetValue(name) is { } given ? Store.Get(given) : null;
-            if (parsed.GetValue(none) == (profile is not null)) throw Misused("profile use needs either a NAME or --none");
+            if (parsed.GetValue(none) == (profile is not null)) throw Usage("profile use needs either a NAME or --none");
             string brokers = profile?.Brokers ?? CommonOptions.DefaultBrokers;
             Select(parsed, profile?.Name, $"{profile?.ToString() ?? "no profile"} is selected: commands go to {brokers}");
         });

@@ -1,4 +1,3 @@
-using System.Net;
 using Chronik.Clients;
 using Chronik.Security;
 
@@ -20,9 +19,7 @@ internal static class AccessInput
     /// <summary>An IP address as brokers write it. They compare texts, so any other form would never match.</summary>
     public static string Address(string text)
     {
-        // The parser also takes short forms, and would read 10.1 as 10.0.0.1.
-        if (IPAddress.TryParse(text, out IPAddress? address) && (text.Contains(':', StringComparison.Ordinal) || $"{address}" == text))
-            return Client.HostOf(address.GetAddressBytes());
+        if (HostAddress.Parse(text) is { } address) return Client.HostOf(address);
         throw ApiException.BadRequest($"{text} is no IP address. Name one such as 10.0.0.7; host names and ranges do not work.");
     }
 }

@@ -1,0 +1,13 @@
+using Chronik.Clients;
+using Chronik.Security;
+
+namespace Chronik.Cli;
+
+/// <summary>Reads the value of --host or --ip, and writes it as brokers do.</summary>
+internal static class HostOption
+{
+    /// <exception cref="CommandException">The text is not an IP address.</exception>
+    public static string Read(string option, string given) => HostAddress.Parse(given) is { } address
+        ? Client.HostOf(address)
+        : throw CommandException.Usage($"{option} {given}: must be one IP address, such as 10.0.0.7; no name and no range");
+}

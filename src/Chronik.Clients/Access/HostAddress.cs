@@ -1,0 +1,14 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Chronik.Clients;
+
+/// <summary>Reads a client's address for an ACL or a quota. Brokers compare addresses as text, so a host name would never match.</summary>
+internal static class HostAddress
+{
+    /// <summary>The bytes of a complete IP address; null for other text. The parser alone would read 10.1 as 10.0.0.1.</summary>
+    public static byte[]? Parse(string text) =>
+        IPAddress.TryParse(text, out IPAddress? address) && (address.AddressFamily == AddressFamily.InterNetworkV6 || $"{address}" == text)
+            ? address.GetAddressBytes()
+            : null;
+}
