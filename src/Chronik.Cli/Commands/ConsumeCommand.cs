@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Invocation;
 using Chronik.Clients;
 using Chronik.Protocol.Messages;
 
@@ -41,19 +40,11 @@ internal sealed class ConsumeCommand(Runner run)
             _topics, _from, _count, _follow, _group, _partitions,
         };
         foreach (Option option in _print.All) command.Add(option);
-        command.SetAction((parsed, stop) => InSessionAsync(parsed, session => RunAsync(parsed, session), stop));
+        run.Set(command, RunAsync);
         return command;
     }
 
-    /// <summary>Runs an action in a new session, which has connections of its own.</summary>
-    private Task<int> InSessionAsync(ParseResult parsed, Func<Session, Task> action, CancellationToken stop)
-    {
-        Command carrier = new("consume");
-        run.Set(carrier, action);
-        return ((AsynchronousCommandLineAction)carrier.Action!).InvokeAsync(parsed, stop);
-    }
-
-    private async Task RunAsync(ParseResult parsed, Session session)
+    private async Task RunAsync(Session session)
     {
         string[] topics = [.. session.Get(_topics).Distinct()];
         Position? position = session.Get(_from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
@@ -67,7 +58,7 @@ internal sealed class ConsumeCommand(Runner run)
         List<Source> sources = [];
         foreach (string topic in topics) sources.Add(new Source(topic, await ChooseAsync(session, topic, reading)));
         bool waits = reading.IsEndless || reading.Group is not null;
-        if (waits && sources.Count > 1) await ReadTogetherAsync(parsed, sources, reading, session.Stop);
+        if (waits && sources.Count > 1) await ReadTogetherAsync(session, sources, reading);
         else await ReadInTurnAsync(session, sources, reading);
         bool isWhole = !waits && position is null && session.Get(_partitions) is null or [];
         output.Explain(hasReadAll: isWhole && !session.Stop.IsCancellationRequested);
@@ -84,15 +75,16 @@ internal sealed class ConsumeCommand(Runner run)
     }
 
     /// <summary>Each topic has its own connections, and its own member in a group. A failure or the last record ends all of them.</summary>
-    private async Task ReadTogetherAsync(ParseResult parsed, List<Source> sources, Reading reading, CancellationToken stop)
+    private static async Task ReadTogetherAsync(Session session, List<Source> sources, Reading reading)
     {
-        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(session.Stop);
         await Task.WhenAll(sources.Select(async source =>
         {
             bool mayOthersGoOn = false;
             try
             {
-                await InSessionAsync(parsed, session => ReadInTurnAsync(session, [source], reading), over.Token);
+                using Session own = session.Fork(over.Token);
+                await ReadInTurnAsync(own, [source], reading);
                 mayOthersGoOn = !reading.Output.HasEnough;
             }
             finally

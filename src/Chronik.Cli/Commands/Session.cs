@@ -31,6 +31,16 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
         else table(result).Write(terminal);
     }
 
+    /// <summary>The same command with connections of its own, which a token ends.</summary>
+    public Session Fork(CancellationToken end) => new(parsed, common, terminal, end);
+
+    /// <summary>Tells the user something that is not a result. It appears after the results so far.</summary>
+    public void Note(string text)
+    {
+        terminal.Text.Flush();
+        terminal.Errors.WriteLine($"chronik: {text}");
+    }
+
     /// <summary>Asks a person before something is destroyed. The command needs <see cref="Runner.Yes"/>.</summary>
     /// <exception cref="CommandException">The person does not agree.</exception>
     public void Confirm(string question)
