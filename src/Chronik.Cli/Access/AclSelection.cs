@@ -54,7 +54,7 @@ internal sealed record AclSelection(
         ];
     }
 
-    /// <summary>Whether a rule has one of these operations and exactly one of these resources. What is not named does not matter.</summary>
+    /// <summary>Whether a rule has the selected host, operations and exact resources. An empty part matches every rule.</summary>
     public bool Names(AclRule rule) =>
         HasHostOf(rule)
         && (Targets.Count == 0 || Targets.Contains(new AclTarget(rule.ResourceType, rule.ResourceName, rule.PatternType)))

@@ -99,7 +99,7 @@ internal static class ConfigCommand
             : row.Source != owner.OwnSource;
     }
 
-    // All brokers together have only the settings that somebody has set. One broker knows what else can be set.
+    // The default of all brokers lists only changed settings. The first broker lists the other changeable ones.
     private static async Task<IReadOnlyList<SettingRow>> ReadAsync(Session session, SettingsOwner owner)
     {
         IReadOnlyList<SettingRow> own = await owner.ReadAsync(session.Cluster);

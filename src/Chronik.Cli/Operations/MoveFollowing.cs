@@ -13,7 +13,7 @@ internal static class MoveFollowing
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MetadataDelay = TimeSpan.FromSeconds(3); // A broker learns of a move later than the controller.
 
-    /// <returns>A message for each partition that has not arrived, because somebody has cancelled or replaced its move.</returns>
+    /// <returns>A message for each partition whose move was cancelled or replaced, or whose topic was deleted.</returns>
     public static async Task<IEnumerable<string>> FollowAsync(Session session, IReadOnlyList<PartitionMove> moves)
     {
         HashSet<TopicPartition> mine = [.. moves.Select(move => move.Key)];

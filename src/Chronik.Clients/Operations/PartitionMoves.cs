@@ -44,7 +44,8 @@ internal static class PartitionMoves
         List<PartitionMove> plan = [];
         foreach ((TopicPartition key, IReadOnlyList<int> to) in wanted)
         {
-            if (!replicas.ContainsKey(key)) (await cluster.TopicAsync(key.Topic)).Choose([key.Partition]); // Says what is missing.
+            // TopicAsync refuses a missing topic, and Choose a missing partition.
+            if (!replicas.ContainsKey(key)) (await cluster.TopicAsync(key.Topic)).Choose([key.Partition]);
             IReadOnlyList<int> from = moving.GetValueOrDefault(key)?.From ?? replicas.GetValueOrDefault(key, []);
             plan.Add(new PartitionMove(key.Topic, key.Partition, from, to));
         }

@@ -26,7 +26,7 @@ internal static class Amounts
 
     private static long? Milliseconds(string number, string unit)
     {
-        if (unit == "M") return null; // Somebody who means a month must not get a minute.
+        if (unit == "M") return null; // M may mean a month, so it must not become m, a minute.
         double? milliseconds = unit.ToLowerInvariant() switch
         {
             "w" or "week" or "weeks" => HoconUnits.Duration($"{number}d")?.TotalMilliseconds * DaysInWeek,

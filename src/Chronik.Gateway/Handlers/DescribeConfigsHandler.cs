@@ -14,7 +14,7 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
 {
     protected override void Authorize(DescribeConfigsRequest body, RequestAccess<DescribeConfigsResponse> access)
     {
-        // Whoever may see the cluster's status may learn at which port.
+        // Describe on the cluster allows reading its status over HTTP, so it also allows asking for the HTTP port.
         if (HttpPortQuestion.Is(body) && access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
         access.Filter(
             body.Resources, AclOperation.DescribeConfigs, asked => AclResource.OfConfigs(asked.ResourceType, asked.ResourceName),

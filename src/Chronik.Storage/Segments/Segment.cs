@@ -158,7 +158,7 @@ internal sealed class Segment
         Volatile.Write(ref _references, 1);
     }
 
-    /// <returns>True if this was the last reference: the files are closed, and no reader can acquire the segment any more.</returns>
+    /// <returns>True if the segment has no references left: its files are closed, and no reader can acquire it.</returns>
     public bool Release()
     {
         int left = Interlocked.Decrement(ref _references);

@@ -15,7 +15,7 @@ internal static class BrokerSettingsApi
         call.Require(AclOperation.DescribeConfigs, AclResource.Cluster);
         int? node = NodeOf(call);
 
-        // The default of all brokers lists only what somebody has set. So this node's list stands in for it.
+        // The default of all brokers lists only changed settings. So this node's list stands in for it.
         SettingsOwner asked = SettingsOwner.OfBroker(node ?? call.Api.Node.Id.Value);
         IReadOnlyList<SettingRow> rows = await asked.ReadAsync(call.Cluster, explains: true);
         return node is null ? [.. rows.Where(row => !row.IsReadOnly).Select(row => Shared(call, row))] : rows;
