@@ -33,7 +33,7 @@ internal static class ConsolePasswords
             : $"No Kafka listener has TLS, so this node takes no password from other machines: add such a listener, or {Local}.";
     }
 
-    /// <summary>Sets the password for both mechanisms, so that no older one works. The caller's permission must have been checked.</summary>
+    /// <summary>Sets the password for both mechanisms, so that no older one works. Check the caller's permission first.</summary>
     public static async Task SetAsync(ApiCall call, string user, string password)
     {
         foreach (ScramMechanism mechanism in (ScramMechanism[])[ScramMechanism.Sha512, ScramMechanism.Sha256])
