@@ -38,19 +38,19 @@ public sealed class ConsumeTests(ConsoleBroker broker)
     [Fact]
     public async Task Several_topics_are_read_also_in_a_group()
     {
-        foreach (string topic in (string[])["left", "right"])
+        foreach (string topic in (string[])["lower", "right"])
         {
             await broker.CreateAsync(topic);
             await broker.WriteAsync(topic, Record(null, topic[..1]));
         }
 
-        Assert.Equal("0 right\t0\t0\tr\nleft\t0\t0\tl\n|", await RunAsync("right left right --offsets"));
-        Assert.StartsWith("0 {\"topic\":\"left\",\"partition\":0,", await RunAsync("left right --json"), StringComparison.Ordinal);
-        Assert.StartsWith("1 |", await RunAsync("left absent -g both"), StringComparison.Ordinal);
-        Assert.Matches(@"^0 (lr|rl)\|$", await RunAsync("left right -g both --format %v"));
-        Assert.Equal("0 |", await RunAsync("left right -g both"));
+        Assert.Equal("0 right\t0\t0\tr\nlower\t0\t0\tl\n|", await RunAsync("right lower right --offsets"));
+        Assert.StartsWith("0 {\"topic\":\"lower\",\"partition\":0,", await RunAsync("lower right --json"), StringComparison.Ordinal);
+        Assert.StartsWith("1 |", await RunAsync("lower absent -g both"), StringComparison.Ordinal);
+        Assert.Matches(@"^0 (lr|rl)\|$", await RunAsync("lower right -g both --format %v"));
+        Assert.Equal("0 |", await RunAsync("lower right -g both"));
         await broker.WriteAsync("right", Record(null, "new"));
-        Assert.Equal("0 new\n|", await RunAsync("left right -f -n 1 --filter new"));
+        Assert.Equal("0 new\n|", await RunAsync("lower right -f -n 1 --filter new"));
     }
 
     [Theory]
