@@ -120,7 +120,7 @@ public sealed class OperatorTests : IDisposable
         await KafkaShowsAsync(Configs, "--describe --entity-type brokers --entity-default", "log.retention.bytes=1000000000");
         await KafkaShowsAsync(Configs, "--describe --entity-type groups --entity-name billing", "consumer.session.timeout.ms=50000");
         await KafkaShowsAsync($"{Tools}.TopicCommand", "--describe --topic orders", "retention.ms=604800000", $"Replicas: {replicas}\t");
-        await KafkaShowsAsync($"{Tools}.DelegationTokenCommand", "--describe", "User:admin");
+        await KafkaShowsAsync($"{Tools}.DelegationTokenCommand", "--describe --owner-principal User:admin", "User:admin");
         await ReadWhatKafkasToolsSetAsync();
     }
 
