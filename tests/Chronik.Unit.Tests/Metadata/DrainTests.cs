@@ -19,7 +19,8 @@ public sealed class DrainTests
 
     [Fact]
     public void Draining_needs_a_higher_level() => World.Refused(
-        Drain(new World(3), 1), KafkaError.UnsupportedVersion, "Draining a broker needs chronik.level 2", "at 1", "chronik cluster level 2");
+        Drain(new World(3), 1), KafkaError.UnsupportedVersion, "Draining a broker needs chronik.level 2", "at 1",
+        "chronik cluster level 2");
 
     [Fact]
     public void Draining_survives_a_registration_and_a_restatement()
