@@ -21,6 +21,8 @@ public sealed class ConsolePasswordTests(ConsoleBroker broker)
     [InlineData("::1", "", "Origin http://localhost:9644", null)]
     [InlineData("127.0.0.1", "", "Origin https://proxy.example", null)]
     [InlineData("127.0.0.1", "", "Origin http://proxy.example", Unencrypted)]
+    [InlineData("127.0.0.1", "", "Forwarded for=192.0.2.7;Proto=\"http\",proto=https", Unencrypted)]
+    [InlineData("127.0.0.1", "", "Forwarded for=192.0.2.7;proto=https", null)]
     [InlineData("127.0.0.1", "HTTP SASL", "X-Forwarded-Proto http", Unencrypted)]
     [InlineData(Far, "SASL nodes", null, Unencrypted)]
     [InlineData(Far, "", "Origin https://proxy.example", Unencrypted)]

@@ -17,6 +17,7 @@ internal static class ConsolePasswords
     private const string HttpEndpoint = "HTTP";
     private const string Local = "use the console on the node's own machine, at localhost";
     private const string Unencrypted = "A password must not cross a network without encryption";
+    private const string ProtoParameter = "proto="; // In the header Forwarded (RFC 7239).
     private const int SaltBytes = 16;
 
     /// <summary>Why a caller may not send a password; null if it may.</summary>
@@ -52,6 +53,10 @@ internal static class ConsolePasswords
     {
         if (Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out Uri? page))
             return page.Scheme == Uri.UriSchemeHttp && !page.IsLoopback;
-        return request.Headers.GetCommaSeparatedValues("X-Forwarded-Proto").Contains(Uri.UriSchemeHttp, StringComparer.OrdinalIgnoreCase);
+        IEnumerable<string> standard = request.Headers["Forwarded"].ToString().Split([',', ';'], StringSplitOptions.TrimEntries)
+            .Where(pair => pair.StartsWith(ProtoParameter, StringComparison.OrdinalIgnoreCase))
+            .Select(pair => pair[ProtoParameter.Length..].Trim('"'));
+        return standard.Concat(request.Headers.GetCommaSeparatedValues("X-Forwarded-Proto"))
+            .Contains(Uri.UriSchemeHttp, StringComparer.OrdinalIgnoreCase);
     }
 }
