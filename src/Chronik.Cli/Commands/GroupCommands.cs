@@ -84,7 +84,7 @@ internal static class GroupCommands
         Command command = new("delete", "Deletes groups without members, with their offsets") { names, run.Yes };
         run.Set(command, async session =>
         {
-            session.Confirm($"Delete {string.Join(", ", session.Get(names))}, with the committed offsets?");
+            session.ConfirmIfTyped($"Delete {string.Join(", ", session.Get(names))}, with the committed offsets?");
             List<string> refusals = [];
             foreach (string name in session.Get(names))
             {

@@ -45,10 +45,16 @@ internal sealed class Session(ParseResult parsed, CommonOptions common, Terminal
     /// <exception cref="CommandException">The person does not agree.</exception>
     public void Confirm(string question)
     {
-        if (!terminal.CanAsk || parsed.GetValue(common.Yes)) return;
+        if (!terminal.CanAsk || terminal.Source == CommandSource.Script || parsed.GetValue(common.Yes)) return;
         string cluster = common.ProfileOf(parsed) is { } profile ? $" ({profile})" : "";
         string answer = terminal.Ask($"{question}{cluster} [y/N] ").Trim().ToUpperInvariant();
         if (answer is not ("Y" or "YES")) throw new CommandException("nothing is changed");
+    }
+
+    /// <summary>As <see cref="Confirm"/>, for a command that was released without a question: no existing script may get one.</summary>
+    public void ConfirmIfTyped(string question)
+    {
+        if (terminal.Source == CommandSource.Person) Confirm(question);
     }
 
     /// <summary>Reports success. With --json, prints nothing: programs use the exit code.</summary>

@@ -19,7 +19,7 @@ internal static class TopicDeletion
         run.Set(command, async session =>
         {
             await session.Cluster.TopicAsync(session.Get(name)); // A mistyped name is refused before the question.
-            session.Confirm($"Delete all records of {session.Get(name)}?");
+            session.ConfirmIfTyped($"Delete all records of {session.Get(name)}?");
             await TopicChanges.EmptyAsync(session.Cluster, session.Get(name));
             session.Say($"{session.Get(name)} is empty");
         });
@@ -38,14 +38,15 @@ internal static class TopicDeletion
             if (!session.Get(regex) && session.Get(dry)) throw new CommandException("--dry-run needs --regex", ExitCodes.Usage);
             string[] topics = session.Get(regex) ? await MatchAsync(session.Cluster, session.Get(names)) : session.Get(names);
             if (session.Get(dry)) session.Show(topics, TopicNamesJson.Default.StringArray, TableOf);
-            else await DeleteAsync(session, topics);
+            else await DeleteAsync(session, topics, session.Get(regex));
         });
         return command;
     }
 
-    private static async Task DeleteAsync(Session session, string[] topics)
+    private static async Task DeleteAsync(Session session, string[] topics, bool areMatches)
     {
-        session.Confirm(QuestionOf(topics));
+        if (areMatches) session.Confirm(QuestionOf(topics));
+        else session.ConfirmIfTyped(QuestionOf(topics));
         List<ClientException> refusals = [];
         foreach (DeleteTopicsResponse.DeletableTopicResult topic in await TopicChanges.DeleteAsync(session.Cluster, topics))
         {

@@ -35,6 +35,8 @@ internal sealed class Terminal : IDisposable
     /// <summary>True if the errors go to a terminal. Only then does the command show its progress.</summary>
     public bool AreErrorsSeen { get; init; }
 
+    public CommandSource Source { get; init; }
+
     /// <summary>Reads an environment variable.</summary>
     public Func<string, string?> Variables { get; init; } = Environment.GetEnvironmentVariable;
 
@@ -57,6 +59,7 @@ internal sealed class Terminal : IDisposable
             IsOutputRead = !Console.IsOutputRedirected,
             AreErrorsSeen = !Console.IsErrorRedirected,
             ReadHidden = ReadKeys,
+            Source = CommandSources.OfProcess(),
             CodePage = codePage,
         };
     }

@@ -80,17 +80,28 @@ public sealed class ForgivingTests(BrokerFixture chronik) : IClassFixture<Broker
         Assert.DoesNotContain("asked", await chronik.OutputAsync("topic list"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_script_that_runs_in_a_terminal_is_not_asked()
+    {
+        await chronik.OutputAsync("topic create scripted-a scripted-b");
+        Assert.Equal("", await AnswerAsync("topic delete scripted-a", "", CommandSource.Unknown));
+        Assert.Contains("[y/N]", await AnswerAsync("topic delete -r scripted-.", "", CommandSource.Unknown), StringComparison.Ordinal);
+        Assert.Equal("", await AnswerAsync("topic delete -r scripted-.", "", CommandSource.Script));
+        Assert.DoesNotContain("scripted", await chronik.OutputAsync("topic list"), StringComparison.Ordinal);
+    }
+
     private static IEnumerable<(string Path, Command Command)> Below(string path, Command parent) => parent.Subcommands.SelectMany(
         command => Below($"{path}{command.Name} ", command).Prepend((path + command.Name, command)));
 
     /// <summary>Runs a command in a terminal; returns its questions and errors.</summary>
-    private async Task<string> AnswerAsync(string command, string typed)
+    private async Task<string> AnswerAsync(string command, string typed, CommandSource source = CommandSource.Person)
     {
         StringWriter errors = new();
         using Terminal terminal = new(new MemoryStream(Encoding.UTF8.GetBytes(typed)), Stream.Null, errors)
         {
             IsInputTyped = true,
             AreErrorsSeen = true,
+            Source = source,
         };
         await CommandTree.RunAsync([.. command.Split(' '), "-b", chronik.Broker.BootstrapServers], terminal);
         return errors.ToString();
