@@ -1,3 +1,4 @@
+using Chronik.Server;
 using Chronik.Server.Configuration;
 
 namespace Chronik.Testing;
@@ -39,6 +40,8 @@ public sealed class ChronikBroker : IAsyncDisposable
     /// failed.
     /// </summary>
     public IReadOnlyList<BrokerRequest> Requests => _node.Requests.All;
+
+    internal ChronikHost Host => _node.Host;
 
     /// <summary>Starts a broker. The task completes when the broker serves clients.</summary>
     /// <param name="configure">Changes the options of the broker.</param>

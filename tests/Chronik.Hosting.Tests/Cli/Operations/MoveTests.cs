@@ -43,6 +43,14 @@ public sealed class MoveTests : IAsyncLifetime
         await AssertThrottleAsync(isSet: false);
     }
 
+    [Fact]
+    public async Task A_lost_broker_without_replicas_is_unregistered()
+    {
+        await _cluster.LoseNodeAsync(3);
+        await Eventually.GetAsync(() => _shell.RunAsync($"cluster unregister 3 -b {Second}"), answer => answer.Code == 0);
+        await Eventually.GetAsync(() => RunAsync("cluster quorum"), quorum => !quorum.Contains("\n3\t", StringComparison.Ordinal));
+    }
+
     private async Task AssertThrottleAsync(bool isSet)
     {
         Assert.Equal(isSet, (await RunAsync("topic config orders")).Contains("throttled.replicas\t0:", StringComparison.Ordinal));
