@@ -135,6 +135,7 @@ public sealed class ChronikHost : IAsyncDisposable
 
     internal static async Task<ChronikHost> StartAsync(ChronikOptions options, TextWriter progress, HostParts parts)
     {
+        if (SuperUsers.WhyNoneEver(options, parts) is { } lockedOut) throw new ChronikStartException(lockedOut);
         OpenFiles files = new(parts.OpenFiles ?? OpenFileLimit.OfProcess(), parts.Disk);
         files.Require(options.Storage.DataDirectory);
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);

@@ -3,6 +3,7 @@ using Chronik.Cli;
 using Chronik.Clients;
 using Chronik.Server.Configuration;
 using Chronik.Server.Endpoints;
+using Chronik.Server.Hosting;
 using Chronik.Storage;
 
 namespace Chronik.Server;
@@ -64,6 +65,8 @@ internal static class CommandLine
         text = Summary(options, given["--config"].Select(file => UserPath.Full(file)));
         if (layers.MissingFiles.Count > 0) text += $"; there is no {string.Join(", no ", layers.MissingFiles)}, which it includes";
         text = string.Join(Environment.NewLine, [text, .. options.Warnings.Select(one => $"warning: {one}")]);
+        if (SuperUsers.WhyNoneEver(options, new HostParts()) is { } lockedOut)
+            text += $"{Environment.NewLine}warning: the start would fail: {lockedOut}";
         NodeEndpoints endpoints = new(options);
         text = string.Join(Environment.NewLine, [text, .. endpoints.Table, .. endpoints.Warnings.Select(one => $"warning: {one}")]);
         return null;

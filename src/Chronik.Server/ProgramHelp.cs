@@ -51,5 +51,9 @@ internal static class ProgramHelp
           --check                Checks the options and files, shows whom each port admits, and starts nothing
           -v, --version          Prints the version
           -h, --help             Prints this text
+
+        A new broker with logins and ACLs takes these options. `chronik profile create NAME --user admin` then logs the commands in:
+          --kafka SASL_PLAINTEXT://127.0.0.1:9092 --set chronik.kafka.acls=on
+          --set chronik.broker.super.users=User:admin --set chronik.admin-password-file=FILE
         """;
 }

@@ -21,10 +21,19 @@ internal static class SuperUsers
         long since = Environment.TickCount64;
         while (WhyNone(options, node.Metadata.Security) is { } reason)
         {
-            if (Environment.TickCount64 - since > FirstUserTimeout.TotalMilliseconds || options.Gateway.Access.SuperUsers.Count == 0)
-                throw new ChronikStartException(reason);
+            if (Environment.TickCount64 - since > FirstUserTimeout.TotalMilliseconds) throw new ChronikStartException(reason);
             await Task.Delay(50).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Why the options alone show that no super user can log in; null if that depends on the cluster's users.</summary>
+    /// <remarks>Only a new cluster gets a first user, so a start that is bound to fail must not create the cluster.</remarks>
+    public static string? WhyNoneEver(ChronikOptions options, HostParts parts)
+    {
+        if (WhyNone(options, SecurityImage.Empty) is not { } reason) return null;
+        bool getsUsers = options.Cluster is not null || options.AdminPasswordFile is not null || parts.Users.Any();
+        bool mayHaveUsers = getsUsers || DataFolder.HasData(options.Storage.DataDirectory);
+        return mayHaveUsers && options.Gateway.Access.SuperUsers.Count > 0 ? null : reason;
     }
 
     /// <summary>Why no super user can log in; null when one can, or when ACLs are not checked.</summary>
@@ -35,7 +44,7 @@ internal static class SuperUsers
         if (access.Mode != AccessMode.On || access.SuperUsers.Any(user => options.Kafka.Any(listener => CanLogIn(user, listener, users))))
             return null;
         return access.SuperUsers.Count == 0
-            ? $"{Why}: name one in {Key}, such as User:{FirstAdmin.Name}"
+            ? $"{Why}: name one in {Key}, such as User:{FirstAdmin.Name}. In a new cluster, {FirstAdmin.Key} gives it a password"
             : $"{Why}: {Key} = {string.Join(';', access.SuperUsers)}. A user needs a password and a listener with SASL, or a certificate. "
                 + $"{FirstAdmin.Key} gives a new cluster its first user; in an old one, set the password with chronik.kafka.acls = log";
     }
