@@ -65,7 +65,11 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (security?.HasTls == true) stream = await SecureAsync(address, stream, security.TlsFor(host), limit.Token);
             if (security?.Login is { } login) await LogInAsync(address, stream, login, limit.Token);
-            return new ClientConnection(address, ClientId, stream, stream, answerTimeout, stop) { TimeoutOption = "--timeout" };
+            return new ClientConnection(address, ClientId, stream, stream, answerTimeout, stop)
+            {
+                TimeoutOption = "--timeout",
+                AdviceIfUnanswered = security?.Login is null ? "If this port needs a login, store one with `chronik profile create`" : null,
+            };
         }
         catch (CommandException e)
         {

@@ -75,7 +75,8 @@ internal static class TokenChanges
         string? reason = error switch
         {
             KafkaError.DelegationTokenAuthDisabled => "tokens are off. Set the same delegation.token.secret.key on all nodes.",
-            KafkaError.DelegationTokenRequestNotAllowed => "to manage tokens, log in with a password or a certificate, not with a token.",
+            KafkaError.DelegationTokenRequestNotAllowed =>
+                "to manage tokens, log in with a password or a certificate: not anonymously, and not with a token.",
             KafkaError.DelegationTokenAuthorizationFailed => "a token for another user needs the permission CreateTokens on that user.",
             KafkaError.DelegationTokenNotFound => "there is no such token. `chronik token list` shows those that you may see.",
             KafkaError.DelegationTokenOwnerMismatch => "only the owner and the renewers of a token may renew or expire it.",

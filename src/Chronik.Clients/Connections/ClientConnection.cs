@@ -15,11 +15,15 @@ internal sealed class ClientConnection(
     private const int LargestAnswer = 1 << 29;
 
     private byte[] _frame = new byte[4096];
+    private bool _hasAnswered;
 
     public string Address => address;
 
     /// <summary>The option that sets the time limit, for messages; null if the user cannot set it.</summary>
     public string? TimeoutOption { get; init; }
+
+    /// <summary>Ends the message about a connection that the broker has closed before its first answer.</summary>
+    public string? AdviceIfUnanswered { get; init; }
 
     /// <summary>Sends a request, and returns the answer. Its bytes and records are valid until the next request.</summary>
     /// <exception cref="ConnectionLostException">The broker does not answer.</exception>
@@ -38,6 +42,7 @@ internal sealed class ClientConnection(
             int size = BinaryPrimitives.ReadInt32BigEndian((await ReceiveAsync(sizeof(int), limit.Token)).Span);
             if (size is < sizeof(int) or > LargestAnswer) throw new ProtocolException($"an answer of {size} bytes");
             ReadOnlyMemory<byte> frame = await ReceiveAsync(size, limit.Token);
+            _hasAnswered = true;
             return (TResponse)RequestDecoder.ReadResponse(request.ApiKey, version, frame, out _, maxElements: int.MaxValue);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
@@ -48,7 +53,8 @@ internal sealed class ClientConnection(
         }
         catch (IOException e)
         {
-            throw new ConnectionLostException(this, $"{Address}: the connection was lost: {(e.InnerException ?? e).Message}");
+            string advice = _hasAnswered || AdviceIfUnanswered is null ? "" : $". {AdviceIfUnanswered}";
+            throw new ConnectionLostException(this, $"{Address}: the connection was lost: {(e.InnerException ?? e).Message}{advice}");
         }
         catch (ProtocolException e)
         {

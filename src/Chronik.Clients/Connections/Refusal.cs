@@ -33,6 +33,8 @@ internal static class Refusal
         KafkaError.InvalidTopicException => "a topic's name has letters, digits, '.', '_' and '-', at most 249.",
         KafkaError.LeaderNotAvailable or KafkaError.NotLeaderOrFollower =>
             "a partition has no leader. `chronik cluster status` shows which brokers are missing.",
+        KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed or KafkaError.TransactionalIdAuthorizationFailed =>
+            $"{message ?? "the broker refuses"} ({error}). `chronik acl check` tells an administrator which permission is missing.",
         _ => $"{message ?? "the broker refuses"} ({error})",
     };
 }
