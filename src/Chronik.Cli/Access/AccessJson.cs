@@ -3,8 +3,10 @@ using Chronik.Clients;
 
 namespace Chronik.Cli;
 
+/// <param name="Line">The rule in words.</param>
 internal sealed record AclRow(
-    string Principal, string Permission, string Operation, string Resource, string Name, string Pattern, string Host);
+    string Principal, string Permission, string Operation, string Resource, string Name, string Pattern, string Host,
+    [property: JsonIgnore] string Line);
 
 /// <param name="Rule">The rule that decides, if one does.</param>
 /// <param name="NearMisses">Rules that would allow it if one part were different.</param>

@@ -29,9 +29,16 @@ internal static class AclCheckCommand
         return command;
     }
 
+    /// <summary>A check with the rules and settings that a broker has shown.</summary>
+    public static AclCheck CheckOf(IEnumerable<AclRule> rules, AclSettings settings, Client client) =>
+        new(AuthorizerOf(settings), rules.Distinct().Aggregate(AclTable.Empty, (table, rule) => table.Add(rule)), client);
+
+    private static Authorizer AuthorizerOf(AclSettings settings) =>
+        new(Authorizer.ParseSuperUsers(settings.SuperUsers ?? string.Empty), settings.AllowsUnprotected == true);
+
     private static async Task<AclVerdict> JudgeAsync(KafkaCluster cluster, Principal principal, AclSelection selection)
     {
-        Need[] needs = [.. selection.Targets.SelectMany(target => NeedsOn(target, selection))];
+        AclNeed[] needs = [.. selection.Targets.SelectMany(target => NeedsOn(target, selection))];
         if (await RulesAsync(cluster) is not { } rules)
         {
             PermissionRow[] open = [.. needs.Select(need => RowOf(need, default, []) with { Allowed = true, Reason = "ACLs are off" })];
@@ -39,15 +46,17 @@ internal static class AclCheckCommand
         }
 
         AclSettings settings = await AclSettings.ReadAsync(cluster);
-        AclCheck check = new(rules, settings, new Client(principal, selection.Host ?? AclRule.AnyName));
-        Need[] refused = [.. needs.Where(need => !check.Decide(need).IsAllowed)];
-        List<string> notes = [];
+        Client client = new(principal, selection.Host ?? AclRule.AnyName);
+        AclCheck check = CheckOf(rules, settings, client);
+        AclNeed[] refused = [.. needs.Where(need => !check.Decide(need).IsAllowed)];
+        List<string> notes = [.. check.Caveats(needs)];
         if (await UserNames.DoubtAsync(cluster, principal.Name) is { } doubt) notes.Add(doubt);
         if (selection.LacksGroup) notes.Add("a consumer in a group also needs Read on it; --group checks that");
         if (selection.Host is null && check.HostsThatDiffer(needs).ToArray() is [_, ..] hosts)
             notes.Add($"the answer is different from {string.Join(", ", hosts)}; --host names the client's address");
         if (refused.Length > 0) notes.AddRange(Unknowns(settings, check, refused));
-        PermissionRow[] rows = [.. needs.Select(need => RowOf(need, check.Decide(need), check.NearMisses(need)))];
+        AclNearMisses nearMisses = new(rules, client);
+        PermissionRow[] rows = [.. needs.Select(need => RowOf(need, check.Decide(need), nearMisses.Of(need)))];
         return new AclVerdict(principal.Text, refused.Length == 0, rows, [.. AclAdvice.For(principal, selection, refused, check)], notes);
     }
 
@@ -64,34 +73,34 @@ internal static class AclCheckCommand
         }
     }
 
-    /// <summary>A producer's set includes Create, but a producer can write to an existing topic without it.</summary>
-    private static IEnumerable<Need> NeedsOn(AclTarget target, AclSelection selection) =>
-        selection.SetOn(target.Type).Where(operation => operation != AclOperation.Create)
-            .Union(selection.Operations.SelectMany(one => one == AclOperation.All ? AclSelection.AllOn(target.Type) : [one]))
-            .Select(operation => new Need(operation, target.Type, target.Name));
+    private static IEnumerable<AclNeed> NeedsOn(AclTarget target, AclSelection selection) =>
+        selection.SetOn(target.Type).Where(AclSets.IsNeeded)
+            .Union(selection.Operations.SelectMany(one => one == AclOperation.All ? AclOperations.AllOn(target.Type) : [one]))
+            .Select(operation => new AclNeed(operation, target.Type, target.Name));
 
     /// <summary>The settings that could still allow what the rules refuse.</summary>
-    private static IEnumerable<string> Unknowns(AclSettings settings, AclCheck check, Need[] refused)
+    private static IEnumerable<string> Unknowns(AclSettings settings, AclCheck check, AclNeed[] refused)
     {
         if (settings.SuperUsers is null)
             yield return $"the broker does not show you {AclSettings.SuperUsersKey}; a super user may do everything";
-        if (settings.AllowsUnprotected is null && check.DependsOnUnprotected(refused))
+        AclCheck open = check with { Authorizer = AuthorizerOf(settings with { AllowsUnprotected = true }) };
+        if (settings.AllowsUnprotected is null && check.DiffersFrom(open, refused))
             yield return $"the broker does not show you {AclSettings.UnprotectedKey}; if true, resources without ACLs are open";
         if (!settings.NamesAuthorizer)
             yield return "the broker does not show whether it has chronik.kafka.acls = log; then it only logs refusals";
     }
 
-    private static PermissionRow RowOf(Need need, AclDecision decision, IEnumerable<AclRule> nearMisses)
+    private static PermissionRow RowOf(AclNeed need, AclDecision decision, IEnumerable<AclRule> nearMisses)
     {
-        AclRow? rule = decision.Rule is null ? null : AclWords.RowOf(decision.Rule);
+        AclRow? rule = decision.Rule is null ? null : AclRows.Of(decision.Rule);
         string reason = decision.Reason switch
         {
-            AclReason.Rule => AclWords.Line(rule!),
+            AclReason.Rule => rule!.Line,
             AclReason.SuperUser => $"the user is in {AclSettings.SuperUsersKey}",
             AclReason.Unprotected => $"no ACL covers it, and {AclSettings.UnprotectedKey} is true",
             _ => "no ACL allows it",
         };
-        AclRow[] near = decision.Reason == AclReason.NoRule ? [.. nearMisses.Select(AclWords.RowOf)] : [];
+        AclRow[] near = decision.Reason == AclReason.NoRule ? [.. nearMisses.Select(AclRows.Of)] : [];
         return new PermissionRow($"{need.Operation}", need.Type.Word(), need.Name, decision.IsAllowed, reason, rule, near);
     }
 
@@ -106,7 +115,7 @@ internal static class AclCheckCommand
     private static void Explain(Session session, AclVerdict verdict)
     {
         session.Terminal.Text.Flush();
-        string[] near = [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {AclWords.Line(rule)}")];
+        string[] near = [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {rule.Line}")];
         if (near.Length > 0) session.Note($"these ACLs come close:{string.Concat(near)}");
         foreach (string note in verdict.Notes) session.Note($"note: {note}");
     }

@@ -72,7 +72,7 @@ internal static class AclCommands
             AclSelection selection = options.Read(session);
             AclRule[] rules = [.. (await AclChanges.ListAsync(session.Cluster, filter)).Where(selection.Names)];
             if (rules.Length == 0)
-                throw new CommandException($"no ACL matches. `chronik acl list {AclWords.Quoted(session.Get(user))}` shows the user's.");
+                throw new CommandException($"no ACL matches. `{ShellCommand.About(["acl", "list"], session.Get(user))}` shows the user's.");
             await DeleteAsync(session, rules);
         });
         return command;
@@ -81,15 +81,15 @@ internal static class AclCommands
     /// <summary>Deletes exactly the rules that the person has seen, also if others are added meanwhile.</summary>
     private static async Task DeleteAsync(Session session, AclRule[] rules)
     {
-        IEnumerable<string> lines = rules.Select(rule => AclWords.Line(AclWords.RowOf(rule)));
-        session.Confirm($"{string.Join('\n', lines)}\nDelete {AclWords.Count(rules.Length)}?");
+        IEnumerable<string> lines = rules.Select(AclWords.Describe);
+        session.Confirm($"{string.Join('\n', lines)}\nDelete {Words.Count(rules.Length, "ACL")}?");
         IReadOnlyList<AclRule> deleted = await AclChanges.DeleteAsync(session.Cluster, rules.Select(AclChanges.FilterOf));
-        if (session.Terminal.IsOutputRead) session.Say($"Deleted {AclWords.Count(deleted.Count)}:");
+        if (session.Terminal.IsOutputRead) session.Say($"Deleted {Words.Count(deleted.Count, "ACL")}:");
         Show(session, deleted);
     }
 
     private static string PrincipalOf(string user) => Principal.OfUser(UserNames.Read(user)).Text;
 
     private static void Show(Session session, IEnumerable<AclRule> rules) =>
-        session.Show<IReadOnlyList<AclRow>>([.. rules.Select(AclWords.RowOf)], AccessJson.Default.IReadOnlyListAclRow, AclWords.TableOf);
+        session.Show<IReadOnlyList<AclRow>>([.. rules.Select(AclRows.Of)], AccessJson.Default.IReadOnlyListAclRow, AclRows.TableOf);
 }

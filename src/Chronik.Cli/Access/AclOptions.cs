@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Security;
 using static Chronik.Cli.CommandException;
 
 namespace Chronik.Cli;
@@ -8,9 +9,6 @@ namespace Chronik.Cli;
 /// <summary>The options with which the ACL commands name operations and resources.</summary>
 internal sealed class AclOptions
 {
-    private static readonly string[] OperationNames =
-        [.. Enum.GetValues<AclOperation>().Where(operation => operation > AclOperation.Any).Select(operation => $"{operation}")];
-
     private readonly Option<bool> _producer = new("--producer") { Description = "What a producer needs on topics and transactional ids" };
     private readonly Option<bool> _consumer = new("--consumer") { Description = "What a consumer needs on topics and groups" };
     private readonly Option<string[]> _operations =
@@ -23,7 +21,7 @@ internal sealed class AclOptions
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All names that begin with the given ones" };
     private readonly Option<string> _host = new("--host") { Description = "The client's IP address", HelpName = "IP" };
 
-    public AclOptions() => _operations.CompletionSources.Add(OperationNames);
+    public AclOptions() => _operations.CompletionSources.Add(AclOperations.Names);
 
     /// <param name="hasOperations">Whether the command takes --producer, --consumer and --operation.</param>
     /// <param name="hasPrefix">Whether the command takes --prefix.</param>
@@ -60,14 +58,11 @@ internal sealed class AclOptions
     private static Option<string[]> Repeated(string name, string description) =>
         new(name) { Description = $"{description}; may be repeated", HelpName = "NAME" };
 
-    /// <summary>Accepts DescribeConfigs, describe-configs and DESCRIBE_CONFIGS.</summary>
     private static AclOperation OperationOf(string given)
     {
-        string letters = string.Concat(given.Where(letter => letter is not ('-' or '_')));
-        string? name = Array.Find(OperationNames, one => one.Equals(letters, StringComparison.OrdinalIgnoreCase));
-        if (name is not null) return Enum.Parse<AclOperation>(name);
-        string help = Nearest.Question(given, OperationNames);
-        throw Usage($"there is no operation {given}{(help.Length > 0 ? help : $"; there are {string.Join(", ", OperationNames)}")}");
+        if (AclOperations.Parse(given) is { } operation) return operation;
+        string help = Nearest.Question(given, AclOperations.Names);
+        throw Usage($"there is no operation {given}{(help.Length > 0 ? help : $"; there are {string.Join(", ", AclOperations.Names)}")}");
     }
 
     private static string? HostOf(string? given) => given is null or AclRule.AnyName ? given : HostOption.Read("--host", given);

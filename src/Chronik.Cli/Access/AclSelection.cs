@@ -17,10 +17,6 @@ internal sealed record AclSelection(
 
     public bool LacksGroup => IsConsumer && !Has(AclResourceType.Group);
 
-    /// <summary>The operations that <see cref="AclOperation.All"/> stands for.</summary>
-    public static AclOperation[] AllOn(AclResourceType type) =>
-        type == AclResourceType.TransactionalId ? [.. AclSets.OfProducer(type)] : [.. Authorizer.OperationsOf(type)];
-
     /// <summary>The operations of --producer and --consumer.</summary>
     public IEnumerable<AclOperation> SetOn(AclResourceType type) =>
         (IsProducer ? AclSets.OfProducer(type) : []).Union(IsConsumer ? AclSets.OfConsumer(type) : []);
@@ -43,16 +39,11 @@ internal sealed record AclSelection(
     }
 
     /// <summary>The rules that --producer, --consumer and --operation stand for.</summary>
-    public IReadOnlyList<AclRule> RulesFor(string principal, AclPermission permission)
-    {
-        // A producer whose Describe is denied could not consume either, and the other way round.
-        AclOperation[] spared = permission == AclPermission.Deny ? [AclOperation.Describe] : [];
-        return
-        [
-            .. Targets.SelectMany(target => SetOn(target.Type).Except(spared).Union(Operations).Select(operation =>
-                new AclRule(target.Type, target.Name, target.Pattern, principal, Host ?? AclRule.AnyName, operation, permission))),
-        ];
-    }
+    public IReadOnlyList<AclRule> RulesFor(string principal, AclPermission permission) =>
+    [
+        .. Targets.SelectMany(target => AclSets.For(permission, SetOn(target.Type)).Union(Operations).Select(operation =>
+            new AclRule(target.Type, target.Name, target.Pattern, principal, Host ?? AclRule.AnyName, operation, permission))),
+    ];
 
     /// <summary>Whether a rule has the selected host, operations and exact resources. An empty part matches every rule.</summary>
     public bool Names(AclRule rule) =>
@@ -70,20 +61,21 @@ internal sealed record AclSelection(
     private static void RequireName(AclTarget target)
     {
         if (target is { Name: AclRule.AnyName, Pattern: AclPatternType.Literal }) return;
-        string option = AclWords.OptionOf(target.Type, target.Name);
+        string option = OptionOf(target.Type, target.Name);
         if (target.Name == AclRule.AnyName) throw Usage($"{option} means all names only without --prefix");
         if (target.Name.EndsWith('*'))
-            throw Usage($"{option}: ACLs have no wildcards. Write {AclWords.OptionOf(target.Type, target.Name.TrimEnd('*'))} --prefix");
+            throw Usage($"{option}: ACLs have no wildcards. Write {OptionOf(target.Type, target.Name.TrimEnd('*'))} --prefix");
         if (target.Type == AclResourceType.Topic && TopicNames.Refusal(target.Name) is not null)
             throw Usage($"{option}: no topic can have this name. For several topics, repeat --topic");
     }
+
+    private static string OptionOf(AclResourceType type, string name) => ShellCommand.Join(AclArguments.OfResource(type, name));
 
     private void RequireOperations(AclResourceType type)
     {
         if (Operations.Count == 0 && !SetOn(type).Any())
             throw Usage($"{(IsProducer ? "a producer" : "a consumer")} needs no --{type.Word()}");
-        AclOperation[] possible = [.. AllOn(type), AclOperation.All];
-        if (type == AclResourceType.TransactionalId) possible = [.. possible, AclOperation.TwoPhaseCommit];
+        AclOperation[] possible = AclOperations.PossibleOn(type);
         if (Operations.Except(possible).ToArray() is [AclOperation other, ..])
             throw Usage($"a {type.Word()} has no operation {other}; it has {string.Join(", ", possible)}");
     }

@@ -43,7 +43,7 @@ internal static class UserCommands
             await UserChanges.SetPasswordAsync(session.Cluster, name, password, mechanisms);
             session.Say($"{name} is created");
             if (session.Terminal.IsOutputRead)
-                session.Say($"With ACLs, give it access: chronik acl allow {AclWords.Quoted(name)} --producer --topic TOPIC");
+                session.Say($"With ACLs, give it access: {ShellCommand.About(["acl", "allow"], name, "--producer", "--topic", "TOPIC")}");
         });
         return command;
     }
@@ -101,8 +101,8 @@ internal static class UserCommands
         session.Say($"{name} is deleted");
         if (rules == 0) return;
         session.Note(
-            $"{name} still has {AclWords.Count(rules)}, which a new user of this name would get. "
-            + $"To delete them: chronik acl delete {AclWords.Quoted(name)}");
+            $"{name} still has {Words.Count(rules, "ACL")}, which a new user of this name would get. "
+            + $"To delete them: {ShellCommand.About(["acl", "delete"], name)}");
     }
 
     /// <summary>Returns 0 if the broker refuses, as it does when its ACLs are off.</summary>

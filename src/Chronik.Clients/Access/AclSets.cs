@@ -29,4 +29,11 @@ internal static class AclSets
         AclResourceType.Group => [AclOperation.Read],
         _ => [],
     };
+
+    /// <summary>The operations of a set that get a rule. A producer whose Describe is denied could not consume either.</summary>
+    public static IEnumerable<AclOperation> For(AclPermission permission, IEnumerable<AclOperation> set) =>
+        permission == AclPermission.Deny ? set.Where(operation => operation != AclOperation.Describe) : set;
+
+    /// <summary>Whether a check asks for this operation of a set. A producer can write to an existing topic without Create.</summary>
+    public static bool IsNeeded(AclOperation operation) => operation != AclOperation.Create;
 }

@@ -54,17 +54,23 @@ public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnp
     /// <summary>
     /// Whether a client may do something with at least one resource of a type that may exist. Idempotent producers need that for topics.
     /// </summary>
-    public bool IsAllowedOnAny(AclTable acls, Client client, AclOperation operation, AclResourceType type)
+    public bool IsAllowedOnAny(AclTable acls, Client client, AclOperation operation, AclResourceType type) =>
+        DecideOnAny(acls, client, operation, type).IsAllowed;
+
+    /// <summary><see cref="IsAllowedOnAny"/>, with the rule that allows it.</summary>
+    internal AclDecision DecideOnAny(AclTable acls, Client client, AclOperation operation, AclResourceType type)
     {
         // Kafka decides about this name first, which covers super users and unprotected resources.
-        if (Decide(acls, client, operation, type, "hardcode").IsAllowed) return true;
+        AclDecision first = Decide(acls, client, operation, type, "hardcode");
+        if (first.IsAllowed) return first;
         ILookup<AclPermission, AclRule> rules = acls.Of(client.Principal.Text, type).Concat(acls.Of(AclRule.AnyUser, type))
             .Where(rule => IsFrom(rule, client) && Names(rule, operation))
             .ToLookup(rule => rule.Permission);
         HashSet<(AclPatternType, string)> denied =
             [.. rules[AclPermission.Deny].Select(rule => (rule.PatternType, rule.ResourceName))];
-        if (denied.Contains((AclPatternType.Literal, AclRule.AnyName))) return false;
-        return rules[AclPermission.Allow].Any(rule => IsForAll(rule) || !IsDenied(rule));
+        if (denied.Contains((AclPatternType.Literal, AclRule.AnyName))) return first;
+        AclRule? allows = rules[AclPermission.Allow].FirstOrDefault(rule => IsForAll(rule) || !IsDenied(rule));
+        return allows is null ? first : new AclDecision(IsAllowed: true, AclReason.Rule, allows);
 
         bool IsDenied(AclRule rule)
         {

@@ -20,18 +20,17 @@ internal static class Commands
 
     /// <summary>A command that uses the Kafka port.</summary>
     public static string Command(this ApiCall call, params IEnumerable<string> arguments) =>
-        Line(call.KafkaAddress() is { } kafka and not DefaultKafka ? [.. arguments, "-b", kafka] : arguments);
+        ShellCommand.Line([.. arguments, .. BrokerOption(call)]);
 
-    /// <summary>A command that takes a name. One that looks like an option goes to the end, behind two dashes.</summary>
-    public static string CommandAbout(this ApiCall call, string[] verbs, string name, IEnumerable<string> options) => name.StartsWith('-')
-        ? $"{call.Command([.. verbs, .. options])} -- {Words.Quoted(name)}"
-        : call.Command([.. verbs, name, .. options]);
+    /// <summary>A command that takes a name, which may look like an option.</summary>
+    public static string CommandAbout(this ApiCall call, string[] verbs, string name, IEnumerable<string> options) =>
+        ShellCommand.About(verbs, name, [.. options, .. BrokerOption(call)]);
 
     /// <summary>A command of <c>chronik cluster</c>, which uses the HTTP port.</summary>
     public static string ClusterCommand(this ApiCall call, params IEnumerable<string> arguments)
     {
         string http = $"{(call.Api.Host.HasTls ? "https://" : "")}{call.Context.Request.Host}";
-        return Line(http == DefaultHttp ? ["cluster", .. arguments] : ["cluster", .. arguments, "--http", http]);
+        return ShellCommand.Line(http == DefaultHttp ? ["cluster", .. arguments] : ["cluster", .. arguments, "--http", http]);
     }
 
     /// <summary>The command that writes a record: as a line of text if that is exact, otherwise as JSON.</summary>
@@ -65,5 +64,5 @@ internal static class Commands
             ? Encoding.UTF8.GetString(bytes)
             : null;
 
-    private static string Line(IEnumerable<string> arguments) => $"chronik {string.Join(' ', arguments.Select(Words.Quoted))}";
+    private static string[] BrokerOption(ApiCall call) => call.KafkaAddress() is { } kafka and not DefaultKafka ? ["-b", kafka] : [];
 }

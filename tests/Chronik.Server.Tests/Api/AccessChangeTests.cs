@@ -94,6 +94,19 @@ public sealed class AccessChangeTests(ConsoleBroker shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_check_counts_the_permissions_that_brokers_accept_instead()
+    {
+        const string Delete = "rights/check?user=janitor&operation=Delete&topic=swept";
+        await _admin.CallAsync("POST", "rights", new { user = "janitor", operation = "Delete", cluster = true, host = "10.0.0.8" });
+        Assert.Matches("^False .*only from 10.0.0.8", (await _admin.GetAsync(Delete)).Texts("isAllowed", "warnings"));
+        Assert.Matches("^True .*deleting only records", (await _admin.GetAsync($"{Delete}&host=10.0.0.8")).Texts("isAllowed", "warnings"));
+
+        await _admin.CallAsync("POST", "rights", new { user = "janitor", operation = "Write", topic = "swept" });
+        JsonElement idempotent = await _admin.GetAsync("rights/check?user=janitor&operation=idempotent-write&cluster=true");
+        Assert.Equal("True swept", idempotent.Texts("isAllowed", "rows.0.rule.name"));
+    }
+
+    [Fact]
     public async Task Settings_change_for_all_brokers_or_one_and_secrets_stay_hidden()
     {
         const string Key = "log.roll.ms";

@@ -16,62 +16,43 @@ internal static class AccessCheckApi
         AclRequest question = new(
             call.Required("user"), call.Text("role"), call.Text("operation"), call.Text("topic"), call.Text("group"),
             call.Text("transactionalId"), call.Flag("cluster"), Host: call.Text("host"));
-
-        // A producer needs Create only for a topic that does not exist.
-        AclRule[] needed = [.. AclRequests.RulesOf(question).Where(one => question.Role is null || one.Operation != AclOperation.Create)];
+        AclRule[] needed = [.. AclRequests.RulesOf(question).Where(one => question.Role is null || AclSets.IsNeeded(one.Operation))];
         if (needed[0].Operation == AclOperation.All) throw ApiException.BadRequest("ask for one operation, not for All");
         string user = AclSets.NameOf(needed[0].Principal);
-        DecisionRow[] rows = [.. needed.Select(one => RowOf(one, Decide(call, one)))];
+        Client client = new(Principal.OfUser(user), needed[0].Host);
+        AclCheck check = new(AccessFacts.AuthorizerOf(call), call.Metadata.Security.Acls, client);
+        AclNeed[] needs = [.. needed.Select(AclNeed.Of)];
+        DecisionRow[] rows = [.. needs.Select(need => RowOf(need, check.Decide(need)))];
         AclRule[] refused = [.. needed.Where((_, i) => !rows[i].IsAllowed)];
         string?[] warnings =
         [
-            AccessFacts.UncheckedWarning(call), AccessFacts.UnknownUserWarning(call, user), HostWarning(call, needed),
+            AccessFacts.UncheckedWarning(call), AccessFacts.UnknownUserWarning(call, user), HostWarning(check, needs),
+            .. check.Caveats(needs).Select(caveat => $"{caveat}."),
         ];
         return Task.FromResult(new AccessAnswer(
-            refused.Length == 0, refused.Length == 0 ? $"Yes, {user} may." : $"No, {user} lacks {AclRequests.Describe(refused)}.",
+            refused.Length == 0, refused.Length == 0 ? $"Yes, {user} may." : $"No, {user} lacks {AclWords.Describe(refused)}.",
             [.. warnings.OfType<string>()], rows,
-            call.CommandAbout(["acl", "check"], user, AclRequests.OptionsOf(needed, question.Role)!)));
+            call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role))));
     }
 
-    private static AclDecision Decide(ApiCall call, AclRule needed)
-    {
-        Authorizer authorizer = AccessFacts.AuthorizerOf(call);
-        AclTable acls = call.Metadata.Security.Acls;
-        Client client = new(Principal.Parse(needed.Principal), needed.Host);
-        AclDecision decision = authorizer.Decide(acls, client, needed.Operation, needed.ResourceType, needed.ResourceName);
-        bool isOfTopics = needed is { ResourceType: AclResourceType.Topic, Operation: AclOperation.Create or AclOperation.Delete };
-        if (decision.IsAllowed || !isOfTopics) return decision;
-
-        // As in Kafka, these permissions on the cluster count for every topic.
-        AclDecision forAll = authorizer.Decide(acls, client, needed.Operation, AclResourceType.Cluster, AclRule.ClusterName);
-        return forAll.IsAllowed ? forAll : decision;
-    }
-
-    private static DecisionRow RowOf(AclRule needed, AclDecision decision)
+    private static DecisionRow RowOf(AclNeed need, AclDecision decision)
     {
         string reason = decision switch
         {
-            { Rule: { } rule } => $"By the ACL: {AclRequests.Describe(rule)}.",
+            { Rule: { } rule } => $"By the ACL: {AclWords.Describe(rule)}.",
             { Reason: AclReason.SuperUser } => "A super user may do everything.",
             { Reason: AclReason.Unprotected } => "No ACL covers it, and allow.everyone.if.no.acl.found is on.",
             _ => "No ACL allows it.",
         };
         return new DecisionRow(
-            needed.Operation.Text(), needed.ResourceType.Text(), needed.ResourceName, decision.IsAllowed, reason,
+            need.Operation.Text(), need.Type.Text(), need.Name, decision.IsAllowed, reason,
             decision.Rule is null ? null : RuleRow.Of(decision.Rule));
     }
 
-    private static string? HostWarning(ApiCall call, AclRule[] needed)
+    private static string? HostWarning(AclCheck check, AclNeed[] needs)
     {
-        if (needed[0].Host != AclRule.AnyName) return null;
-        string[] hosts =
-        [
-            .. needed.SelectMany(one => RulesFor(one, one.Principal).Concat(RulesFor(one, AclRule.AnyUser)))
-                .Select(rule => rule.Host).Where(host => host != AclRule.AnyName).Distinct(),
-        ];
+        if (check.Client.Host != AclRule.AnyName) return null;
+        string[] hosts = [.. check.HostsThatDiffer(needs)];
         return hosts.Length == 0 ? null : $"Some ACLs count only from {Words.Some(hosts)}. Name the client's address to include them.";
-
-        IReadOnlyList<AclRule> RulesFor(AclRule one, string principal) =>
-            call.Metadata.Security.Acls.Select(new AclFilter(one.ResourceType, one.ResourceName, AclPatternType.Match, principal));
     }
 }

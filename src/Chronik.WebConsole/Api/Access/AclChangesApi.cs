@@ -16,8 +16,8 @@ internal static class AclChangesApi
         string user = AclSets.NameOf(first.Principal);
         string who = first.Principal == AclRule.AnyUser ? "everybody" : user;
         Change change = new(
-            $"{first.Permission} {who}{AclRequests.OriginOf(first)}: {AclRequests.Describe(rules)}.",
-            call.CommandAbout(["acl", request.Deny ? "deny" : "allow"], user, AclRequests.OptionsOf(rules, request.Role)!))
+            $"{first.Permission} {who}{AclWords.OriginOf(first)}: {AclWords.Describe(rules)}.",
+            call.CommandAbout(["acl", request.Deny ? "deny" : "allow"], user, AclArguments.Of(rules, request.Role)))
         {
             Warnings = [.. new AclWarnings(call).OfAdding(rules)],
         };
@@ -34,7 +34,7 @@ internal static class AclChangesApi
         AclRule rule = call.Metadata.Security.Acls.Select(new AclFilter(Principal: row.Principal, ResourceName: row.Name))
             .FirstOrDefault(one => RuleRow.Of(one) == row)
             ?? throw new ApiException(StatusCodes.Status404NotFound, "There is no such ACL.", KafkaError.ResourceNotFound);
-        Change change = new($"Delete the ACL: {AclRequests.Describe(rule)}.", DeleteCommand(call, rule))
+        Change change = new($"Delete the ACL: {AclWords.Describe(rule)}.", DeleteCommand(call, rule))
         {
             Warnings = [.. new AclWarnings(call).OfDeleting(rule)],
         };
@@ -56,10 +56,8 @@ internal static class AclChangesApi
     private static string DeleteCommand(ApiCall call, AclRule rule)
     {
         string user = AclSets.NameOf(rule.Principal);
-        if (AclRequests.OptionsOf([rule], null) is not { } options || AclSets.PrincipalOf(user) != rule.Principal) return "";
-
-        // Without a host, the command would also delete the same rule for other addresses.
-        if (rule.Host == AclRule.AnyName) options.AddRange("--host", AclRule.AnyName);
-        return call.CommandAbout(["acl", "delete"], user, [.. options, rule.Permission == AclPermission.Deny ? "--deny" : "--allow"]);
+        if (rule.ResourceType is AclResourceType.DelegationToken or AclResourceType.User) return "";
+        if (AclSets.PrincipalOf(user) != rule.Principal) return "";
+        return call.CommandAbout(["acl", "delete"], user, AclArguments.OfDeleting(rule));
     }
 }

@@ -6,7 +6,7 @@ using Chronik.Security;
 
 namespace Chronik.WebConsole;
 
-/// <summary>Turns a request about ACLs into rules, and rules into words and commands.</summary>
+/// <summary>Turns a request about ACLs into rules.</summary>
 internal static class AclRequests
 {
     public const string Producer = "producer";
@@ -22,47 +22,10 @@ internal static class AclRequests
         return
         [
             .. from resource in ResourcesOf(request)
-               from operation in OperationsOn(resource.Type, request)
+               from operation in OperationsOn(resource.Type, request, permission)
                select new AclRule(resource.Type, resource.Name, PatternOf(resource, request), principal, host, operation, permission),
         ];
     }
-
-    /// <summary>Rules of one principal in words, such as "Read and Describe on topic orders, and Read on group billing".</summary>
-    public static string Describe(IEnumerable<AclRule> rules) => string.Join(", and ", rules.GroupBy(ResourceOf).Select(
-        same => $"{string.Join(", ", same.Select(rule => rule.Operation))} on {same.Key}"));
-
-    /// <summary>One rule in words, such as "allow User:alice Read on topic orders".</summary>
-    public static string Describe(AclRule rule) =>
-        $"{rule.Permission.Text().ToLowerInvariant()} {rule.Principal} {Describe([rule])}{OriginOf(rule)}";
-
-    public static string OriginOf(AclRule rule) => rule.Host == AclRule.AnyName ? "" : $" from {rule.Host}";
-
-    public static string ResourceOf(AclRule rule)
-    {
-        string kind = KindOf(rule.ResourceType);
-        if (rule.ResourceType == AclResourceType.Cluster) return "the cluster";
-        if (rule.PatternType == AclPatternType.Prefixed) return $"every {kind} that begins with {rule.ResourceName}";
-        return rule.ResourceName == AclRule.AnyName ? $"every {kind}" : $"{kind} {rule.ResourceName}";
-    }
-
-    /// <summary>The options of <c>chronik acl</c> for rules of one principal; null if it has none for their resource.</summary>
-    /// <param name="role">Null if all rules have the same operation.</param>
-    public static List<string>? OptionsOf(IReadOnlyList<AclRule> rules, string? role)
-    {
-        List<string> options = role is null ? ["--operation", $"{rules[0].Operation}"] : [$"--{role}"];
-        foreach (AclRule rule in rules.DistinctBy(rule => rule.ResourceType))
-        {
-            if (rule.ResourceType is AclResourceType.DelegationToken or AclResourceType.User) return null;
-            options.Add($"--{KindOf(rule.ResourceType).Replace(' ', '-')}");
-            if (rule.ResourceType != AclResourceType.Cluster) options.Add(rule.ResourceName);
-        }
-
-        if (rules.Any(rule => rule.PatternType == AclPatternType.Prefixed)) options.Add("--prefix");
-        if (rules[0].Host != AclRule.AnyName) options.AddRange("--host", rules[0].Host);
-        return options;
-    }
-
-    private static string KindOf(AclResourceType type) => type.Text().ToLowerInvariant().Replace('_', ' ');
 
     private static void RequireComplete(AclRequest request)
     {
@@ -99,26 +62,18 @@ internal static class AclRequests
         return request.Prefix ? AclPatternType.Prefixed : AclPatternType.Literal;
     }
 
-    private static IReadOnlyList<AclOperation> OperationsOn(AclResourceType type, AclRequest request)
+    private static IEnumerable<AclOperation> OperationsOn(AclResourceType type, AclRequest request, AclPermission permission)
     {
         if (request.Operation is { } operation) return [OperationOn(type, operation)];
         IReadOnlyList<AclOperation> set = request.Role == Producer ? AclSets.OfProducer(type) : AclSets.OfConsumer(type);
-        if (set.Count == 0) throw ApiException.BadRequest($"a {request.Role} needs no ACL on a {KindOf(type)}");
-
-        // A producer whose Describe is denied could not consume either, and the other way round.
-        return request.Deny ? [.. set.Where(one => one != AclOperation.Describe)] : set;
+        if (set.Count == 0) throw ApiException.BadRequest($"a {request.Role} needs no ACL on a {type.Word()}");
+        return AclSets.For(permission, set);
     }
 
-    /// <summary>Reads an operation as DescribeConfigs or DESCRIBE_CONFIGS.</summary>
     private static AclOperation OperationOn(AclResourceType type, string text)
     {
-        AclOperation[] known = type == AclResourceType.TransactionalId
-            ? [AclOperation.Write, AclOperation.Describe, AclOperation.TwoPhaseCommit, AclOperation.All]
-            : [.. Authorizer.OperationsOf(type), AclOperation.All];
-        string name = text.Replace("_", "", StringComparison.Ordinal);
-        int found = Array.FindIndex(known, one => name.Equals($"{one}", StringComparison.OrdinalIgnoreCase));
-        return found >= 0
-            ? known[found]
-            : throw ApiException.BadRequest($"a {KindOf(type)} has no operation {text}; it has {string.Join(", ", known)}");
+        AclOperation[] possible = AclOperations.PossibleOn(type);
+        if (AclOperations.Parse(text) is { } operation && possible.Contains(operation)) return operation;
+        throw ApiException.BadRequest($"a {type.Word()} has no operation {text}; it has {string.Join(", ", possible)}");
     }
 }

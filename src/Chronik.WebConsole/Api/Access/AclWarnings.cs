@@ -27,7 +27,7 @@ internal sealed class AclWarnings(ApiCall call)
     {
         AclTable after = _before.Remove(rule);
         string? opened = _access.AllowsUnprotected && !after.Covers(rule.ResourceType, rule.ResourceName)
-            ? $"This is the last ACL on {AclRequests.ResourceOf(rule)}. With allow.everyone.if.no.acl.found, everybody may then use it."
+            ? $"This is the last ACL on {AclWords.ResourceOf(rule)}. With allow.everyone.if.no.acl.found, everybody may then use it."
             : null;
         string? stopped = rule.Permission == AclPermission.Allow && _access.Mode == AccessMode.On && opened is null
             ? "Clients that need this ACL are refused at once, also on open connections."
@@ -69,7 +69,7 @@ internal sealed class AclWarnings(ApiCall call)
         if (rule.Permission == AclPermission.Deny) return null;
         Client client = new(Principal.Parse(rule.Principal), rule.Host);
         AclDecision decision = new Authorizer([]).Decide(_before, client, rule.Operation, rule.ResourceType, rule.ResourceName);
-        return decision is { IsAllowed: false, Rule: { } deny } ? $"Another ACL wins over this: {AclRequests.Describe(deny)}." : null;
+        return decision is { IsAllowed: false, Rule: { } deny } ? $"Another ACL wins over this: {AclWords.Describe(deny)}." : null;
     }
 
     private string? OfTopic(AclRule rule)
@@ -82,6 +82,6 @@ internal sealed class AclWarnings(ApiCall call)
     }
 
     private string? OfFirstRule(AclRule rule) => _access.AllowsUnprotected && !_before.Covers(rule.ResourceType, rule.ResourceName)
-        ? $"This is the first ACL on {AclRequests.ResourceOf(rule)}. So far everybody may use it; afterwards only users with an ACL may."
+        ? $"This is the first ACL on {AclWords.ResourceOf(rule)}. So far everybody may use it; afterwards only users with an ACL may."
         : null;
 }

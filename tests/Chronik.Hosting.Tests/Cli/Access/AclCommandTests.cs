@@ -16,15 +16,78 @@ public sealed class AclCommandTests(SecuredFixture broker)
         await broker.OutputAsync("topic create orders");
         await broker.OutputAsync("acl deny shop --operation All --topic ord --prefix");
         await broker.OutputAsync("acl deny shop --producer --topic orders");
+        await broker.OutputAsync("acl deny shop --operation Write --topic orders --host 10.0.0.7");
         Answer refused = await broker.RunAsync(Check);
         Assert.Equal(1, refused.Code);
         Assert.Contains("refused\tdeny User:shop All on every topic that begins with ord\n", refused.Output, StringComparison.Ordinal);
         Assert.Equal(1, (await broker.RunAsync("produce orders", "a\n", shop)).Code);
 
-        foreach (string advice in refused.Errors.Split("\n  chronik ")[1..]) await broker.OutputAsync(advice.TrimEnd());
+        foreach (string advice in refused.Errors.Split("\n  chronik ")[1..])
+            await broker.OutputAsync(advice.TrimEnd().Replace("'*'", "*", StringComparison.Ordinal));
+        await broker.FailsAsync($"{Check} --host 10.0.0.7", 1, "the ACLs refuse shop");
         Assert.Contains("allowed\tallow User:shop Write on topic orders", await broker.OutputAsync(Check), StringComparison.Ordinal);
         await broker.OutputAsync("produce orders", "a\n", shop);
     }
+
+    [Fact]
+    public async Task Create_and_Delete_on_the_cluster_count_for_a_topic_and_the_broker_agrees()
+    {
+        const string Both = "janitor --operation Create --operation Delete";
+        Login janitor = await broker.CreateUserAsync("janitor");
+        await broker.OutputAsync("acl allow janitor --operation Describe --topic swept");
+        await broker.OutputAsync($"acl deny {Both} --topic swept");
+        await broker.FailsAsync($"acl check {Both} --topic swept", 1, "the ACLs refuse janitor");
+
+        await broker.OutputAsync($"acl allow {Both} --cluster");
+        Answer answer = await broker.RunAsync($"acl check {Both} --topic swept");
+        Assert.Equal(
+            "Create\ttopic\tswept\tallowed\tallow User:janitor Create on the cluster\n"
+            + "Delete\ttopic\tswept\tallowed\tallow User:janitor Delete on the cluster\n",
+            answer.Output);
+        Assert.Contains("deleting only records needs Delete on the topic", answer.Errors, StringComparison.Ordinal);
+        await broker.OutputAsync("topic create swept", login: janitor);
+        await broker.OutputAsync("topic delete swept", login: janitor);
+    }
+
+    [Fact]
+    public async Task Write_on_any_topic_counts_as_IdempotentWrite_unless_it_is_denied()
+    {
+        const string Check = "acl check once --operation IdempotentWrite --cluster";
+        await broker.OutputAsync("acl allow once --operation Write --topic once.a");
+        Assert.EndsWith("allowed\tallow User:once Write on topic once.a\n", await broker.OutputAsync(Check), StringComparison.Ordinal);
+        Assert.Contains("\"host\":\"*\"}", await broker.OutputAsync($"{Check} --json"), StringComparison.Ordinal);
+        await broker.OutputAsync("acl deny once --operation Write --topic once. --prefix");
+        await broker.FailsAsync(Check, 1, "the ACLs refuse once");
+    }
+
+    [Theory]
+    [InlineData("groups", "Describe", "Describe --group g", "listing all groups")]
+    [InlineData("epochs", "ClusterAction", "Describe --topic t", "OffsetForLeaderEpoch")]
+    [InlineData("replica", "ClusterAction", "Read --topic t", "fetching all topics")]
+    [InlineData("markers", "Alter", "ClusterAction --cluster", "WriteTxnMarkers")]
+    [InlineData("ports", "Describe", "DescribeConfigs --cluster", "asking for a node's HTTP port")]
+    public async Task A_substitute_for_one_request_is_a_note_on_the_refusal(string user, string granted, string asked, string request)
+    {
+        string check = $"acl check {user} --operation {asked}";
+        Assert.DoesNotContain("still allows", (await broker.RunAsync(check)).Errors, StringComparison.Ordinal);
+        await broker.OutputAsync($"acl allow {user} --operation {granted} --cluster");
+        await broker.FailsAsync(check, 1, $"note: {granted} on the cluster still allows {request}");
+    }
+
+    [Fact]
+    public async Task A_check_of_Delete_notes_that_Describe_is_denied()
+    {
+        await broker.OutputAsync("acl allow remover --operation Delete --topic unseen");
+        await broker.OutputAsync("acl deny remover --operation Describe --topic unseen");
+        Answer answer = await broker.RunAsync("acl check remover --operation Delete --topic unseen");
+        Assert.Contains("Describe on topic unseen is denied", answer.Errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("CN=app,O=shop", "CN=app,O=shop --operation Read --group '$g'")]
+    [InlineData("User:-it's", @"--operation Read --group '$g' -- '-it'\''s'")]
+    public Task Advice_can_be_pasted_into_a_shell(string user, string arguments) =>
+        broker.FailsAsync($"acl check {user} --operation Read --group $g", 1, $"chronik acl allow {arguments}\n");
 
     [Fact]
     public async Task A_check_names_near_misses_and_what_it_cannot_know()
@@ -70,9 +133,9 @@ public sealed class AclCommandTests(SecuredFixture broker)
         AclSettings settings = new("", AllowsUnprotected: true, NamesAuthorizer: true);
         AclTarget closed = new(AclResourceType.Topic, "closed", AclPatternType.Literal);
         AclSelection producer = new(IsProducer: true, IsConsumer: false, [], [closed], Host: null);
-        AclCheck check = new(producer.RulesFor("User:other", AclPermission.Allow), settings, client);
-        Assert.Equal(AclReason.Unprotected, check.Decide(new Need(AclOperation.Read, AclResourceType.Topic, "open")).Reason);
-        Assert.False(check.Decide(new Need(AclOperation.Read, AclResourceType.Topic, "closed")).IsAllowed);
+        AclCheck check = AclCheckCommand.CheckOf(producer.RulesFor("User:other", AclPermission.Allow), settings, client);
+        Assert.Equal(AclReason.Unprotected, check.Decide(new AclNeed(AclOperation.Read, AclResourceType.Topic, "open")).Reason);
+        Assert.False(check.Decide(new AclNeed(AclOperation.Read, AclResourceType.Topic, "closed")).IsAllowed);
     }
 
     [Fact]

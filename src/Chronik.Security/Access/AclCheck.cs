@@ -1,0 +1,70 @@
+using Chronik.Metadata;
+
+namespace Chronik.Security;
+
+/// <summary>
+/// Says what brokers would answer a client, for the commands and the console. Where the handler of a request accepts one permission
+/// instead of another, this check must know it.
+/// </summary>
+internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Client)
+{
+    public AclDecision Decide(AclNeed need)
+    {
+        AclDecision decision = DecideExactly(need);
+        if (decision.IsAllowed) return decision;
+        return DecideSubstitute(need) is { IsAllowed: true } substitute ? substitute : decision;
+    }
+
+    /// <summary>Names the requests for which the answers of <see cref="Decide"/> do not hold.</summary>
+    public IEnumerable<string> Caveats(IEnumerable<AclNeed> needs) =>
+        needs.Select(need => Decide(need).IsAllowed ? StillRefused(need) : StillAllowed(need)).OfType<string>().Distinct();
+
+    /// <summary>The addresses from which the client would get another answer.</summary>
+    public IEnumerable<string> HostsThatDiffer(IReadOnlyList<AclNeed> needs) =>
+        RulesOf(Client.Principal.Text).Concat(RulesOf(AclRule.AnyUser)).Select(rule => rule.Host).Distinct()
+            .Where(host => DiffersFrom(this with { Client = Client with { Host = host } }, needs));
+
+    public bool DiffersFrom(AclCheck other, IEnumerable<AclNeed> needs) =>
+        needs.Any(need => other.Decide(need).IsAllowed != Decide(need).IsAllowed);
+
+    /// <summary>As in Kafka, a substitute counts even if a rule denies the need itself.</summary>
+    private AclDecision? DecideSubstitute(AclNeed need) => (need.Operation, need.Type) switch
+    {
+        (AclOperation.Create or AclOperation.Delete, AclResourceType.Topic) => DecideExactly(AclNeed.OnCluster(need.Operation)),
+        (AclOperation.IdempotentWrite, AclResourceType.Cluster) =>
+            Authorizer.DecideOnAny(Acls, Client, AclOperation.Write, AclResourceType.Topic),
+        _ => null,
+    };
+
+    private string? StillRefused(AclNeed need)
+    {
+        if (need is not { Operation: AclOperation.Delete, Type: AclResourceType.Topic }) return null;
+        if (!Has(need)) return "Delete on the cluster allows deleting a topic; deleting only records needs Delete on the topic";
+        bool mayDeleteTopic = HasOnCluster(AclOperation.Delete) || Has(need with { Operation = AclOperation.Describe });
+        return mayDeleteTopic ? null : $"Describe on topic {need.Name} is denied, and deleting the topic by its name needs that too";
+    }
+
+    /// <summary>Each of these substitutes counts for one request only, so the need stays refused.</summary>
+    private string? StillAllowed(AclNeed need) => (need.Operation, need.Type) switch
+    {
+        (AclOperation.Describe, AclResourceType.Group) when HasOnCluster(AclOperation.Describe) =>
+            "Describe on the cluster still allows listing all groups",
+        (AclOperation.Describe, AclResourceType.Topic) when HasOnCluster(AclOperation.ClusterAction) =>
+            "ClusterAction on the cluster still allows OffsetForLeaderEpoch for all topics",
+        (AclOperation.Read, AclResourceType.Topic) when HasOnCluster(AclOperation.ClusterAction) =>
+            "ClusterAction on the cluster still allows fetching all topics as a replica",
+        (AclOperation.ClusterAction, AclResourceType.Cluster) when HasOnCluster(AclOperation.Alter) =>
+            "Alter on the cluster still allows WriteTxnMarkers, which aborts transactions",
+        (AclOperation.DescribeConfigs, AclResourceType.Cluster) when HasOnCluster(AclOperation.Describe) =>
+            "Describe on the cluster still allows asking for a node's HTTP port",
+        _ => null,
+    };
+
+    private AclDecision DecideExactly(AclNeed need) => Authorizer.Decide(Acls, Client, need.Operation, need.Type, need.Name);
+
+    private bool Has(AclNeed need) => DecideExactly(need).IsAllowed;
+
+    private bool HasOnCluster(AclOperation operation) => Has(AclNeed.OnCluster(operation));
+
+    private IReadOnlyList<AclRule> RulesOf(string principal) => Acls.Select(new AclFilter(Principal: principal));
+}
