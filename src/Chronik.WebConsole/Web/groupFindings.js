@@ -6,10 +6,21 @@ import { count, duration } from './format.js';
 /**
  * @typedef {{id: string, condition: string, reason: string, advice: string, behindSeconds?: number}} Group
  * @typedef {{kind: 'bad' | 'warn', what: string, todo?: string, href?: string}} Finding
+ * @typedef {{data?: {total: number, rows: Group[], attention?: {total: number, worst: Group[]}}, error?: Error}} PolledGroups
  */
 
 // The answer to this request comes with the page.
 const slowest = { order: 'lag', limit: 5 };
+
+// The header needs only `attention`, which comes with the shortest page, too.
+const shortest = { limit: 1 };
+
+/** @type {(isOverview: boolean) => PolledGroups} One poll serves the header and the overview. */
+export const useGroups = isOverview => usePolled('groups', isOverview ? slowest : shortest, isOverview ? 5 : 10);
+
+/** @type {(groups: PolledGroups) => PolledGroups} The header's answer stays while the overview's is loading, but has too few rows. */
+export const slowestOf = groups =>
+  groups.data && groups.data.rows.length < Math.min(groups.data.total, slowest.limit) ? { error: groups.error } : groups;
 
 /** @type {(group: Group) => string} */
 const nameOf = group => group.id || '(empty id)';
@@ -36,10 +47,8 @@ function aboutMany(named, total) {
   return { kind: kindOf(named[0]), what: `${count(total)} more groups need attention: ${names}${rest}.`, href: link(['groups'], {}) };
 }
 
-/** @returns {Finding[]} One for the worst group, and one for all others. */
-export function useGroupFindings() {
-  /** @type {{data?: {attention?: {total: number, worst: Group[]}}}} */
-  const { data } = usePolled('groups', slowest, 5);
+/** @type {(groups: PolledGroups) => Finding[]} One for the worst group, and one for all others. */
+export function findingsOfGroups({ data }) {
   const { total = 0, worst = [] } = data?.attention ?? {};
   return total <= 2 ? worst.map(aboutOne) : [aboutOne(worst[0]), aboutMany(worst.slice(1), total - 1)];
 }

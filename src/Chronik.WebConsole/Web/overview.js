@@ -5,6 +5,7 @@ import { usePolled } from './api.js';
 import { ClusterCharts } from './charts.js';
 import { ClusterPicture } from './clusterPicture.js';
 import { count } from './format.js';
+import { slowestOf } from './groupFindings.js';
 import { GroupTable } from './groups.js';
 import { Health } from './health.js';
 import { outage } from './outage.js';
@@ -35,9 +36,8 @@ function Welcome({ session, defaults }) {
     </section>`;
 }
 
-// FirstView.cs sends the answers to these two requests with the page.
+// FirstView.cs sends the answer to this request with the page.
 const largest = { order: 'records', limit: 5 };
-const slowest = { order: 'lag', limit: 5 };
 
 function groupCount({ total, isIncomplete }) {
   if (!isIncomplete) return count(total);
@@ -49,9 +49,8 @@ const SlowGroups = ({ page, hasOutage }) => page.isIncomplete && hasOutage
   ? html`<${GroupTable} page=${{ ...page, isIncomplete: false }} isShort nothing="The groups are not known at the moment." />`
   : html`<${GroupTable} page=${page} isShort />`;
 
-export function Overview({ session, cluster, groupFindings }) {
+export function Overview({ session, cluster, groups, groupFindings }) {
   const topics = usePolled(session.refusal ? null : 'topics', largest);
-  const groups = usePolled('groups', slowest, 5);
   const report = cluster.data;
   const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
   const isPresent = report && !cluster.error;
@@ -81,7 +80,7 @@ export function Overview({ session, cluster, groupFindings }) {
             : html`<${Loaded} of=${topics}>${page => html`<${TopicTable} page=${page} isShort />`}<//>`}
         <//>
         <${Section} title="Groups with most lag">
-          <${Loaded} of=${groups}>${page => html`<${SlowGroups} page=${page} hasOutage=${report && outage(report)} />`}<//>
+          <${Loaded} of=${slowestOf(groups)}>${page => html`<${SlowGroups} page=${page} hasOutage=${report && outage(report)} />`}<//>
         <//>
       </div>`}
     ${report && !isFresh && html`<${Section} title="Activity"><${ClusterCharts} samples=${report.samples} /><//>`}`;

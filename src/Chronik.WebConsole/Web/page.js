@@ -6,7 +6,7 @@ import { go, link, useAddress } from './address.js';
 import { firstAnswers, useLostNode, usePolled } from './api.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
-import { useGroupFindings } from './groupFindings.js';
+import { findingsOfGroups, useGroups } from './groupFindings.js';
 import { Groups } from './groups.js';
 import { allFindings, NodeLost } from './health.js';
 import { Nodes } from './nodes.js';
@@ -91,8 +91,8 @@ function Console() {
   const page = pages.find(one => one.part === (parts[0] ?? ''));
   const cluster = usePolled(session?.isOperator || (session && page?.part === 'nodes') ? 'cluster' : null);
   const lost = useLostNode();
-  const lastGroupFindings = useGroupFindings();
-  const groupFindings = lost ? [] : lastGroupFindings;
+  const groups = useGroups(page?.view === Overview);
+  const groupFindings = lost ? [] : findingsOfGroups(groups);
   const [hasHelp, setHelp] = useState(false);
   const [, setUtc] = useState(showsUtc());
   const main = useRef();
@@ -128,7 +128,7 @@ function Console() {
     </header>
     <main ref=${main} tabindex="-1">
       ${lost && html`<${NodeLost} lastAt=${lost.lastAt} session=${session} cluster=${cluster.data} />`}
-      ${session ? html`<${View} key=${place} ...${{ session, cluster, groupFindings, parts, params }} />`
+      ${session ? html`<${View} key=${place} ...${{ session, cluster, groups, groupFindings, parts, params }} />`
         : html`<${Loaded} of=${caller} />`}
       ${hasHelp && html`<${Help} onClose=${() => setHelp(false)} />`}
       <${Said} />
