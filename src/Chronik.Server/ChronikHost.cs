@@ -241,34 +241,39 @@ public sealed class ChronikHost : IAsyncDisposable
     internal NodeConsole? Console => _console;
 
     /// <summary>A problem of a node that serves clients, such as a full disk; null if there is none.</summary>
-    internal string? Remark
+    internal string? Remark => ServingProblem?.Text;
+
+    private NodeProblem? ServingProblem
     {
         get
         {
             if (_storage is { HasRoom: false } storage)
-                return $"produce is refused: {storage.FreeBytes} bytes free, "
-                    + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}";
-            if (_node?.Progress is var (led, all) && led < all) return $"{all - led} of {all} partitions have no leader";
+                return new($"produce is refused: {storage.FreeBytes} bytes free, "
+                    + $"chronik.storage.reserve-bytes = {_options.Storage.ReserveBytes}");
+            if (_node?.Progress is var (led, all) && led < all)
+                return new($"{all - led} of {all} partitions have no leader", NodeProblem.Leaderless);
             string? expiry = Certificates.Select(certificate => certificate.Remark).FirstOrDefault(remark => remark is not null);
-            if (expiry is not null) return expiry;
+            if (expiry is not null) return new(expiry);
             bool admitsAnyNode = _endpoints.Nodes is { NeedsProof: false, Warning: not null };
-            return admitsAnyNode ? $"anybody can join as a node: {NodeEndpoints.NodesAdvice}" : null;
+            return admitsAnyNode ? new($"anybody can join as a node: {NodeEndpoints.NodesAdvice}") : null;
         }
     }
 
     /// <summary>Why the node does not serve clients; null when it does.</summary>
-    internal string? WhyNotReady
+    internal string? WhyNotReady => ReadinessProblem?.Text;
+
+    private NodeProblem? ReadinessProblem
     {
         get
         {
-            if (_node is { Left.IsCompleted: true }) return Removed;
-            if (_stopping is not null) return "the node is stopping";
-            if (_node is not { } node || _storage is not { } storage) return "the storage is being opened";
-            if (storage.Failure is { } failure) return $"the storage failed: {failure.Message}";
-            if (node.ClusterProblem is { } problem) return problem;
+            if (_node is { Left.IsCompleted: true }) return new(Removed);
+            if (_stopping is not null) return new("the node is stopping");
+            if (_node is not { } node || _storage is not { } storage) return new("the storage is being opened");
+            if (storage.Failure is { } failure) return new($"the storage failed: {failure.Message}");
+            if (node.ClusterProblem is { } problem) return new(problem, NodeProblem.NoController);
             if (_ready.Task.IsCompletedSuccessfully) return null; // Also on a full disk: consumers still need an address to connect to.
             (int led, int all) = node.Progress;
-            return storage.Identity.IsFormed ? $"{led} of {all} partitions are ready" : "waiting for other nodes to form a cluster";
+            return new(storage.Identity.IsFormed ? $"{led} of {all} partitions are ready" : "waiting for other nodes to form a cluster");
         }
     }
 
@@ -374,7 +379,7 @@ public sealed class ChronikHost : IAsyncDisposable
         HasTls = _options.Http.Tls is not null,
         Endpoints = [.. _endpoints.All.Select(one => new EntranceRow(one.Name, one.Port.Text, one.IsEncrypted, one.Admits, one.Warning))],
         Certificates = Certificates,
-        Problem = () => WhyNotReady ?? Remark,
+        Problem = () => ReadinessProblem ?? ServingProblem,
         Connect = ConnectConsole,
         Ended = Ended,
     });

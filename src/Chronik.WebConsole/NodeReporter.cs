@@ -44,12 +44,14 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
     {
         StorageStatus status = _node.Storage;
         CompactionReport compaction = _node.Compaction;
+        NodeProblem? problem = host.Problem();
         return new NodeReport
         {
             Version = typeof(NodeReporter).Assembly.GetName().Version?.ToString(3) ?? "",
             UptimeSeconds = (long)(DateTime.Now - StartTime.Value).TotalSeconds,
             Clock = DateTimeOffset.UtcNow.ToUnixTimeSeconds(),
-            Problem = host.Problem() ?? _node.DiskProblem,
+            Problem = problem?.Text ?? _node.DiskProblem,
+            Symptom = problem?.Symptom,
             Console = ConsoleAddress(),
             Directory = status.DataDirectory,
             DiskTotal = status.TotalBytes,

@@ -29,7 +29,7 @@ internal sealed record ConsoleHost
     public required IReadOnlyCollection<CertificateStore> Certificates { get; init; }
 
     /// <summary>Why the node does not serve clients, or another problem of it; null if there is none.</summary>
-    public required Func<string?> Problem { get; init; }
+    public required Func<NodeProblem?> Problem { get; init; }
 
     /// <summary>Opens a Kafka connection to this node without a socket, with the permissions of a user.</summary>
     public required Func<Client, (Stream Requests, Stream Answers)> Connect { get; init; }

@@ -7,8 +7,6 @@ namespace Chronik.WebConsole;
 /// <summary>Judges partitions by what this node knows, and tells a partition that is starting from one with a problem.</summary>
 internal sealed class PartitionStates(ChronikNode node)
 {
-    private const string LeaderlessRemark = " partitions have no leader";
-
     // The metadata has no times, so a partition is new while the oldest of these images lacks it: for two to three steps.
     private volatile MetadataImage[] _past = [node.Metadata, node.Metadata, node.Metadata];
 
@@ -53,9 +51,9 @@ internal sealed class PartitionStates(ChronikNode node)
     /// </summary>
     public NodeReport WithoutFalseAlarm(NodeReport report)
     {
-        if (report.Problem?.EndsWith(LeaderlessRemark, StringComparison.Ordinal) != true) return report;
+        if (report.Symptom != NodeProblem.Leaderless) return report;
         bool hasNew = node.Metadata.Topics.Values.Any(topic => IsNew(topic, topic.Partitions.Length - 1));
-        return hasNew ? report with { Problem = null } : report;
+        return hasNew ? report with { Problem = null, Symptom = null } : report;
     }
 
     private bool IsNew(TopicImage topic, int partition) =>

@@ -100,6 +100,9 @@ internal sealed record NodeReport
     /// <summary>Why the node does not serve clients, or refuses writes; null if it is well.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>The problem's <see cref="NodeProblem.Symptom"/>; null from old versions.</summary>
+    public string? Symptom { get; init; }
+
     /// <summary>The address of the node's console; null from old versions, and if the system has chosen the port.</summary>
     public string? Console { get; init; }
 

@@ -3,7 +3,7 @@ import { clock, count, known, plural } from './format.js';
 
 /**
  * @typedef {{id: number, state: string, why?: string, heardAt?: number, use?: string, rack?: string, address: string, leads: number,
- *   holds: number, report?: {problem?: string, console?: string}}} Node
+ *   holds: number, report?: {problem?: string, symptom?: string, console?: string}}} Node
  * @typedef {{all: number, leaderless: number, underMinIsr: number, underReplicated: number, moving: number, starting: number}} Counts
  * @typedef {{from: number, to: number, replicas: number}} Move
  * @typedef {{self: number, controller: number, nodes: Node[], partitions: Counts, moves: Move[]}} Cluster
@@ -20,9 +20,6 @@ import { clock, count, known, plural } from './format.js';
  * @property {string} [command] A command of `chronik cluster`, which `todo` introduces.
  * @property {string} [href]
  */
-
-// Nodes report these symptoms of an outage as problems of their own.
-const symptom = /^No controller is known|partitions have no leader$/;
 
 /** @type {(words: unknown[]) => string} */
 const listed = words => words.length > 1 ? `${words.slice(0, -1).join(', ')} and ${words.at(-1)}` : `${words[0]}`;
@@ -136,7 +133,8 @@ function silence({ nodes }) {
 /** @type {(cluster: Cluster) => Finding[]} All problems of nodes and partitions. Nodes with the same problem share a message. */
 export function findings(cluster) {
   const main = outage(cluster);
-  const problems = [...new Set(cluster.nodes.flatMap(node => node.report?.problem ?? []))].filter(text => !main || !symptom.test(text));
+  const unexplained = cluster.nodes.filter(node => !main || !node.report?.symptom); // The message of an outage covers its symptoms.
+  const problems = [...new Set(unexplained.flatMap(node => node.report?.problem ?? []))];
   const ofNodes = problems.map(text =>
     ({ kind: 'warn', what: sentence(`${named(cluster.nodes.filter(node => node.report?.problem === text))}: ${text}`) }));
   return [main, silence(cluster), ...ofNodes].filter(one => one !== null);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Chronik.Server.Tests.Api;
+using Chronik.WebConsole;
 using Microsoft.Playwright;
 using static Chronik.Server.Tests.Api.ConsoleBroker;
 
@@ -63,6 +64,18 @@ public sealed class OverviewTests(ConsoleBroker broker)
         });
         await tab.Page.EvaluateAsync(Refresh);
         await tab.ShowsAsync("records/s");
+    }
+
+    [Fact]
+    public async Task Only_a_missing_leader_is_a_false_alarm_and_only_while_a_partition_is_new()
+    {
+        NodeReport well = (await broker.Host.Console!.View.ClusterAsync()).Nodes[0].Report!;
+        NodeReport leaderless = well with { Problem = "in any words", Symptom = NodeProblem.Leaderless };
+        PartitionStates states = new(broker.Host.Console!.Api.Node);
+        Assert.NotNull(states.WithoutFalseAlarm(leaderless).Problem);
+        await broker.CreateAsync("just-created");
+        Assert.Null(states.WithoutFalseAlarm(leaderless).Problem);
+        Assert.NotNull(states.WithoutFalseAlarm(leaderless with { Symptom = NodeProblem.NoController }).Problem);
     }
 
     private static JsonNode NodeLike(JsonNode own, int id)
