@@ -26,8 +26,8 @@ export function milliseconds(value) {
 
 export function duration(seconds) {
   if (!known(seconds)) return dash;
-  if (seconds < 60) return Math.round(seconds) + ' s';
-  if (seconds < 3600) return Math.floor(seconds / 60) + ' min';
+  if (seconds < 120) return Math.round(seconds) + ' s';
+  if (seconds < 7200) return Math.floor(seconds / 60) + ' min';
   if (seconds < 172800) return Math.floor(seconds / 3600) + ' h';
   return count(Math.floor(seconds / 86400)) + ' days';
 }

@@ -23,11 +23,11 @@ function Partitions({ group, order }) {
         },
         group.kind !== 'share' && { title: 'Read by', cell: row => row.client ?? html`<${Soft}>no member<//>` },
         {
-          title: group.kind === 'share' ? 'First unfinished' : 'Committed', kind: 'n',
+          title: group.kind === 'share' ? 'First unfinished' : 'Committed', kind: 'n changing',
           cell: row => known(row.committed) ? count(row.committed) : html`<${Soft}>${known(row.lag) ? 'nothing' : 'unknown'}<//>`,
         },
-        { title: 'End', kind: 'n', cell: row => html`<${Figure} value=${row.end} />` },
-        { title: 'Lag', kind: 'n', order: 'lag', cell: lag },
+        { title: 'End', kind: 'n changing', cell: row => html`<${Figure} value=${row.end} />` },
+        { title: 'Lag', kind: 'n changing barred', order: 'lag', cell: lag },
         behindColumn,
       ]} />
     <${Pager} page=${group} />`;
@@ -43,7 +43,7 @@ function Members({ group }) {
       { title: 'Client', kind: 'name', cell: member => html`${member.client}<br /><small class="soft">${member.id}</small>` },
       { title: 'Host', cell: member => member.host },
       { title: 'Reads', cell: reads },
-      { title: 'Lag', kind: 'n', cell: member => member.reads ? html`<${Figure} value=${member.lag} />` : count(null) },
+      { title: 'Lag', kind: 'n changing', cell: member => member.reads ? html`<${Figure} value=${member.lag} />` : count(null) },
     ]} />
     ${group.memberCount > group.members.length && html`
       <p class="soft">These are the first of ${plural(group.memberCount, 'member')}.</p>`}`;

@@ -23,7 +23,7 @@ export function GroupState({ group: { state, condition } }) {
 /** The lag as time, of a group or of one of its partitions. */
 export const behindOf = ({ lag, behindSeconds }) => lag === 0 ? count(null) : duration(behindSeconds);
 
-export const behindColumn = { title: 'Behind', kind: 'n', hint: 'The age of the oldest unread record', cell: behindOf };
+export const behindColumn = { title: 'Behind', kind: 'n changing', hint: 'The age of the oldest unread record', cell: behindOf };
 
 function topicsOf({ topics = [] }) {
   const links = topics.slice(0, 3)
@@ -47,7 +47,7 @@ export function GroupTable({ page, order, isShort, nothing = 'No consumer has jo
         !isShort && { title: 'Reads', cell: topicsOf },
         !isShort && { title: 'Members', kind: 'n', cell: group => html`<${Figure} value=${group.members} />` },
         {
-          title: 'Lag', kind: 'n', order: 'lag', hint: 'Records that the group has yet to read',
+          title: 'Lag', kind: 'n changing', order: 'lag', hint: 'Records that the group has yet to read',
           cell: group => group.topics?.length === 0 ? count(null) : html`<${Figure} value=${group.lag} />`,
         },
         behindColumn,

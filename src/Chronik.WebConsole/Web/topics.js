@@ -83,7 +83,7 @@ export function TopicTable({ page, order, isShort, hasSizes, nothing = 'There is
       !isShort && { title: 'Partitions', kind: 'n', order: 'partitions', cell: topic => count(topic.partitions) },
       !isShort && { title: 'Replicas', kind: 'n', cell: topic => topic.replicas },
       { title: 'Records', kind: 'n', order: 'records', hint: recordsHint, cell: topic => html`<${Figure} value=${topic.records} />` },
-      { title: 'Traffic', kind: 'n rate', order: 'traffic', hint: trafficHint, cell: traffic },
+      { title: 'Traffic', kind: 'n changing', order: 'traffic', hint: trafficHint, cell: traffic },
       hasSizes && { title: 'Size', kind: 'n', order: 'size', cell: topic => html`<${Figure} value=${topic.bytes} form=${bytes} />` },
     ]} />`;
 }
