@@ -1,0 +1,23 @@
+namespace Chronik.Schemas;
+
+/// <summary>Fixed limits, which keep the stack, the memory and the time of one request bounded. docs/registry.md lists them.</summary>
+internal static class SchemaLimits
+{
+    /// <summary>Bytes of a schema's text.</summary>
+    public const int SchemaBytes = 1 << 20;
+
+    /// <summary>Levels of nesting in a schema, in data, and in a chain of references.</summary>
+    public const int Depth = 100;
+
+    /// <summary>Schemas that one schema refers to, directly or not.</summary>
+    public const int References = 1_000;
+
+    /// <summary>Pairs of types in the comparison of two schemas.</summary>
+    public const int ComparisonSteps = 1_000_000;
+
+    /// <summary>Incompatibilities that one comparison reports.</summary>
+    public const int Problems = 20;
+
+    /// <summary>Bytes of the JSON for one key or value.</summary>
+    public const int DecodedBytes = 16 << 20;
+}

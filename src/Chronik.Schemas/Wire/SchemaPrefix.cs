@@ -1,0 +1,98 @@
+using System.Buffers.Binary;
+
+namespace Chronik.Schemas;
+
+/// <summary>How a record names its schema: by an id, or by a GUID.</summary>
+internal readonly record struct SchemaId(int Number, Guid? Guid = null)
+{
+    public override string ToString() => Guid?.ToString() ?? $"{Number}";
+}
+
+/// <summary>
+/// Confluent's bytes before a key or a value: 0 and an id of 4 bytes, or 1 and a GUID. For Protobuf, the message path follows. A header may
+/// hold these bytes instead. Reading them allocates nothing.
+/// </summary>
+internal readonly ref struct SchemaPrefix
+{
+    private const byte IdMagic = 0;
+    private const byte GuidMagic = 1;
+    private const int IdLength = 1 + sizeof(int);
+    private const int GuidLength = 1 + 16;
+
+    private readonly ReadOnlySpan<byte> _afterId;
+    private readonly ReadOnlySpan<byte> _bytes;
+    private readonly bool _isInHeader;
+
+    private SchemaPrefix(SchemaId id, ReadOnlySpan<byte> afterId, ReadOnlySpan<byte> bytes, bool isInHeader)
+    {
+        Id = id;
+        _afterId = afterId;
+        _bytes = bytes;
+        _isInHeader = isInHeader;
+    }
+
+    public SchemaId Id { get; }
+
+    public static ReadOnlySpan<byte> HeaderName(bool isKey) => isKey ? "__key_schema_id"u8 : "__value_schema_id"u8;
+
+    /// <param name="bytes">A key or a value.</param>
+    /// <param name="header">The value of the record's last header with <see cref="HeaderName"/>; empty if it has none.</param>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> header, out SchemaPrefix prefix)
+    {
+        ReadOnlySpan<byte> source = header.IsEmpty ? bytes : header;
+        (SchemaId id, int length) = source switch
+        {
+            [IdMagic, ..] when source.Length >= IdLength => (new SchemaId(BinaryPrimitives.ReadInt32BigEndian(source[1..])), IdLength),
+            [GuidMagic, ..] when source.Length >= GuidLength => (new(0, new Guid(source[1..GuidLength], bigEndian: true)), GuidLength),
+            _ => (default, 0),
+        };
+        prefix = new SchemaPrefix(id, source[length..], bytes, !header.IsEmpty);
+        return length > 0;
+    }
+
+    /// <summary>Returns data behind the prefix with an id.</summary>
+    public static byte[] Write(int id, SchemaType type, ReadOnlySpan<int> message, ReadOnlySpan<byte> data)
+    {
+        using MemoryStream bytes = new();
+        using BinaryWriter writer = new(bytes);
+        writer.Write(IdMagic);
+        writer.Write(BinaryPrimitives.ReverseEndianness(id));
+        if (type == SchemaType.Protobuf)
+        {
+            if (message is [0]) message = [];
+            writer.Write7BitEncodedInt(message.Length << 1);
+            foreach (int index in message) writer.Write7BitEncodedInt(index << 1);
+        }
+
+        writer.Write(data);
+        return bytes.ToArray();
+    }
+
+    /// <summary>Finds the data and the message path. False if the path is damaged.</summary>
+    /// <param name="message">Gets the path. It has room for <see cref="SchemaLimits.Depth"/> numbers.</param>
+    public bool TryOpen(SchemaType type, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
+    {
+        ReadOnlySpan<byte> rest = _afterId;
+        data = default;
+        messageLength = type == SchemaType.Protobuf ? ReadIndex(ref rest) : 0;
+        if (messageLength < 0 || messageLength > message.Length) return false;
+        for (int i = 0; i < messageLength; i++) message[i] = ReadIndex(ref rest);
+        data = _isInHeader ? _bytes : rest;
+        return !message[..messageLength].Contains(-1);
+    }
+
+    /// <summary>Reads a zigzag varint; -1 if it is cut off, negative or far too large.</summary>
+    private static int ReadIndex(scoped ref ReadOnlySpan<byte> bytes)
+    {
+        int zigzag = 0;
+        for (int i = 0; i < Math.Min(bytes.Length, 4); i++)
+        {
+            zigzag |= (bytes[i] & 0x7F) << (7 * i);
+            if (bytes[i] >= 0x80) continue;
+            bytes = bytes[(i + 1)..];
+            return zigzag % 2 == 0 ? zigzag / 2 : -1;
+        }
+
+        return -1;
+    }
+}
