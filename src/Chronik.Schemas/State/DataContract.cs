@@ -1,0 +1,83 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Chronik.Schemas;
+
+/// <summary>
+/// Metadata and rule sets, which the registry stores and clients enforce. Each is JSON in one canonical form, or null if it is empty. Its
+/// fields have the order in which they enter a schema's GUID.
+/// </summary>
+internal static class DataContract
+{
+    public static IReadOnlyList<string> RuleLists { get; } = ["migrationRules", "domainRules", "encodingRules"];
+
+    /// <summary>Merges metadata. Later layers win.</summary>
+    public static string? Metadata(params JsonElement?[] layers)
+    {
+        JsonElement[] all = [.. layers.OfType<JsonElement>()];
+        if (all.Length == 0) return null;
+        return Print(new JsonObject()
+            .Put("tags", Map(all.SelectMany(one => one.ObjectField("tags")), tags => Set(tags.AsArray("tags"), "tags")))
+            .Put("properties", Map(all.SelectMany(one => one.ObjectField("properties")), value => value.AsText("properties")))
+            .Put("sensitive", Set(all.SelectMany(one => one.ArrayField("sensitive")), "sensitive")));
+    }
+
+    /// <summary>Merges rule sets. A later rule replaces an earlier one of the same name.</summary>
+    public static string? RuleSet(params JsonElement?[] layers)
+    {
+        JsonElement[] all = [.. layers.OfType<JsonElement>()];
+        if (all.Length == 0) return null;
+        JsonObject merged = [];
+        foreach (string list in RuleLists)
+        {
+            IEnumerable<JsonElement> lastFirst = all.SelectMany(one => one.ArrayField(list)).Reverse();
+            merged.Put(list, new JsonArray([.. lastFirst.DistinctBy(rule => rule.TextField("name")).Reverse().Select(Rule)]));
+        }
+
+        return Print(merged.Put("enableAt", all.Select(one => one.TextField("enableAt")).LastOrDefault(value => value is not null)));
+    }
+
+    public static JsonElement? Parse(string? json) => json is null ? null : JsonElement.Parse(json);
+
+    public static string? Property(string? metadata, string key) => Parse(metadata)?.Field("properties")?.TextField(key);
+
+    /// <param name="value">Null removes the property.</param>
+    public static string? WithProperty(string? metadata, string key, string? value)
+    {
+        if (Property(metadata, key) == value) return metadata;
+        JsonObject layer = new() { ["properties"] = new JsonObject { [key] = value } };
+        return Metadata(Parse(metadata), Parse(layer.ToJsonString()));
+    }
+
+    /// <summary>What metadata or a rule set adds to a GUID: all values, and the keys that users have chosen.</summary>
+    public static string HashedText(JsonElement json, bool isTop = true) => json.ValueKind switch
+    {
+        JsonValueKind.Object => string.Concat(json.EnumerateObject().Select(one => (isTop ? "" : one.Name) + HashedText(one.Value, false))),
+        JsonValueKind.Array => string.Concat(json.EnumerateArray().Select(item => HashedText(item))),
+        JsonValueKind.String => json.GetString()!,
+        JsonValueKind.True => "\u0001",
+        _ => "",
+    };
+
+    private static JsonObject Rule(JsonElement rule) => new JsonObject()
+        .Put("name", rule.TextField("name"))
+        .Put("doc", rule.TextField("doc"))
+        .Put("kind", rule.TextField("kind") ?? "TRANSFORM")
+        .Put("mode", rule.TextField("mode") ?? "WRITEREAD")
+        .Put("type", rule.TextField("type"))
+        .Put("tags", Set(rule.ArrayField("tags"), "tags"))
+        .Put("params", Map(rule.ObjectField("params"), value => value.AsText("params")))
+        .Put("expr", rule.TextField("expr"))
+        .Put("onSuccess", rule.TextField("onSuccess"))
+        .Put("onFailure", rule.TextField("onFailure"))
+        .Put("disabled", rule.FlagField("disabled") ?? false);
+
+    private static JsonObject Map(IEnumerable<JsonProperty> fields, Func<JsonElement, JsonNode> read) => new(fields
+        .Reverse().DistinctBy(one => one.Name).Where(one => one.Value.ValueKind != JsonValueKind.Null)
+        .OrderBy(one => one.Name, StringComparer.Ordinal).Select(one => KeyValuePair.Create(one.Name, (JsonNode?)read(one.Value))));
+
+    private static JsonArray Set(IEnumerable<JsonElement> items, string name) =>
+        new([.. items.Select(item => item.AsText(name)).Distinct().Order(StringComparer.Ordinal)]);
+
+    private static string? Print(JsonObject json) => json.Count == 0 ? null : JsonFields.Print(json);
+}

@@ -1,0 +1,208 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+
+namespace Chronik.Schemas;
+
+/// <summary>What the records of _schemas add up to. Immutable: only <see cref="Apply"/> changes a copy, before anybody sees it.</summary>
+internal sealed class RegistryImage
+{
+    private readonly SchemaIndex<int> _byContext;
+    private readonly SchemaIndex<int> _byId;
+    private readonly SchemaIndex<Guid> _byGuid;
+    private readonly SchemaIndex<int> _byReference;
+    private ImmutableDictionary<string, RegistryConfig> _configs;
+    private ImmutableDictionary<string, string> _modes;
+    private ImmutableDictionary<string, int> _highestIds;
+    private ImmutableHashSet<string> _declaredContexts;
+    private ImmutableDictionary<RecordKey, byte[][]> _spellings; // Only of keys that were seen in another spelling than ours.
+
+    private RegistryImage(RegistryImage? source)
+    {
+        _byContext = new(source?._byContext);
+        _byId = new(source?._byId);
+        _byGuid = new(source?._byGuid);
+        _byReference = new(source?._byReference);
+        _configs = source?._configs ?? [];
+        _modes = source?._modes ?? [];
+        _highestIds = source?._highestIds ?? [];
+        _declaredContexts = source?._declaredContexts ?? [SubjectName.DefaultContext];
+        _spellings = source?._spellings ?? [];
+    }
+
+    public static RegistryImage Empty { get; } = new(null);
+
+    /// <summary>Soft-deleted versions count.</summary>
+    public int VersionCount => _byContext.Count;
+
+    /// <summary>By subject or context, see <see cref="SubjectName"/>.</summary>
+    public IReadOnlyDictionary<string, RegistryConfig> Configs => _configs;
+
+    public IReadOnlyDictionary<string, string> Modes => _modes;
+
+    /// <summary>Sorted, so the default context is the first.</summary>
+    public IEnumerable<string> Contexts =>
+        _highestIds.Keys.Where(context => InContext(context).Any()).Union(_declaredContexts).Order(StringComparer.Ordinal);
+
+    /// <param name="warn">Gets a line for each record that is skipped.</param>
+    public RegistryImage Apply(IEnumerable<SchemaRecord> records, Action<string> warn)
+    {
+        RegistryImage next = new(this);
+        foreach (SchemaRecord record in records)
+        {
+            try
+            {
+                RecordKey key = RecordKey.Read(record.Key);
+                next.Put(key, record.Value is null or [] ? null : JsonFields.ParseObject(record.Value));
+                next.RememberSpelling(key, record);
+            }
+            catch (RegistryException error)
+            {
+                warn($"skipping a record of _schemas: {string.Concat(error.Message.Take(200).Where(letter => !char.IsControl(letter)))}");
+            }
+        }
+
+        return next;
+    }
+
+    /// <summary>The subject that an alias stands for; any other subject stands for itself. Aliases of aliases are not followed.</summary>
+    public string Resolve(string subject) =>
+        _configs.GetValueOrDefault(subject)?.Alias is { Length: > 0 } alias ? SubjectName.Qualify(alias, ContextOf(subject)) : subject;
+
+    /// <summary>The undeleted version with an id or a GUID. Follows an alias.</summary>
+    public StoredSchema? FindLive(string subject, SchemaId id) => FindIn(Resolve(subject), id, isDeleted: false);
+
+    public StoredSchema? FindIn(string subject, SchemaId id, bool isDeleted) =>
+        id.Guid is { } guid ? _byGuid.Newest("", guid, subject, isDeleted) : _byId.Newest(ContextOf(subject), id.Number, subject, isDeleted);
+
+    /// <summary>A version with a GUID, or with an id of the default context. It may be soft-deleted.</summary>
+    public StoredSchema? Find(SchemaId id) => Uses(id).FirstOrDefault();
+
+    /// <summary>All versions with an id of a context, or with a GUID in any context.</summary>
+    public IEnumerable<StoredSchema> Uses(SchemaId id, string context = SubjectName.DefaultContext) =>
+        id.Guid is { } guid ? _byGuid.From("", guid) : _byId.From(context, id.Number);
+
+    /// <summary>The newest undeleted version. Follows no alias.</summary>
+    public StoredSchema? Latest(string subject) => Newest(subject, isDeleted: false);
+
+    /// <summary>Soft-deleted versions count; 0 for an unknown subject.</summary>
+    public int HighestVersion(string subject) => Math.Max(Latest(subject)?.Version ?? 0, Newest(subject, isDeleted: true)?.Version ?? 0);
+
+    /// <summary>A version, which may be soft-deleted, or <see cref="StoredSchema.LatestVersion"/>.</summary>
+    public StoredSchema? Version(string subject, int version)
+    {
+        if (version == StoredSchema.LatestVersion) return Latest(subject);
+        if (Newest(subject, isDeleted: false, version) is { } live && live.Version == version) return live;
+        return Newest(subject, isDeleted: true, version) is { } deleted && deleted.Version == version ? deleted : null;
+    }
+
+    /// <summary>The live versions, then the soft-deleted ones; each newest first.</summary>
+    public IEnumerable<StoredSchema> Versions(string subject) =>
+        _byContext.From(ContextOf(subject), 0, subject).TakeWhile(one => one.Subject == subject);
+
+    public IEnumerable<StoredSchema> LiveVersions(string subject) => Versions(subject).TakeWhile(one => !one.IsDeleted);
+
+    /// <summary>The <see cref="Versions"/> of all subjects whose names start with a prefix, by subject.</summary>
+    public IEnumerable<StoredSchema> InContext(string context, string prefix = "")
+    {
+        string start = new SubjectName(context, prefix).ToString();
+        return _byContext.From(context, 0, start).TakeWhile(one => one.Subject.StartsWith(start, StringComparison.Ordinal));
+    }
+
+    /// <summary>The versions that refer to one, soft-deleted ones included.</summary>
+    public IEnumerable<StoredSchema> Referrers(StoredSchema target) => _byReference.From(target.Subject, target.Version);
+
+    public int HighestId(string context) => _highestIds.GetValueOrDefault(context);
+
+    public bool IsDeclared(string context) => _declaredContexts.Contains(context);
+
+    /// <summary>The bytes that a key may have in the topic, the latest last. Compaction compares bytes, so each needs a tombstone.</summary>
+    public byte[][] SpellingsOf(RecordKey key) => _spellings.GetValueOrDefault(key) ?? [key.ToBytes()];
+
+    private static string ContextOf(string subject) => SubjectName.Parse(subject).Context;
+
+    private static RegistryException Unreadable(string cause) => new(RegistryErrors.StoreError, cause);
+
+    private StoredSchema? Newest(string subject, bool isDeleted, int upTo = int.MaxValue) =>
+        _byContext.Newest(ContextOf(subject), 0, subject, isDeleted, upTo);
+
+    private void Put(RecordKey key, JsonElement? value)
+    {
+        string subject = key.Subject;
+        switch (key.Type)
+        {
+            case RecordKey.Schema:
+                if (key.Version < 1) throw Unreadable($"A schema of '{subject}' has no version.");
+                Replace(Version(subject, key.Version), value is { } schema ? ReadSchema(key, schema) : null);
+                break;
+            case RecordKey.Config:
+                _configs = value is { } config ? _configs.SetItem(subject, RegistryConfig.Read(config)) : _configs.Remove(subject);
+                break;
+            case RecordKey.Mode:
+                _modes = value?.TextField("mode") is { } mode ? _modes.SetItem(subject, mode) : _modes.Remove(subject);
+                break;
+            case RecordKey.DeleteSubject:
+                int upTo = value?.NumberField("version") ?? 0;
+                while (Newest(subject, isDeleted: false, upTo) is { } live) Replace(live, live with { IsDeleted = true });
+                break;
+            case RecordKey.ClearSubject:
+                if (value is not null) ForgetDeleted(subject);
+                break;
+            case RecordKey.Context:
+                _declaredContexts = value is null ? _declaredContexts.Remove(subject) : _declaredContexts.Add(subject);
+                break;
+            case RecordKey.Noop:
+                RaiseHighestId(subject, value?.NumberField("highestId") ?? 0);
+                break;
+            default:
+                throw Unreadable($"The keytype '{key.Type}' is unknown.");
+        }
+    }
+
+    private StoredSchema ReadSchema(RecordKey key, JsonElement value)
+    {
+        int id = value.NumberField("id") ?? throw Unreadable($"Version {key.Version} of '{key.Subject}' has no id.");
+        string context = ContextOf(key.Subject);
+        RaiseHighestId(context, id); // The id is taken even if the rest cannot be read.
+        SchemaContent content = SchemaContent.Read(value);
+        if (_byId.From(context, id).FirstOrDefault()?.Content is { } shared && shared == content) content = shared;
+        Span<byte> md5 = stackalloc byte[16];
+        bool hasMd5 = Convert.TryFromBase64String(value.TextField("md5") ?? "", md5, out int length) && length == md5.Length;
+        Guid guid = hasMd5 ? new Guid(md5, bigEndian: true) : content.ComputeGuid();
+        return new StoredSchema(key.Subject, key.Version, id, guid, content, value.FlagField("deleted") ?? false);
+    }
+
+    private void ForgetDeleted(string subject)
+    {
+        SubjectName name = SubjectName.Parse(subject);
+        IEnumerable<StoredSchema> versions = name.Name is "" ? InContext(name.Context) : Versions(subject);
+        foreach (StoredSchema deleted in versions.Where(one => one.IsDeleted).ToArray()) Replace(deleted, null);
+    }
+
+    private void RaiseHighestId(string context, int id)
+    {
+        if (id > _highestIds.GetValueOrDefault(context, -1)) _highestIds = _highestIds.SetItem(context, id);
+    }
+
+    private void Replace(StoredSchema? old, StoredSchema? next)
+    {
+        if (old is not null) Index(old, isPresent: false);
+        if (next is not null) Index(next, isPresent: true);
+    }
+
+    private void Index(StoredSchema schema, bool isPresent)
+    {
+        string context = schema.Context;
+        _byContext.Set(context, 0, schema, isPresent);
+        _byId.Set(context, schema.Id, schema, isPresent);
+        _byGuid.Set("", schema.Guid, schema, isPresent);
+        foreach (SchemaReference reference in schema.References)
+            _byReference.Set(SubjectName.Qualify(reference.Subject, context), reference.Version, schema, isPresent);
+    }
+
+    private void RememberSpelling(RecordKey key, SchemaRecord record)
+    {
+        byte[][] others = [.. SpellingsOf(key).Where(known => !known.AsSpan().SequenceEqual(record.Key))];
+        if (others.Length > 0) _spellings = _spellings.SetItem(key, record.Value is null ? others : [.. others, record.Key]);
+        else if (record.Value is null) _spellings = _spellings.Remove(key);
+    }
+}

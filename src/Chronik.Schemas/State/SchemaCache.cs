@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using System.Text;
+
+namespace Chronik.Schemas;
+
+/// <summary>Parses schemas with their references, and remembers the results, failures included. Thread-safe.</summary>
+internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<ResolvedReference>, ParsedSchema> parse)
+{
+    /// <summary>Bytes of all schemas that one schema refers to, directly or not.</summary>
+    public const int ReferencedBytes = 4 << 20;
+
+    /// <summary>Bytes of text at which the cache is emptied. A parsed schema takes several times as much.</summary>
+    private const int Capacity = 8 << 20;
+
+    private const int EntryBytes = 256;
+
+    private readonly ConcurrentDictionary<SchemaContent, Entry> _entries = new(ReferenceEqualityComparer.Instance);
+    private readonly ConditionalWeakTable<SchemaContent, StrongBox<int>> _hashes = [];
+    private readonly Lock _adding = new();
+    private long _bytes;
+
+    /// <exception cref="SchemaException">The schema is invalid, or a reference is missing or beyond a limit.</exception>
+    public ParsedSchema Parse(RegistryImage image, StoredSchema stored)
+    {
+        if (stored.References.Count == 0 && _entries.TryGetValue(stored.Content, out Entry? entry)) return entry.Value;
+        return ParseStored(stored.Content, new Walk(this, image).Resolve(stored.Context, stored.Content, depth: 1).References);
+    }
+
+    /// <summary>Parses the schema of a request. Only its references are remembered.</summary>
+    public ParsedSchema Parse(RegistryImage image, string context, SchemaContent content) =>
+        parse(content.Type, content.Text, new Walk(this, image).Resolve(context, content, depth: 1).References);
+
+    /// <summary>False if two schemas differ even when normalized. A hash outlives the cache, so a search parses no version twice.</summary>
+    public bool MayEqual(RegistryImage image, StoredSchema stored, int normalizedHash)
+    {
+        if (_hashes.TryGetValue(stored.Content, out StrongBox<int>? known)) return known.Value == normalizedHash;
+        int hash = Parse(image, stored).Normalized.GetHashCode(StringComparison.Ordinal);
+        _hashes.AddOrUpdate(stored.Content, new StrongBox<int>(hash));
+        return hash == normalizedHash;
+    }
+
+    private ParsedSchema ParseStored(SchemaContent content, ResolvedReference[] references)
+    {
+        // After a hard delete, the same reference may mean another schema.
+        if (_entries.TryGetValue(content, out Entry? entry) && entry.References.SequenceEqual(references)) return entry.Value;
+        try
+        {
+            entry = new Entry(references, parse(content.Type, content.Text, references), null);
+        }
+        catch (SchemaException error)
+        {
+            entry = new Entry(references, null, error.Message);
+        }
+
+        lock (_adding)
+        {
+            if (_bytes > Capacity)
+            {
+                _entries.Clear();
+                _bytes = 0;
+            }
+
+            _bytes += content.Text.Length + EntryBytes;
+            _entries[content] = entry;
+        }
+
+        return entry.Value;
+    }
+
+    private sealed record Entry(ResolvedReference[] References, ParsedSchema? Schema, string? Error)
+    {
+        public ParsedSchema Value => Schema ?? throw new SchemaException(Error!);
+    }
+
+    /// <summary>Visits each schema that one schema refers to once.</summary>
+    private sealed class Walk(SchemaCache cache, RegistryImage image)
+    {
+        // The parsed schema is null while its own references are being visited.
+        private readonly Dictionary<StoredSchema, (ParsedSchema? Schema, int Height)> _seen = new(ReferenceEqualityComparer.Instance);
+
+        private int _bytes;
+
+        public (ResolvedReference[] References, int Height) Resolve(string context, SchemaContent content, int depth)
+        {
+            if (content.References.Count > SchemaLimits.References) throw TooMany();
+            List<ResolvedReference> resolved = [];
+            int highest = 0;
+            foreach ((string name, string subject, int version) in content.References)
+            {
+                StoredSchema target = image.Version(SubjectName.Qualify(subject, context), version)
+                    ?? throw new SchemaException($"The reference '{name}' needs version {version} of '{subject}'. Register that first.");
+                if (target.Type != content.Type)
+                    throw new SchemaException($"The reference '{name}' has the type {target.Content.TypeName}, not {content.TypeName}.");
+                (ParsedSchema? schema, int height) = Visit(target, depth);
+                if (schema is null) throw new SchemaException($"The references form a cycle at version {version} of '{subject}'.");
+                resolved.Add(new ResolvedReference(name, schema));
+                highest = Math.Max(highest, height + 1);
+            }
+
+            return highest > SchemaLimits.Depth ? throw TooDeep() : ([.. resolved], highest);
+        }
+
+        private static SchemaException TooMany() => new($"The schema has more references than the limit of {SchemaLimits.References}.");
+
+        private static SchemaException TooDeep() => new($"A chain of references is longer than the limit of {SchemaLimits.Depth}.");
+
+        private (ParsedSchema? Schema, int Height) Visit(StoredSchema target, int depth)
+        {
+            if (!_seen.TryAdd(target, default)) return _seen[target];
+            if (depth > SchemaLimits.Depth) throw TooDeep();
+            if (_seen.Count > SchemaLimits.References) throw TooMany();
+            _bytes += Encoding.UTF8.GetByteCount(target.Text);
+            if (_bytes > ReferencedBytes) throw new SchemaException($"All references exceed the limit of {ReferencedBytes} bytes.");
+            (ResolvedReference[] references, int height) = Resolve(target.Context, target.Content, depth + 1);
+            return _seen[target] = (cache.ParseStored(target.Content, references), height);
+        }
+    }
+}
