@@ -44,6 +44,10 @@ public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog a
         return bits;
     }
 
+    /// <summary>As <see cref="Allows"/> without the audit log, but false also where refusals are only logged.</summary>
+    internal bool Grants(Client client, AclOperation operation, AclResourceType type, string name) =>
+        !IsUsed || Decide(client, operation, type, name).IsAllowed;
+
     /// <summary>Decides by the ACLs.</summary>
     protected virtual AclDecision Decide(Client client, AclOperation operation, AclResourceType type, string name) =>
         _authorizer.Decide(node.Metadata.Security.Acls, client, operation, type, name);

@@ -43,13 +43,11 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
 
     /// <summary>Why a request that changes something seems to come from another site; null if it is allowed.</summary>
     /// <remarks>
-    /// Browsers name the site that such a request comes from, and the host name by which they found this node. They send forms of other
-    /// sites without asking this node first, but only with one of three content types. No endpoint accepts those.
+    /// Browsers name the site that such a request comes from, and the host name by which they found this node.
     /// </remarks>
     public string? CrossSiteReason(HttpRequest request)
     {
-        bool isBrowser = request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
-        if (isBrowser && !Has(request.Host.Host))
+        if (NamesSite(request) && !Has(request.Host.Host))
         {
             return $"a browser asked for {request.Host.Host}, which is not known as a name of this node: "
                 + "use its IP address, or add the name to chronik.http-hosts";
@@ -66,10 +64,14 @@ internal sealed class HostNames(IEnumerable<string> configured, Action<string> w
             return $"asked by a page of another site ({site})";
         }
 
-        return request.ContentType is { } type && !type.StartsWith("application/json", StringComparison.OrdinalIgnoreCase)
-            ? $"the content type is {type}; send none, or application/json"
-            : null;
+        return null;
     }
+
+    /// <summary>Without TLS, a browser's GET names no site. Then only its user agent tells.</summary>
+    public static bool IsBrowser(HttpRequest request) =>
+        NamesSite(request) || request.Headers.UserAgent.ToString().StartsWith("Mozilla/", StringComparison.Ordinal);
+
+    private static bool NamesSite(HttpRequest request) => request.Headers.Origin.Count > 0 || request.Headers.ContainsKey("Sec-Fetch-Site");
 
     /// <summary>The machine's name with its domain, which takes a look-up; null when there is none.</summary>
     private static async Task<string?> FindFullNameAsync()

@@ -1,7 +1,11 @@
 namespace Chronik.Http;
 
 /// <summary>Who may use a route. <see cref="HttpGuard"/> enforces it, and refuses every request if the audience is not stated.</summary>
-internal readonly record struct RouteAccess(HttpAudience Audience, CrossSiteCheck CrossSite = CrossSiteCheck.Strict);
+internal readonly record struct RouteAccess(HttpAudience Audience, CrossSiteCheck CrossSite = CrossSiteCheck.Strict)
+{
+    /// <summary>The callers are programs: they may use Confluent's content types, Bearer tokens, and host names without a dot.</summary>
+    public bool IsRegistry { get; init; }
+}
 
 /// <summary>The callers that a route answers.</summary>
 internal enum HttpAudience

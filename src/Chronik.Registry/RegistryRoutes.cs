@@ -1,0 +1,123 @@
+using System.Text.Json.Nodes;
+using Chronik.Broker.Schemas;
+using Chronik.Gateway.Access;
+using Chronik.Http;
+using Chronik.Schemas;
+
+namespace Chronik.Registry;
+
+/// <summary>Confluent's REST API for schemas. It owns every path of its port.</summary>
+/// <param name="schemas">Null while the node starts.</param>
+internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<string> clusterId, AuditLog audit) : RouteFamily
+{
+    private static readonly RouteAccess Access = new(HttpAudience.KafkaClients) { IsRegistry = true };
+
+    private readonly RequestLimits _limits = new();
+
+    public override IEnumerable<HttpRoute> Routes =>
+    [
+        Route("GET", "/", _ => new JsonObject()),
+        Route("POST", "/", _ => new JsonObject()),
+        Route("GET", "/v1/metadata/id", _ => ClusterIds()),
+        Route("GET", "/v1/metadata/version", _ => Version()),
+
+        // Serializers ask this first. Without associations, they use the subjects TOPIC-key and TOPIC-value.
+        Route("GET", "/associations/resources/{namespace}/{name}", _ => new JsonArray()),
+
+        Route("GET", "/subjects", SubjectsApi.ListAsync),
+        Route("POST", "/subjects/{subject}", SubjectsApi.LookUpAsync),
+        Route("DELETE", "/subjects/{subject}", SubjectsApi.DeleteAsync),
+        Route("GET", "/subjects/{subject}/metadata", SubjectsApi.WithMetadataAsync),
+        Route("GET", "/subjects/{subject}/versions", SubjectsApi.VersionsAsync),
+        Route("POST", "/subjects/{subject}/versions", SubjectsApi.RegisterAsync),
+        Route("GET", "/subjects/{subject}/versions/{version}", SubjectsApi.VersionAsync),
+        Route("DELETE", "/subjects/{subject}/versions/{version}", SubjectsApi.DeleteVersionAsync),
+        Route("GET", "/subjects/{subject}/versions/{version}/schema", SubjectsApi.VersionAsync, isTextOnly: true),
+        Route("GET", "/subjects/{subject}/versions/{version}/referencedby", SubjectsApi.ReferrersAsync),
+        Route("POST", "/compatibility/subjects/{subject}/versions", SubjectsApi.CheckAsync),
+        Route("POST", "/compatibility/subjects/{subject}/versions/{version}", SubjectsApi.CheckAsync),
+
+        Route("GET", "/schemas", SchemasApi.ListAsync),
+        Route("GET", "/schemas/types", _ => new JsonArray("AVRO", "JSON", "PROTOBUF")),
+        Route("GET", "/schemas/ids/{id}", SchemasApi.GetAsync),
+        Route("GET", "/schemas/ids/{id}/schema", SchemasApi.GetAsync, isTextOnly: true),
+        Route("GET", "/schemas/ids/{id}/subjects", SchemasApi.SubjectsAsync),
+        Route("GET", "/schemas/ids/{id}/versions", SchemasApi.VersionsAsync),
+        Route("GET", "/schemas/guids/{guid}", SchemasApi.GetAsync),
+        Route("GET", "/schemas/guids/{guid}/ids", SchemasApi.IdsAsync),
+
+        .. SettingsRoutes(""),
+        .. SettingsRoutes("/{subject}"),
+        Route("GET", "/contexts", SettingsApi.ContextsAsync),
+        Route("DELETE", "/contexts/{context}", SettingsApi.DeleteContextAsync),
+    ];
+
+    public override RouteAccess AccessWithoutRoute => Access;
+
+    public override bool Owns(PathString path) => true;
+
+    public override Task AroundChecksAsync(HttpContext context, RequestDelegate next)
+    {
+        RegistryUrl url = new(context);
+        context.Features.Set(url);
+        context.Request.Path = new PathString(url.Path);
+        return next(context);
+    }
+
+    public override async Task AfterChecksAsync(HttpContext context, RequestDelegate next)
+    {
+        try
+        {
+            using IDisposable? turn = await _limits.TurnForBodyAsync(context).ConfigureAwait(false);
+            await next(context).ConfigureAwait(false);
+        }
+        catch (RegistryException error)
+        {
+            await Answers.WriteErrorAsync(context, error).ConfigureAwait(false);
+        }
+        catch (SchemaException error)
+        {
+            await Answers.WriteErrorAsync(context, RegistryErrors.Invalid(error.Message)).ConfigureAwait(false);
+        }
+    }
+
+    public override Task RefuseAsync(HttpContext context, HttpRefusal refusal) =>
+        Answers.WriteErrorAsync(context, new RegistryException(refusal.Status, refusal.Reason));
+
+    public override Task NotFoundAsync(HttpContext context) =>
+        RefuseAsync(context, new HttpRefusal(StatusCodes.Status404NotFound, "HTTP 404 Not Found"));
+
+    private static JsonObject Version() =>
+        new() { ["version"] = typeof(RegistryRoutes).Assembly.GetName().Version!.ToString(3), ["commitId"] = "unknown" };
+
+    private JsonObject ClusterIds()
+    {
+        JsonObject clusters = new() { ["kafka-cluster"] = clusterId(), ["schema-registry-cluster"] = "schema-registry" };
+        return new JsonObject { ["scope"] = new JsonObject { ["path"] = new JsonArray(), ["clusters"] = clusters }, ["id"] = clusterId() };
+    }
+
+    private HttpRoute[] SettingsRoutes(string scope) =>
+    [
+        Route("GET", $"/config{scope}", SettingsApi.ConfigAsync),
+        Route("PUT", $"/config{scope}", SettingsApi.SetConfigAsync),
+        Route("DELETE", $"/config{scope}", SettingsApi.DeleteConfigAsync),
+        Route("GET", $"/mode{scope}", SettingsApi.ModeAsync),
+        Route("PUT", $"/mode{scope}", SettingsApi.SetModeAsync),
+        Route("DELETE", $"/mode{scope}", SettingsApi.DeleteModeAsync),
+    ];
+
+    private HttpRoute Route(string method, string pattern, Func<RegistryCall, JsonNode?> answer) =>
+        Route(method, pattern, call => Task.FromResult(answer(call)));
+
+    /// <param name="answer">Null means no content.</param>
+    /// <param name="isTextOnly">Sends only the schema's text from the answer.</param>
+    private HttpRoute Route(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, bool isTextOnly = false) =>
+        new(method, pattern, Access, async context =>
+        {
+            NodeSchemas node = schemas() ?? throw new RegistryException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason);
+            JsonNode? json = await answer(new RegistryCall(context, node, _limits, audit)).ConfigureAwait(false);
+            if (json is null) context.Response.StatusCode = StatusCodes.Status204NoContent;
+            else if (isTextOnly) await Answers.WriteTextAsync(context, (string)json["schema"]!).ConfigureAwait(false);
+            else await Answers.WriteAsync(context, json).ConfigureAwait(false);
+        });
+}

@@ -1,0 +1,135 @@
+using System.Text.Json.Nodes;
+using Chronik.Metadata;
+using Chronik.Schemas;
+
+namespace Chronik.Registry;
+
+/// <summary>The routes below /subjects and /compatibility.</summary>
+internal static class SubjectsApi
+{
+    public static Task<JsonNode?> ListAsync(RegistryCall call) => call.ReadAsync(image =>
+    {
+        // A subject's first version is live, unless all are deleted.
+        IEnumerable<StoredSchema> firsts = Subjects.WithPrefix(image, call.Url.SubjectPrefix).DistinctBy(one => one.Subject);
+        return call.Url.Page(firsts.Where(call.Url.DeletedFilter()).Where(call.Permissions.MayRead), one => one.Subject);
+    });
+
+    public static Task<JsonNode?> VersionsAsync(RegistryCall call) => call.ReadAsync(image =>
+    {
+        string subject = call.Subject(image);
+        Subjects.CheckExists(image, subject, call.Url.IncludesDeleted);
+        bool marksDeleted = call.Url.Flag("deletedAsNegative");
+        IEnumerable<StoredSchema> versions = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderBy(one => one.Version);
+        return call.Url.Page(versions, one => one.IsDeleted && marksDeleted ? -one.Version : one.Version);
+    });
+
+    /// <summary>Consumers read references by their version numbers, so those are found like ids.</summary>
+    public static Task<JsonNode?> VersionAsync(RegistryCall call)
+    {
+        return call.Url.Version == StoredSchema.LatestVersion ? call.ReadAsync(Read) : call.FindAsync(Read);
+
+        JsonNode Read(RegistryImage image) => call.Describe(image, VersionOf(call, image, call.Url.IncludesDeleted));
+    }
+
+    public static Task<JsonNode?> ReferrersAsync(RegistryCall call) => call.ReadAsync(image =>
+    {
+        IEnumerable<StoredSchema> referrers = image.Referrers(VersionOf(call, image, includesDeleted: true)).Where(call.Url.DeletedFilter());
+        return call.Url.Page(referrers.Where(call.Permissions.MayRead).Select(one => one.Id).Distinct().Order(), id => id);
+    });
+
+    public static Task<JsonNode?> WithMetadataAsync(RegistryCall call) => call.ReadAsync(image =>
+    {
+        string subject = call.Subject(image);
+        Subjects.CheckExists(image, subject, call.Url.IncludesDeleted);
+        (string Key, string Value)[] wanted = [.. call.Url.Queries("key").Zip(call.Url.Queries("value")).Distinct()];
+        if (call.Url.Queries("key").Count() != call.Url.Queries("value").Count())
+            throw new RegistryException(RegistryErrors.BadRequest, "Each parameter key needs one parameter value.");
+        StoredSchema? found = image.Versions(subject).Where(call.Url.DeletedFilter()).OrderByDescending(one => one.Version)
+            .FirstOrDefault(one => wanted.All(pair => DataContract.Property(one.Content.Metadata, pair.Key) == pair.Value));
+        return call.Describe(image, found ?? throw RegistryErrors.NoSchema());
+    });
+
+    public static async Task<JsonNode?> RegisterAsync(RegistryCall call)
+    {
+        SchemaRequest request = await RequestAsync(call, AclOperation.Write).ConfigureAwait(false);
+        if (request.Id is not null) call.Permissions.DemandOnCluster();
+
+        // Most producers register what exists. They need not queue behind changes.
+        JsonNode? answer = null;
+        if (await call.FindAsync(image => Decide(image).Records.Count == 0 ? answer : null).ConfigureAwait(false) is not null) return answer;
+        await call.ChangeAsync(Decide, added => $"registered version {added.Version} of the subject {added.Subject} with the id {added.Id}")
+            .ConfigureAwait(false);
+        return answer;
+
+        RegistryChange<StoredSchema> Decide(RegistryImage image)
+        {
+            string subject = SubjectFor(call, image, request, AclOperation.Write);
+            RegistryChange<StoredSchema> change = Registration.Register(image, call.Cache, subject, request);
+            answer = call.TakesNewFields ? call.Describe(image, change.Answer) : new JsonObject { ["id"] = change.Answer.Id };
+            return change;
+        }
+    }
+
+    public static async Task<JsonNode?> LookUpAsync(RegistryCall call)
+    {
+        SchemaRequest request = await RequestAsync(call, AclOperation.Read).ConfigureAwait(false);
+        return await call.FindAsync(image =>
+        {
+            string subject = SubjectFor(call, image, request, AclOperation.Read);
+            return call.Describe(image, Registration.LookUp(image, call.Cache, subject, request, call.Url.IncludesDeleted));
+        }).ConfigureAwait(false);
+    }
+
+    public static async Task<JsonNode?> CheckAsync(RegistryCall call)
+    {
+        SchemaRequest request = await RequestAsync(call, AclOperation.Read).ConfigureAwait(false);
+        return await call.ReadAsync(image =>
+        {
+            string subject = SubjectFor(call, image, request, AclOperation.Read);
+            string[] problems = Compatibility.Check(image, call.Cache, subject, request, call.Url.Version);
+            JsonObject answer = new() { ["is_compatible"] = problems.Length == 0 };
+            if (call.Url.Flag("verbose")) answer["messages"] = new JsonArray([.. problems]);
+            return answer;
+        }).ConfigureAwait(false);
+    }
+
+    public static async Task<JsonNode?> DeleteAsync(RegistryCall call)
+    {
+        (string subject, bool isPermanent) = (call.Url.Subject, call.Url.Flag("permanent"));
+        call.Permissions.Demand(AclOperation.Delete, subject);
+        int[] versions = await call.ChangeAsync(
+            image => Deletion.DeleteSubject(image, subject = call.Subject(image, AclOperation.Delete), isPermanent),
+            _ => $"{Deleted(isPermanent)} the subject {subject}").ConfigureAwait(false);
+        return new JsonArray([.. versions]);
+    }
+
+    public static async Task<JsonNode?> DeleteVersionAsync(RegistryCall call)
+    {
+        (string subject, int version, bool isPermanent) = (call.Url.Subject, call.Url.Version!.Value, call.Url.Flag("permanent"));
+        call.Permissions.Demand(AclOperation.Delete, subject);
+        return await call.ChangeAsync(
+            image => Deletion.DeleteVersion(image, subject = call.Subject(image, AclOperation.Delete), version, isPermanent),
+            deleted => $"{Deleted(isPermanent)} version {deleted} of the subject {subject}").ConfigureAwait(false);
+    }
+
+    private static string Deleted(bool isPermanent) => isPermanent ? "permanently deleted" : "soft-deleted";
+
+    private static StoredSchema VersionOf(RegistryCall call, RegistryImage image, bool includesDeleted) =>
+        Subjects.Version(image, call.Subject(image), call.Url.Version!.Value, includesDeleted);
+
+    private static async Task<SchemaRequest> RequestAsync(RegistryCall call, AclOperation operation)
+    {
+        call.Permissions.Demand(operation, call.Url.Subject);
+        return SchemaRequest.Read(await call.BodyAsync().ConfigureAwait(false), call.Url.Flag("normalize"));
+    }
+
+    /// <summary>Answers and errors can quote a referenced schema, so the caller must be allowed to read it.</summary>
+    private static string SubjectFor(RegistryCall call, RegistryImage image, SchemaRequest request, AclOperation operation)
+    {
+        string subject = call.Subject(image, operation);
+        string context = SubjectName.Parse(subject).Context;
+        foreach (SchemaReference reference in request.Content.References)
+            call.Permissions.Demand(AclOperation.Read, SubjectName.Qualify(reference.Subject, context));
+        return subject;
+    }
+}

@@ -1,0 +1,62 @@
+using System.Text.Json;
+
+namespace Chronik.Schemas;
+
+/// <summary>Reads and changes the config of a scope: a subject, a context, or with an empty name the registry.</summary>
+internal static class ConfigRules
+{
+    /// <summary>The level's name in a PUT and in its answer.</summary>
+    public const string RequestLevelField = "compatibility";
+
+    /// <summary>A scope and those from which it inherits config and mode, the nearest first.</summary>
+    public static IEnumerable<string> ScopesOf(string scope)
+    {
+        string[] scopes = [scope, (SubjectName.Parse(scope) with { Name = "" }).ToString(), $":{SubjectName.GlobalContext}:", ""];
+        return scopes.Distinct();
+    }
+
+    public static RegistryConfig InEffect(RegistryImage image, string scope) => ScopesOf(scope)
+        .Select(image.Configs.GetValueOrDefault).OfType<RegistryConfig>().Reverse()
+        .Aggregate(RegistryConfig.Default, (wider, nearer) => nearer.Over(wider));
+
+    public static RegistryConfig Get(RegistryImage image, string scope, bool inherits)
+    {
+        if (inherits || scope is "") return InEffect(image, scope);
+        return image.Configs.GetValueOrDefault(scope)
+            ?? throw new RegistryException(RegistryErrors.NoConfig, $"Subject '{scope}' has no config of its own. Try defaultToGlobal=true.");
+    }
+
+    public static RegistryConfig ReadRequest(JsonElement json)
+    {
+        RuleSets.Check(json.Field("defaultRuleSet"));
+        RuleSets.Check(json.Field("overrideRuleSet"));
+        RegistryConfig config = RegistryConfig.Read(json, RequestLevelField);
+        if (config.Level is { } level && !Compatibility.Levels.Contains(level))
+            throw Invalid($"level '{level}'. Use one of {string.Join(", ", Compatibility.Levels)}.");
+        if (config.Policy is not (null or "STRICT" or "LENIENT")) throw Invalid($"policy '{config.Policy}'. Use STRICT or LENIENT.");
+        if (config.Alias is { Length: > 0 } alias) Subjects.CheckName(alias, mayBeContext: false);
+        return config;
+    }
+
+    /// <summary>Settings that the update leaves out stay as they are.</summary>
+    public static RegistryChange<RegistryConfig> Set(RegistryImage image, string scope, RegistryConfig update)
+    {
+        Subjects.CheckName(scope, mayBeContext: true);
+        ModeRules.CheckWritable(image, scope);
+        RegistryConfig merged = update.Over(image.Configs.GetValueOrDefault(scope));
+        return new ChangeWriter(image)
+            .Put(new RecordKey(RecordKey.Config, scope), merged.ToJson().Put("subject", scope is "" ? null : scope)).Answer(update);
+    }
+
+    /// <summary>Answers with the config that the scope had.</summary>
+    public static RegistryChange<RegistryConfig> Delete(RegistryImage image, string scope)
+    {
+        RegistryConfig? old = image.Configs.GetValueOrDefault(scope);
+        if (old is null && scope is not "") throw RegistryErrors.NoSubject(scope);
+        ModeRules.CheckWritable(image, scope);
+        ChangeWriter change = new(image);
+        return old is null ? change.Answer(InEffect(image, scope)) : change.Remove(new RecordKey(RecordKey.Config, scope)).Answer(old);
+    }
+
+    private static RegistryException Invalid(string what) => new(RegistryErrors.InvalidCompatibility, $"Invalid compatibility {what}");
+}

@@ -1,0 +1,76 @@
+using System.Text.Json.Nodes;
+
+namespace Chronik.Schemas;
+
+/// <summary>A soft delete hides versions, and keeps their ids readable. Only after it can a permanent delete remove them.</summary>
+internal static class Deletion
+{
+    private const string SoftFirst = "needs a soft delete first: delete it without permanent=true.";
+    private const string AlreadySoft = "was soft deleted. To remove it for good, add permanent=true.";
+
+    public static RegistryChange<int> DeleteVersion(RegistryImage image, string subject, int version, bool isPermanent)
+    {
+        bool isLatest = version == StoredSchema.LatestVersion;
+        if (isLatest && isPermanent) version = image.HighestVersion(subject);
+        StoredSchema target = Subjects.Version(image, subject, version, includesDeleted: isPermanent || !isLatest);
+        string name = $"Version {target.Version} of '{subject}'";
+        ModeRules.CheckWritable(image, subject);
+        if (target.IsDeleted && !isPermanent) throw new RegistryException(RegistryErrors.VersionSoftDeleted, $"{name} {AlreadySoft}");
+        CheckUnused(target, image.Referrers(target), isPermanent);
+        if (!target.IsDeleted && isPermanent) throw new RegistryException(RegistryErrors.VersionNotSoftDeleted, $"{name} {SoftFirst}");
+        ChangeWriter change = isPermanent ? Remove(image, [target]) : new ChangeWriter(image).Put(target with { IsDeleted = true });
+        return change.Answer(target.Version);
+    }
+
+    public static RegistryChange<int[]> DeleteSubject(RegistryImage image, string subject, bool isPermanent)
+    {
+        Subjects.CheckExists(image, subject, includesDeleted: true);
+        ModeRules.CheckWritable(image, subject);
+        bool isLive = image.Latest(subject) is not null;
+        if (!isLive && !isPermanent) throw new RegistryException(RegistryErrors.SubjectSoftDeleted, $"Subject '{subject}' {AlreadySoft}");
+        StoredSchema[] targets = [.. isPermanent ? image.Versions(subject) : image.LiveVersions(subject)];
+        foreach (StoredSchema target in targets) CheckUnused(target, image.Referrers(target).Where(one => one.Subject != subject), isPermanent);
+        if (isLive && isPermanent) throw new RegistryException(RegistryErrors.SubjectNotSoftDeleted, $"Subject '{subject}' {SoftFirst}");
+        int[] versions = [.. targets.Select(one => one.Version).Order()];
+        if (isPermanent) return Remove(image, targets).Answer(versions);
+
+        // Compaction keeps only the last of these records, so it must also cover what earlier ones have deleted.
+        JsonObject value = new() { ["subject"] = subject, ["version"] = image.HighestVersion(subject) };
+        return new ChangeWriter(image).Put(new RecordKey(RecordKey.DeleteSubject, subject), value).Answer(versions);
+    }
+
+    public static RegistryChange<string> DeleteContext(RegistryImage image, string context)
+    {
+        if (context == SubjectName.DefaultContext)
+            throw new RegistryException(RegistryErrors.NotPermitted, "The default context cannot be deleted.");
+        if (image.InContext(context).Any())
+            throw new RegistryException(RegistryErrors.ContextNotEmpty, $"The context {context} has subjects. Delete them permanently first.");
+        ChangeWriter change = new(image);
+        if (image.IsDeclared(context)) change.Remove(new RecordKey(RecordKey.Context, context));
+        return change.Answer(context);
+    }
+
+    /// <summary>The id of a soft-deleted schema is still readable, so what it refers to must not be removed.</summary>
+    private static void CheckUnused(StoredSchema target, IEnumerable<StoredSchema> referrers, bool isPermanent)
+    {
+        if (referrers.FirstOrDefault(one => isPermanent || !one.IsDeleted) is not { } referrer) return;
+        throw new RegistryException(
+            RegistryErrors.Referenced,
+            $"The schema with the id {referrer.Id} has a reference to version {target.Version} of '{target.Subject}'. "
+            + (isPermanent ? "Delete that one permanently first." : "Delete that one first."));
+    }
+
+    private static ChangeWriter Remove(RegistryImage image, StoredSchema[] versions)
+    {
+        (string subject, string context) = (versions[0].Subject, versions[0].Context);
+        ChangeWriter change = new(image);
+
+        // Clients cache ids for ever, and compaction will drop the records that show which ones were given.
+        change.Put(new RecordKey(RecordKey.Noop, context), new JsonObject { ["highestId"] = image.HighestId(context) });
+        foreach (StoredSchema version in versions) change.Remove(version);
+        if (image.Versions(subject).Skip(versions.Length).Any() || SubjectName.Parse(subject).Name is "") return change;
+        if (image.Configs.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Config, subject));
+        if (image.Modes.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Mode, subject));
+        return change;
+    }
+}

@@ -1,0 +1,92 @@
+using System.Text.Json.Nodes;
+
+namespace Chronik.Schemas;
+
+/// <summary>Gives a schema its id and its version.</summary>
+internal static class Registration
+{
+    public static RegistryChange<StoredSchema> Register(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request)
+    {
+        Subjects.CheckName(subject, mayBeContext: false);
+        if (request.Version < StoredSchema.LatestVersion) throw Subjects.InvalidVersion($"{request.Version}");
+        Candidate candidate = new(image, cache, subject, request);
+        ChangeWriter change = new(image);
+        StoredSchema? known = candidate.Find(includesDeleted: true);
+        if (known is { IsDeleted: false }) return change.Answer(known);
+
+        CheckMode(image, subject, isImport: request.Id is not null);
+        SchemaRequest.CheckSize(candidate.Content);
+        StoredSchema added = request.Id is { } id ? Import(candidate, id) : Add(candidate, known);
+        string context = added.Context;
+        if (!image.IsDeclared(context))
+            change.Put(new RecordKey(RecordKey.Context, context), new JsonObject { ["tenant"] = "default", ["context"] = context });
+        change.Put(added);
+        bool isReplaced = known?.Id == added.Id && known.Version < added.Version;
+        if (isReplaced && !image.Referrers(known!).Any()) change.Remove(known!);
+        return change.Answer(added);
+    }
+
+    public static StoredSchema LookUp(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request, bool includesDeleted)
+    {
+        Subjects.CheckExists(image, subject, includesDeleted);
+        if (string.IsNullOrWhiteSpace(request.Content.Text)) throw RegistryErrors.NoSchema();
+        return new Candidate(image, cache, subject, request with { Id = null, Version = 0 }).Find(includesDeleted)
+            ?? throw RegistryErrors.NoSchema();
+    }
+
+    private static void CheckMode(RegistryImage image, string subject, bool isImport)
+    {
+        ModeRules.CheckWritable(image, subject);
+        if (isImport == (ModeRules.InEffect(image, subject) == ModeRules.Import)) return;
+        throw NotPermitted(isImport
+            ? $"Subject '{subject}' is not in import mode. Leave out the id, or set the mode IMPORT."
+            : $"Subject '{subject}' is in import mode. Send an id, or set the mode READWRITE.");
+    }
+
+    private static StoredSchema Add(Candidate candidate, StoredSchema? deleted)
+    {
+        (RegistryImage image, string subject) = (candidate.Image, candidate.Subject);
+        string context = SubjectName.Parse(subject).Context;
+        foreach (SchemaReference reference in candidate.Content.References)
+        {
+            if (image.Version(SubjectName.Qualify(reference.Subject, context), reference.Version)!.IsDeleted)
+                throw RegistryErrors.Invalid($"it refers to version {reference.Version} of '{reference.Subject}', which is deleted.");
+        }
+
+        int version = Next(image.HighestVersion(subject), "version");
+        if (candidate.Request.Version > 0 && candidate.Request.Version != version)
+            throw RegistryErrors.Invalid($"the request names version {candidate.Request.Version}, but the next one is {version}.");
+        Compatibility.Demand(candidate);
+
+        SchemaContent content = candidate.ContentAt(version);
+        Guid guid = content.ComputeGuid();
+        bool returns = deleted is not null && (deleted.Content.Metadata, deleted.Content.RuleSet) == (content.Metadata, content.RuleSet);
+        StoredSchema? same = returns
+            ? deleted
+            : image.Uses(new SchemaId(0, guid)).FirstOrDefault(one => one.Context == context && one.Content == content);
+        return same is null
+            ? new StoredSchema(subject, version, Next(image.HighestId(context), "id"), guid, content)
+            : same with { Subject = subject, Version = version, IsDeleted = false };
+    }
+
+    private static StoredSchema Import(Candidate candidate, int id)
+    {
+        (RegistryImage image, string subject, SchemaRequest request) = (candidate.Image, candidate.Subject, candidate.Request);
+        int version = request.Version > 0 ? request.Version : Next(image.HighestVersion(subject), "version");
+        if (image.Version(subject, version) is { } taken && taken.Id != id)
+            throw NotPermitted($"Version {version} of '{subject}' already has the id {taken.Id}. Delete it permanently first.");
+        if (image.Uses(new SchemaId(id), SubjectName.Parse(subject).Context).FirstOrDefault() is { } same)
+        {
+            if (!candidate.Matches(same)) throw NotPermitted($"The id {id} already belongs to another schema. Import into another context.");
+            return same with { Subject = subject, Version = version, IsDeleted = false };
+        }
+
+        // Records may name the GUID that the other registry computed, from its own way to print the schema.
+        return new StoredSchema(subject, version, id, request.Content.ComputeGuid(), candidate.Content);
+    }
+
+    private static int Next(int highest, string what) =>
+        highest < int.MaxValue ? highest + 1 : throw NotPermitted($"No {what} is left: an import has taken the highest, {int.MaxValue}.");
+
+    private static RegistryException NotPermitted(string message) => new(RegistryErrors.NotPermitted, message);
+}
