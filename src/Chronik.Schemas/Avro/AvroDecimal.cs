@@ -1,0 +1,59 @@
+using System.Globalization;
+using System.Numerics;
+using System.Text.Json;
+
+namespace Chronik.Schemas;
+
+/// <summary>The logical type decimal: a big-endian integer in two's complement, whose last digits are the fraction.</summary>
+internal sealed record AvroDecimal(int Precision, int Scale)
+{
+    /// <summary>The time to print a number grows faster than its length.</summary>
+    public const int BytesMax = 512;
+    private const int PrecisionMax = 1_000;
+
+    public static AvroDecimal? Find(IReadOnlyDictionary<string, JsonElement> properties)
+    {
+        int precision = Number(properties.GetValueOrDefault("precision"));
+        int scale = properties.TryGetValue("scale", out JsonElement value) ? Number(value) : 0;
+        if (precision is < 1 or > PrecisionMax) return null;
+        return scale >= 0 && scale <= precision ? new AvroDecimal(precision, scale) : null;
+    }
+
+    public string Format(ReadOnlySpan<byte> bytes)
+    {
+        BigInteger value = new(bytes, isBigEndian: true);
+        string digits = BigInteger.Abs(value).ToString(CultureInfo.InvariantCulture).PadLeft(Scale + 1, '0');
+        if (Scale > 0) digits = digits.Insert(digits.Length - Scale, ".");
+        return value.Sign < 0 ? $"-{digits}" : digits;
+    }
+
+    /// <summary>Null if the text is no number, or does not fit without rounding.</summary>
+    /// <param name="size">Bytes of a fixed type; null for as few as possible.</param>
+    public byte[]? Parse(string text, int? size)
+    {
+        if (Unscaled(text) is not BigInteger value) return null;
+        byte[] bytes = value.ToByteArray(isBigEndian: true);
+        if (size is null) return bytes;
+        if (size < bytes.Length || size > BytesMax) return null;
+        return [.. Enumerable.Repeat(value.Sign < 0 ? byte.MaxValue : byte.MinValue, size.Value - bytes.Length), .. bytes];
+    }
+
+    private static int Number(JsonElement json) => json.ValueKind == JsonValueKind.Number && json.TryGetInt32(out int number) ? number : -1;
+
+    private BigInteger? Unscaled(string text)
+    {
+        bool isNegative = text.StartsWith('-');
+        string[] parts = text[(isNegative ? 1 : 0)..].Split(['e', 'E'], 2);
+        int exponent = 0;
+        if (parts is [_, string power] && !int.TryParse(power, CultureInfo.InvariantCulture, out exponent)) return null;
+        string[] halves = parts[0].Split('.', 2);
+        string digits = string.Concat(halves);
+        if (digits == "" || !digits.All(char.IsAsciiDigit)) return null;
+        string significant = digits.Trim('0');
+        if (significant == "") return BigInteger.Zero;
+        long zeros = (long)exponent + Scale + halves[0].Length - digits.TrimEnd('0').Length;
+        if (zeros < 0 || significant.Length + zeros > Precision) return null;
+        BigInteger value = BigInteger.Parse(significant, CultureInfo.InvariantCulture) * BigInteger.Pow(10, (int)zeros);
+        return isNegative ? -value : value;
+    }
+}

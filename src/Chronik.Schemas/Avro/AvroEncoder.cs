@@ -1,0 +1,166 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+
+namespace Chronik.Schemas;
+
+/// <summary>Turns JSON into Avro. A value that does not fit is returned, not thrown, since a union then tries its next branch.</summary>
+internal sealed class AvroEncoder(BinaryWriter output, long stepsMax)
+{
+    // Nested unions and defaults can multiply the work. A step is a value, a name, or 16 bytes of either.
+    private const int StepsFree = 1_000_000;
+    private const int BytesPerStep = 16;
+
+    private long _steps;
+    private int _openDefaults;
+
+    public static byte[] Encode(AvroType root, JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Undefined) throw new SchemaException("The value is missing.");
+        AvroText.Check(JsonMarshal.GetRawUtf8Value(value));
+        using MemoryStream bytes = new();
+        using BinaryWriter output = new(bytes);
+        AvroEncoder encoder = new(output, StepsFree + (long)AvroText.Length(value));
+        if (encoder.Write(root, value, 0) is Misfit misfit) throw new SchemaException(root.SimpleName + misfit.Describe());
+        if (root.Kind != AvroKind.Bytes) return bytes.ToArray();
+
+        // Confluent's serializers write bytes at the top level without a length.
+        AvroReader reader = new(bytes.ToArray());
+        return reader.Take(reader.ReadLong()).ToArray();
+    }
+
+    private static Misfit WrongValue(AvroType type, JsonElement value) =>
+        new(0, () => $": Expected {AvroScalars.Expected(type)}, but found {AvroText.Show(value)}.");
+
+    private Misfit? Write(AvroType type, JsonElement value, int depth)
+    {
+        if (depth > SchemaLimits.Depth) throw new SchemaException(AvroText.TooDeep("The value with its defaults"));
+        Spend(value.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? 0 : AvroText.Length(value));
+        Misfit? misfit = (type, value.ValueKind) switch
+        {
+            (AvroUnion union, _) => WriteUnion(union, value, depth),
+            (AvroRecord record, JsonValueKind.Object) => WriteRecord(record, value, depth + 1),
+            (AvroCollection { Kind: AvroKind.Map } map, JsonValueKind.Object) => WriteMap(map.Items, value, depth + 1),
+            (AvroCollection { Kind: AvroKind.Array } array, JsonValueKind.Array) => WriteArray(array.Items, value, depth + 1),
+            _ => AvroScalars.TryWrite(output, type, value, _openDefaults > 0) ? null : WrongValue(type, value),
+        };
+        if (output.BaseStream.Length <= SchemaLimits.DecodedBytes) return misfit;
+        throw new SchemaException($"As Avro, the value exceeds the limit of {SchemaLimits.DecodedBytes:N0} bytes.");
+    }
+
+    private Misfit? WriteRecord(AvroRecord record, JsonElement value, int depth)
+    {
+        Dictionary<string, JsonElement> given = [];
+        foreach (JsonProperty property in value.EnumerateObject())
+        {
+            string name = NameOf(property);
+            if (_openDefaults == 0 && !record.Fields.ContainsKey(name))
+                return new Misfit(0, () => $": The {record} has no such field. It has: {AvroText.List(record.Fields.Keys)}.").At(name);
+            if (!given.TryAdd(name, property.Value)) return new Misfit(1, () => ": The field is given twice.").At(name);
+        }
+
+        foreach ((string name, AvroField field) in record.Fields)
+        {
+            Misfit? misfit = given.TryGetValue(name, out JsonElement item) ? Write(field.Type, item, depth) : WriteDefault(field, depth);
+            if (misfit is not null) return misfit.At(name, progress: 2);
+        }
+
+        return null;
+    }
+
+    private Misfit? WriteDefault(AvroField field, int depth)
+    {
+        if (field.Default is not JsonElement value) return new Misfit(0, () => ": The field is missing, and has no default.");
+        _openDefaults++;
+        Misfit? misfit = Write(field.Type, value, depth);
+        _openDefaults--;
+        return misfit is null ? null : new Misfit(0, () => ": The field is missing, and its default does not fit its type.");
+    }
+
+    private Misfit? WriteMap(AvroType items, JsonElement value, int depth)
+    {
+        if (value.GetPropertyCount() > 0) AvroScalars.WriteLong(output, value.GetPropertyCount());
+        foreach (JsonProperty property in value.EnumerateObject())
+        {
+            string key = NameOf(property);
+            AvroScalars.WriteBytes(output, Encoding.UTF8.GetBytes(key));
+            if (Write(items, property.Value, depth) is Misfit misfit) return misfit.At(key);
+        }
+
+        AvroScalars.WriteLong(output, 0);
+        return null;
+    }
+
+    private Misfit? WriteArray(AvroType items, JsonElement value, int depth)
+    {
+        if (value.GetArrayLength() > 0) AvroScalars.WriteLong(output, value.GetArrayLength());
+        foreach ((int index, JsonElement item) in value.EnumerateArray().Index())
+        {
+            if (Write(items, item, depth) is Misfit misfit) return misfit.At(index);
+        }
+
+        AvroScalars.WriteLong(output, 0);
+        return null;
+    }
+
+    private Misfit? WriteUnion(AvroUnion union, JsonElement value, int depth)
+    {
+        long start = output.BaseStream.Length;
+        Misfit? best = null;
+        foreach ((AvroType branch, JsonElement content, int progress) in Attempts(union, value))
+        {
+            AvroScalars.WriteLong(output, union.Branches.IndexOf(branch.Name));
+            if (Write(branch, content, depth) is not Misfit misfit) return null;
+            output.BaseStream.SetLength(start);
+            int reached = misfit.Progress + progress;
+            if (reached > (best?.Progress ?? 0)) best = misfit with { Progress = reached };
+        }
+
+        return best ?? WrongValue(union, value);
+    }
+
+    /// <summary>First the branch that a wrapper names, then those that are decoded to this kind of JSON, then the others.</summary>
+    private IEnumerable<(AvroType Branch, JsonElement Content, int Progress)> Attempts(AvroUnion union, JsonElement value)
+    {
+        if (_openDefaults > 0)
+        {
+            // A default has no wrapper, and belongs to the first branch that takes it.
+            foreach (AvroType branch in union.Branches.Values) yield return (branch, value, 0);
+            yield break;
+        }
+
+        JsonValueKind kind = value.ValueKind == JsonValueKind.False ? JsonValueKind.True : value.ValueKind;
+        if (kind == JsonValueKind.Object && value.GetPropertyCount() == 1)
+        {
+            JsonProperty wrapper = value.EnumerateObject().First();
+            if (union.Branches.TryGetValue(NameOf(wrapper), out AvroType? named)) yield return (named, wrapper.Value, 2);
+        }
+
+        foreach (AvroType branch in union.ByJsonKind[kind]) yield return (branch, value, 1);
+        foreach (AvroType branch in union.Branches.Values.Where(each => each.JsonKind != kind)) yield return (branch, value, 0);
+    }
+
+    private string NameOf(JsonProperty property)
+    {
+        string name = property.Name;
+        Spend(name.Length);
+        return name;
+    }
+
+    private void Spend(int bytes)
+    {
+        _steps += 1 + (bytes / BytesPerStep);
+        if (_steps <= stepsMax) return;
+        throw new SchemaException($"Encoding exceeds the limit of {StepsFree:N0} steps, plus 1 per byte of JSON. "
+            + "Name the branches of unions, as in {\"string\":\"a\"}, and rely on fewer defaults.");
+    }
+
+    /// <param name="Progress">How far the value fitted. A union reports the branch that came furthest.</param>
+    /// <param name="Describe">Gives the path and the problem. Most misfits in unions are never shown.</param>
+    private sealed record Misfit(int Progress, Func<string> Describe)
+    {
+        public Misfit At(string name, int progress = 1) => new(Progress + progress, () => $".{AvroText.Show(name)}{Describe()}");
+
+        public Misfit At(int index) => new(Progress + 1, () => $"[{index}]{Describe()}");
+    }
+}

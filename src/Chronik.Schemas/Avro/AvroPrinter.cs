@@ -1,0 +1,153 @@
+using System.Text;
+using System.Text.Json;
+
+namespace Chronik.Schemas;
+
+/// <summary>Prints a schema in the order of Java's Avro library. It quotes by itself, since .NET's JSON writer escapes emoji.</summary>
+/// <param name="mayDefine">False for the named types that appear by their name only.</param>
+internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted = false, bool hasDocs = true)
+{
+    private readonly StringBuilder _text = new();
+    private readonly HashSet<string> _printed = [];
+
+    /// <summary>A text that two definitions of one name share if they mean the same.</summary>
+    public static string Outline(AvroType type) => new AvroPrinter(each => each == type, isSorted: true, hasDocs: false).Print(type);
+
+    public string Print(AvroType type)
+    {
+        Write(type, "", 0);
+        return _text.ToString();
+    }
+
+    private static string Shorten(string fullName, string space)
+    {
+        string simple = AvroType.SimpleNameOf(fullName);
+        return AvroType.NamespaceOf(fullName) == space && !AvroType.Primitives.ContainsKey(simple) ? simple : fullName;
+    }
+
+    private void Write(AvroType type, string space, int depth)
+    {
+        if (depth > SchemaLimits.Depth) throw new SchemaException(AvroText.TooDeep("The schema with its references"));
+        if (_text.Length > SchemaLimits.DecodedBytes)
+            throw new SchemaException($"The schema with its references exceeds the limit of {SchemaLimits.DecodedBytes:N0} characters.");
+        if (type is AvroUnion union) List('[', union.Branches.Values, branch => Write(branch, space, depth), ']');
+        else if (NeedsDefinition(type)) Define(type, space, depth);
+        else Quote(Shorten(type.Name, space));
+    }
+
+    private bool NeedsDefinition(AvroType type) =>
+        type.IsNamed ? mayDefine(type) && _printed.Add(type.Name) : type is AvroCollection || type.Attributes.Properties is not [];
+
+    private void Define(AvroType type, string outerSpace, int depth)
+    {
+        string space = type.IsNamed ? AvroType.NamespaceOf(type.Name) : outerSpace;
+        _text.Append("{\"type\":");
+        Quote(type is AvroRecord { IsError: true } ? "error" : AvroType.WordFor(type.Kind));
+        if (type.IsNamed) Text("name", type.SimpleName);
+        if (space != outerSpace) Text("namespace", space);
+        bool dropsDoc = !hasDocs || (isSorted && type.Attributes.Doc == "");
+        if (!dropsDoc) Text("doc", type.Attributes.Doc);
+        switch (type)
+        {
+            case AvroCollection collection:
+                Key(type.Kind == AvroKind.Map ? "values" : "items").Write(collection.Items, space, depth + 1);
+                break;
+            case AvroRecord record:
+                Key("fields").List('[', record.Fields.Values, field => Write(field, space, depth), ']');
+                break;
+            case AvroEnum enumeration:
+                Key("symbols").List('[', enumeration.Symbols, Quote, ']');
+                Text("default", enumeration.Default);
+                break;
+            case { Kind: AvroKind.Fixed }:
+                Key("size")._text.Append(type.Size);
+                break;
+        }
+
+        Properties(type.Attributes, isLogical: type.Time is not null || type.Decimal is not null || type.IsUuid);
+        Aliases(type.Attributes, alias => space != "" && !alias.Contains('.') ? $".{alias}" : Shorten(alias, space));
+        _text.Append('}');
+    }
+
+    private void Write(AvroField field, string space, int depth)
+    {
+        _text.Append("{\"name\":");
+        Quote(field.Name);
+        Key("type").Write(field.Type, space, depth + 1);
+        if (hasDocs) Text("doc", field.Attributes.Doc);
+        if (field.Default is JsonElement value) Key("default").Write(value);
+        Text("order", field.Order);
+        Aliases(field.Attributes, alias => alias);
+        Properties(field.Attributes, isLogical: false);
+        _text.Append('}');
+    }
+
+    private void Aliases(AvroAttributes attributes, Func<string, string> spell)
+    {
+        if (attributes.Aliases is not []) Key("aliases").List('[', Sort(attributes.Aliases, alias => alias).Select(spell), Quote, ']');
+    }
+
+    private void Properties(AvroAttributes attributes, bool isLogical)
+    {
+        IEnumerable<KeyValuePair<string, JsonElement>> properties = Sort(attributes.Properties, each => each.Key);
+        if (isSorted && isLogical) properties = properties.OrderByDescending(each => each.Key is "logicalType" or "precision" or "scale");
+        foreach ((string key, JsonElement value) in properties) Key(key).Write(value);
+    }
+
+    private void Write(JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Object) List('{', Sort(AvroText.Properties(value), each => each.Key), Write, '}');
+        else if (value.ValueKind == JsonValueKind.Array) List('[', value.EnumerateArray(), Write, ']');
+        else if (value.ValueKind == JsonValueKind.String) Quote(value.GetString()!);
+        else _text.Append(value.GetRawText());
+    }
+
+    private void Write(KeyValuePair<string, JsonElement> property)
+    {
+        Quote(property.Key);
+        _text.Append(':');
+        Write(property.Value);
+    }
+
+    private IEnumerable<T> Sort<T>(IEnumerable<T> items, Func<T, string> key) =>
+        isSorted ? items.OrderBy(key, StringComparer.Ordinal) : items;
+
+    private void List<T>(char open, IEnumerable<T> items, Action<T> write, char close)
+    {
+        _text.Append(open);
+        foreach ((int index, T item) in items.Index())
+        {
+            if (index > 0) _text.Append(',');
+            write(item);
+        }
+
+        _text.Append(close);
+    }
+
+    private void Text(string key, string? value)
+    {
+        if (value is not null) Key(key).Quote(value);
+    }
+
+    private AvroPrinter Key(string key)
+    {
+        _text.Append(',');
+        Quote(key);
+        _text.Append(':');
+        return this;
+    }
+
+    private void Quote(string text)
+    {
+        _text.Append('"');
+        foreach (char each in text)
+        {
+            int escape = "\"\\\b\f\n\r\t".IndexOf(each);
+            if (escape >= 0) _text.Append('\\').Append("\"\\bfnrt"[escape]);
+            else if (each < ' ') _text.Append($"\\u{(int)each:X4}");
+            else _text.Append(each);
+        }
+
+        _text.Append('"');
+    }
+}

@@ -1,0 +1,69 @@
+using System.Globalization;
+
+namespace Chronik.Schemas;
+
+/// <summary>A logical type for dates, times or timestamps, and its text in ISO 8601.</summary>
+/// <param name="digits">Digits of a second's fraction.</param>
+internal sealed class AvroTime(string pattern, int digits, string zone = "")
+{
+    private const string Date = "yyyy-MM-dd";
+    private const string Clock = "HH:mm:ss";
+    private const string Timestamp = $"{Date}'T'{Clock}";
+
+    private readonly long _perSecond = (long)Math.Pow(10, digits);
+
+    public string Example => Format(0)!;
+
+    public static AvroTime? Find(string? logicalType, AvroKind kind) => (logicalType, kind) switch
+    {
+        ("date", AvroKind.Int) => new(Date, 0),
+        ("time-millis", AvroKind.Int) => new(Clock, 3),
+        ("time-micros", AvroKind.Long) => new(Clock, 6),
+        ("timestamp-millis", AvroKind.Long) => new(Timestamp, 3, "Z"),
+        ("timestamp-micros", AvroKind.Long) => new(Timestamp, 6, "Z"),
+        ("timestamp-nanos", AvroKind.Long) => new(Timestamp, 9, "Z"),
+        ("local-timestamp-millis", AvroKind.Long) => new(Timestamp, 3),
+        ("local-timestamp-micros", AvroKind.Long) => new(Timestamp, 6),
+        ("local-timestamp-nanos", AvroKind.Long) => new(Timestamp, 9),
+        _ => null,
+    };
+
+    /// <summary>Null outside the years 1 to 9999, and for a time outside the day.</summary>
+    public string? Format(long value)
+    {
+        (long seconds, long fraction) = pattern == Date ? (value * TimeSpan.SecondsPerDay, 0) : Math.DivRem(value, _perSecond);
+        if (fraction < 0) (seconds, fraction) = (seconds - 1, fraction + _perSecond);
+        if (pattern == Clock && seconds is < 0 or >= TimeSpan.SecondsPerDay) return null;
+        if (seconds < DateTimeOffset.MinValue.ToUnixTimeSeconds() || seconds > DateTimeOffset.MaxValue.ToUnixTimeSeconds()) return null;
+        string whole = DateTimeOffset.FromUnixTimeSeconds(seconds).ToString(pattern, CultureInfo.InvariantCulture);
+        return pattern == Date ? whole : $"{whole}.{fraction.ToString($"D{digits}", CultureInfo.InvariantCulture)}{zone}";
+    }
+
+    /// <summary>Null for other text, and for more digits than the type keeps. A timestamp without an offset is in UTC.</summary>
+    public long? Parse(string text)
+    {
+        // The fraction is read apart, since .NET's times have no nanoseconds.
+        string fraction = "";
+        int point = pattern == Clock ? Clock.Length : Date.Length + 1 + Clock.Length;
+        if (text.Length > point && text[point] == '.')
+        {
+            fraction = string.Concat(text.Skip(point + 1).TakeWhile(char.IsAsciiDigit));
+            text = text.Remove(point, fraction.Length + 1);
+        }
+
+        fraction = fraction.TrimEnd('0').PadRight(digits, '0');
+        if (fraction.Length > digits || ParseSeconds(text) is not long seconds) return null;
+        if (pattern == Date) return seconds / TimeSpan.SecondsPerDay;
+        Int128 value = ((Int128)seconds * _perSecond) + long.Parse(fraction, CultureInfo.InvariantCulture);
+        return value >= long.MinValue && value <= long.MaxValue ? (long)value : null;
+    }
+
+    private long? ParseSeconds(string text)
+    {
+        string format = zone == "" ? pattern : $"{pattern}K";
+        if (pattern == Clock) (text, format) = ($"1970-01-01T{text}", Timestamp);
+        CultureInfo culture = CultureInfo.InvariantCulture;
+        bool isTime = DateTimeOffset.TryParseExact(text, format, culture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time);
+        return isTime ? time.ToUnixTimeSeconds() : null;
+    }
+}
