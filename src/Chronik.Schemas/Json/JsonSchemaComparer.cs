@@ -1,0 +1,86 @@
+namespace Chronik.Schemas;
+
+/// <summary>Applies the rules to all pairs of subschemas of a reader and a writer. An instance serves one comparison.</summary>
+internal sealed class JsonSchemaComparer(Comparison comparison)
+{
+    private readonly Dictionary<(JsonSchemaShape, JsonSchemaShape), bool> _verdicts = [];
+    private readonly Stack<(JsonSchemaShape, JsonSchemaShape)> _assumed = [];
+    private readonly HashSet<(JsonSchemaShape, JsonSchemaShape)> _explained = [];
+    private readonly List<Incompatibility> _problems = [];
+
+    public JsonSchemaBudget Budget { get; } = new("comparison", SchemaLimits.ComparisonSteps);
+
+    public bool IsReaderNew => comparison.IsReaderNew;
+
+    public IReadOnlyList<Incompatibility> Problems(JsonSchemaNode reader, JsonSchemaNode writer)
+    {
+        Explain(new JsonSchemaPair(reader, writer, ""), "$");
+        return _problems;
+    }
+
+    /// <remarks>A recursive schema meets a pair again inside itself. So a pair counts as compatible until a conflict shows.</remarks>
+    public bool Reads(JsonSchemaShape reader, JsonSchemaShape writer)
+    {
+        Budget.Spend(1);
+        if (reader == writer) return true;
+        if (!_verdicts.TryAdd((reader, writer), true)) return _verdicts[(reader, writer)];
+        int earlier = _assumed.Count;
+        _assumed.Push((reader, writer));
+        Budget.Enter();
+        bool reads = Findings(reader, writer).All(Passes);
+        Budget.Leave();
+        if (reads) return true;
+
+        // The pairs that passed in the meantime may have relied on this one.
+        while (_assumed.Count > earlier) _verdicts.Remove(_assumed.Pop());
+        return _verdicts[(reader, writer)] = false;
+    }
+
+    private bool Passes(JsonSchemaFinding finding) => finding is JsonSchemaPair pair
+        ? Reads(pair.Reader, pair.Writer)
+        : comparison.IsLenient && finding is JsonSchemaConflict { PassesIfLenient: true };
+
+    private void Explain(JsonSchemaFinding finding, string parent)
+    {
+        if (Passes(finding)) return;
+        string path = parent + JsonSchemaText.Excerpt(finding.Step);
+        if (finding is JsonSchemaConflict conflict) _problems.Add(conflict.At(path, comparison));
+        if (finding is not JsonSchemaPair pair || !_explained.Add((pair.Reader, pair.Writer))) return;
+        Budget.Enter();
+        foreach (JsonSchemaFinding inner in Findings(pair.Reader, pair.Writer))
+        {
+            Explain(inner, path);
+            if (_problems.Count == SchemaLimits.Problems) break;
+        }
+
+        Budget.Leave();
+    }
+
+    private IEnumerable<JsonSchemaFinding> Findings(JsonSchemaShape reader, JsonSchemaShape writer)
+    {
+        if (reader.Kind == "true" || writer.Kind == "false") return [];
+        if ((reader.Combinator ?? writer.Combinator) is not null) return new JsonSchemaCombinatorRules(this, reader, writer).Findings();
+        if (reader.Family != writer.Family) return JsonSchemaValueRules.OtherType(reader, writer);
+        JsonSchemaValueRules values = new(Budget, reader.Node, writer.Node);
+        JsonSchemaMemberRules members = new(this);
+        return reader.Family switch
+        {
+            "string" => values.Strings(),
+            "number" => values.Numbers(reader.Kind, writer.Kind),
+            "enum" => values.Enums(reader.Node.Enum!, writer.Node.Enum!),
+            "const" => values.Constants(),
+            "object" => values.Bounds(JsonSchemaMeasure.Properties)
+                .Concat(members.Objects(reader.Node.Object ?? JsonSchemaObject.Open, writer.Node.Object ?? JsonSchemaObject.Open)),
+            "array" => values.ItemCounts()
+                .Concat(members.Arrays(reader.Node.Array ?? JsonSchemaArray.Open, writer.Node.Array ?? JsonSchemaArray.Open)),
+            "not" => Negations(reader.Node.Not!, writer.Node.Not!),
+            _ => [],
+        };
+    }
+
+    private IEnumerable<JsonSchemaFinding> Negations(JsonSchemaNode reader, JsonSchemaNode writer)
+    {
+        if (Reads(JsonSchemaShape.Of(writer), JsonSchemaShape.Of(reader))) yield break;
+        yield return new JsonSchemaConflict("NOT_TYPE_EXTENDED", "forbids some values", "allows them", JsonSchemaConflict.Keep("\"not\""));
+    }
+}

@@ -1,0 +1,44 @@
+namespace Chronik.Schemas;
+
+/// <summary>Gives each part a partner of its own: a bipartite matching, by augmenting paths and without recursion.</summary>
+internal sealed class JsonSchemaMatching(int partners, Func<int, int, bool> fits, JsonSchemaBudget budget)
+{
+    private readonly int?[] _owners = new int?[partners];
+
+    // Most changes keep the order of the parts. A search that starts behind the last partner then takes one step.
+    private int _start;
+
+    public IEnumerable<int> Free() => Candidates().Where(partner => _owners[partner] is null);
+
+    public bool TryAdd(int part)
+    {
+        HashSet<int> reached = [];
+        Queue<(int Part, Move? Cause)> seekers = new([(part, null)]);
+        while (seekers.TryDequeue(out (int Part, Move? Cause) seeker))
+        {
+            foreach (int partner in Candidates())
+            {
+                budget.Spend(1);
+                if (reached.Contains(partner) || !fits(seeker.Part, partner)) continue;
+                reached.Add(partner);
+                Move move = new(seeker.Part, partner, seeker.Cause);
+                if (_owners[partner] is { } owner)
+                {
+                    seekers.Enqueue((owner, move));
+                    continue;
+                }
+
+                for (Move? next = move; next is not null; next = next.Cause) _owners[next.Partner] = next.Part;
+                _start = partner + 1;
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private IEnumerable<int> Candidates() => Enumerable.Range(_start, _owners.Length).Select(index => index % _owners.Length);
+
+    /// <param name="Cause">The move that takes this part's present partner.</param>
+    private sealed record Move(int Part, int Partner, Move? Cause);
+}
