@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 
 namespace Chronik.Schemas;
@@ -13,14 +12,6 @@ internal sealed class JsonSchemaPattern
     private const int MaxAutomata = 100;
     private const int MaxAutomatonAlphabet = 100;
 
-    // JSON Schema's \d and \w are ASCII, and .NET's are not. Java and JavaScript have names for classes that .NET lacks.
-    private static readonly (string Escape, string Members)[] Classes =
-    [
-        (@"\d", "0-9"), (@"\D", @"\x00-/:-\uFFFF"), (@"\w", "_0-9A-Za-z"), (@"\W", @"\x00-/:-@\x5B-\x5E`{-\uFFFF"), (@"\_", "_"),
-        (@"\p{Letter}", @"\p{L}"), (@"\p{Alpha}", "A-Za-z"), (@"\p{Alnum}", "0-9A-Za-z"), (@"\p{Digit}", "0-9"), (@"\p{Lower}", "a-z"),
-        (@"\p{Upper}", "A-Z"), (@"\p{XDigit}", "0-9A-Fa-f"), (@"\p{ASCII}", @"\x00-\x7F"), (@"\p{Print}", " -~"), (@"\p{Space}", @"\s"),
-    ];
-
     private readonly Regex _backtracking;
     private readonly Lazy<Regex> _firstTry;
 
@@ -29,7 +20,7 @@ internal sealed class JsonSchemaPattern
     public JsonSchemaPattern(string text, int position)
     {
         Text = text;
-        string pattern = Translate(text);
+        string pattern = JsonSchemaPatternSyntax.Translate(text);
         _backtracking = new Regex(pattern, RegexOptions.None, TimeSpan.FromMilliseconds(TimeoutMilliseconds));
 
         // The shortest timeout tells the slow matches from the others without a clock, so that the budget can count them.
@@ -77,40 +68,5 @@ internal sealed class JsonSchemaPattern
         {
             return null;
         }
-    }
-
-    private static string Translate(ReadOnlySpan<char> rest)
-    {
-        StringBuilder pattern = new();
-        bool isInClass = false;
-        while (!rest.IsEmpty)
-        {
-            int length = rest is ['\\', _, ..] ? 2 : 1;
-            if (rest[0] is '[' or ']') isInClass = rest[0] == '[';
-            if (FindClass(rest) is (string escape, string members))
-            {
-                pattern.Append(isInClass ? members : $"[{members}]");
-                length = escape.Length;
-            }
-            else
-            {
-                // .NET's $ also matches before a last line feed.
-                pattern.Append(rest[0] == '$' && !isInClass ? @"\z" : rest[..length]);
-            }
-
-            rest = rest[length..];
-        }
-
-        return pattern.ToString();
-    }
-
-    private static (string, string)? FindClass(ReadOnlySpan<char> rest)
-    {
-        foreach ((string escape, string members) in Classes)
-        {
-            if (rest.StartsWith(escape)) return (escape, members);
-        }
-
-        return null;
     }
 }

@@ -1,0 +1,45 @@
+using static Chronik.Schemas.Tests.JsonSchemaSamples;
+
+namespace Chronik.Schemas.Tests;
+
+public sealed class JsonSchemaLimitTests
+{
+    [Theory]
+    [InlineData("{'anyOf':[NEXT,false]}")]
+    [InlineData("{'properties':{'next':NEXT}}")]
+    public void A_long_chain_ends_the_comparison(string link) =>
+        Assert.Contains("limit of 400", OnSmallStack(() => Backward(Chain(500, link), Chain(500, link))));
+
+    [Fact]
+    public void A_loop_ends_the_validation() =>
+        Assert.Contains("limit of 400", OnSmallStack(() => Check(Parse("{'dependencies':{'id':{'$ref':'#'}}}"), "{'id':1}")));
+
+    [Fact]
+    public void Nesting_is_allowed_up_to_the_limit()
+    {
+        JsonSchema schema = Parse("{'items':{'oneOf':[{'$ref':'#'}]}}");
+        string data = new string('[', SchemaLimits.Depth) + new string(']', SchemaLimits.Depth);
+        Assert.Null(OnSmallStack(() => Check(schema, data)));
+        Assert.Contains("100 levels", Check(schema, $"[{data}]"));
+    }
+
+    [Fact]
+    public void Exponential_alternatives_run_out_of_steps() =>
+        Assert.Contains("steps", Check(Parse(Chain(60, "{'anyOf':[NEXT,NEXT]}", "false")), "1"));
+
+    [Theory]
+    [InlineData("^(x|xx)+$", "does not match")]
+    [InlineData("^(?!y)(x|xx)+$", "limit of 100 ms")]
+    public void An_exponential_pattern_ends(string pattern, string cause) =>
+        Assert.Contains(cause, Check(Parse($"{{'pattern':'{pattern}'}}"), $"'{new string('x', 80)}!'"));
+
+    private static string? OnSmallStack(Func<object?> action)
+    {
+        object? result = null;
+        Exception? error = null;
+        Thread thread = new(() => error = Xunit.Record.Exception(() => result = action()), 1 << 20);
+        thread.Start();
+        thread.Join();
+        return error?.Message ?? result?.ToString();
+    }
+}
