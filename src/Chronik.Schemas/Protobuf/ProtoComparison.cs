@@ -1,0 +1,130 @@
+namespace Chronik.Schemas;
+
+/// <summary>Finds the changes that Confluent's registry counts as incompatible. Its rules name a change from writer to reader.</summary>
+internal sealed class ProtoComparison(Comparison comparison)
+{
+    private const string KeepType = "Keep the old type, or add a field with a new number.";
+
+    private readonly List<Incompatibility> _problems = [];
+    private readonly HashSet<(ProtoScope, ProtoScope)> _seen = [];
+    private readonly Queue<(ProtoScope, ProtoScope)> _pending = [];
+    private int _steps;
+
+    public List<Incompatibility> Compare(ProtoFile readerFile, ProtoFile writerFile)
+    {
+        if (readerFile.Name != writerFile.Name)
+            Report("PACKAGE_CHANGED", readerFile, Differs("package", $"'{readerFile.Name}'", $"'{writerFile.Name}'"), "Keep the old one.");
+        Visit(readerFile, writerFile);
+        while (_problems.Count < SchemaLimits.Problems && _pending.TryDequeue(out (ProtoScope Reader, ProtoScope Writer) pair))
+        {
+            _steps += 1 + Math.Max(pair.Reader.Members.Count, pair.Writer.Members.Count);
+            if (_steps > SchemaLimits.ComparisonSteps)
+                throw new SchemaException($"The comparison takes more than the limit of {SchemaLimits.ComparisonSteps} steps.");
+            Messages(pair.Reader, pair.Writer);
+            if (pair is not (ProtoMessage reader, ProtoMessage writer)) continue;
+            Fields(reader, writer);
+            foreach (ProtoOneof oneof in reader.Oneofs) JoinedFields(oneof, writer);
+            foreach (ProtoOneof oneof in writer.Oneofs) LostChoices(reader, oneof);
+        }
+
+        return _problems;
+    }
+
+    private void Visit(ProtoScope reader, ProtoScope writer)
+    {
+        if (reader != writer && _seen.Add((reader, writer))) _pending.Enqueue((reader, writer));
+    }
+
+    private void Messages(ProtoScope reader, ProtoScope writer)
+    {
+        foreach (ProtoMessage message in writer.Messages.Where(message => message is { IsMapEntry: false, Owner: null }))
+        {
+            if (reader.Members.GetValueOrDefault(message.Name) is ProtoMessage match) Visit(match, message);
+            else Missing("MESSAGE_REMOVED", message, "message", "Declare it in a schema of its own, and import that.");
+        }
+    }
+
+    private void Fields(ProtoMessage reader, ProtoMessage writer)
+    {
+        foreach (ProtoField field in writer.Fields)
+        {
+            if (reader.ByNumber.TryGetValue(field.Number, out ProtoField? match)) Field(match, field, match);
+            else if (field.Label == ProtoLabel.Required) Missing("REQUIRED_FIELD_REMOVED", field, "required field", "Make it optional.");
+        }
+
+        string advice = comparison.IsReaderNew ? "Make it optional." : "Keep the field.";
+        foreach (ProtoField field in reader.Required.Where(field => !writer.ByNumber.ContainsKey(field.Number)))
+            Report("REQUIRED_FIELD_ADDED", field, $"The field is required in {comparison.Reader}, but {comparison.Writer} lacks it.", advice);
+    }
+
+    private void Field(ProtoField reader, ProtoField writer, ProtoField place)
+    {
+        if (reader.IsMap && writer.IsMap)
+        {
+            foreach ((ProtoField read, ProtoField written) in reader.Message!.Fields.Zip(writer.Message!.Fields)) Field(read, written, place);
+        }
+        else if (TypeRule(reader, writer) is { } rule)
+        {
+            Report(rule, place, Differs($"type of field {place.Number}", Describe(reader), Describe(writer)), KeepType);
+        }
+        else if (reader.Message is not null)
+        {
+            Visit(reader.Message, writer.Message!);
+        }
+        else if (reader.IsNumeric && reader.Label != writer.Label && (reader.Label, writer.Label) is (> ProtoLabel.None, > ProtoLabel.None))
+        {
+            string problem = Differs("field", ProtoScalars.Keyword(reader.Label), ProtoScalars.Keyword(writer.Label));
+            Report("FIELD_NUMERIC_LABEL_CHANGED", place, problem, "Keep the old label, or add a field with a new number.");
+        }
+    }
+
+    private static string? TypeRule(ProtoField reader, ProtoField writer)
+    {
+        if (reader.IsMap != writer.IsMap) return "FIELD_KIND_CHANGED";
+        bool areScalars = reader.Message is null && writer.Message is null;
+        if (Family(reader.Type) != Family(writer.Type)) return areScalars ? "FIELD_SCALAR_KIND_CHANGED" : "FIELD_KIND_CHANGED";
+        return reader.Message?.LocalName == writer.Message?.LocalName ? null : "FIELD_NAMED_TYPE_CHANGED";
+    }
+
+    /// <summary>Types of one family read each other's bytes.</summary>
+    private static ProtoType Family(ProtoType type) => type switch
+    {
+        ProtoType.Int32 or ProtoType.UInt32 or ProtoType.UInt64 or ProtoType.Bool or ProtoType.Enum => ProtoType.Int64,
+        ProtoType.SInt32 => ProtoType.SInt64,
+        ProtoType.SFixed32 => ProtoType.Fixed32,
+        ProtoType.SFixed64 => ProtoType.Fixed64,
+        ProtoType.String => ProtoType.Bytes,
+        _ => type,
+    };
+
+    private static string Describe(ProtoField field) => field.IsMap ? "a map" : field.NamedType?.FullName ?? field.TypeName;
+
+    private void JoinedFields(ProtoOneof oneof, ProtoMessage writer)
+    {
+        IEnumerable<ProtoField> written = oneof.Fields.Select(field => writer.ByNumber.GetValueOrDefault(field.Number)).OfType<ProtoField>();
+        ProtoField[] independent = [.. written.DistinctBy(field => (ProtoNode?)field.Oneof ?? field)];
+        if (independent is not [ProtoField one, ProtoField other, ..]) return;
+        string rule = independent.Count(field => field.Oneof is null) > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
+        string problem = $"Data of {comparison.Writer} can have both '{one.Name}' and '{other.Name}', but {comparison.Reader} keeps only one.";
+        Report(rule, oneof, problem, "Leave the fields where they were.");
+    }
+
+    private void LostChoices(ProtoMessage reader, ProtoOneof oneof)
+    {
+        List<ProtoField> lost = oneof.Fields.FindAll(field => !reader.ByNumber.ContainsKey(field.Number));
+        bool isGone = lost.Count == oneof.Fields.Count && reader.Members.GetValueOrDefault(oneof.Name) is not ProtoOneof;
+        if (isGone) return;
+        foreach (ProtoField field in lost) Missing("ONEOF_FIELD_REMOVED", field, "oneof's field", "Add it outside the oneof.");
+    }
+
+    private string Differs(string what, string reader, string writer) =>
+        $"The {what} is {reader} in {comparison.Reader}, but {writer} in {comparison.Writer}.";
+
+    private void Missing(string rule, ProtoNode node, string what, string adviceIfAdded) =>
+        Report(rule, node, $"The {what} is missing in {comparison.Reader}.", comparison.IsReaderNew ? "Keep it." : adviceIfAdded);
+
+    private void Report(string rule, ProtoNode node, string problem, string advice)
+    {
+        if (_problems.Count < SchemaLimits.Problems) _problems.Add(new(rule, node is ProtoFile ? "package" : node.LocalName, problem, advice));
+    }
+}

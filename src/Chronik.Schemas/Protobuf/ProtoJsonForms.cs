@@ -1,0 +1,90 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Chronik.Schemas;
+
+/// <summary>How JSON shows a message. A wrapper is shown as its only field.</summary>
+internal enum ProtoJsonForm { Object, Wrapper, Value, Any, Timestamp, Duration, FieldMask }
+
+/// <summary>The JSON of Google's well-known types.</summary>
+internal static class ProtoJsonForms
+{
+    private const long MaxDuration = 315_576_000_000;
+    private const long MinTimestamp = -62_135_596_800;
+    private const long MaxTimestamp = 253_402_300_799;
+    private const int Second = 1_000_000_000;
+
+    private static readonly CultureInfo Culture = CultureInfo.InvariantCulture;
+    private static readonly Regex Timestamp = new(@"^([0-9T:-]{19})(?:\.([0-9]{1,9}))?(Z|[+-][0-9:]{5})\z");
+    private static readonly Regex Duration = new(@"^(-?[0-9]{1,12})(?:\.([0-9]{1,9}))?s\z");
+
+    /// <summary>The fields count as well as the name, because any schema can declare a message with such a name.</summary>
+    public static ProtoJsonForm Of(ProtoMessage type)
+    {
+        if (type.Parent is not ProtoFile { Name: "google.protobuf", IsProto3: true }) return ProtoJsonForm.Object;
+        string fields = string.Join(' ', type.Fields.Select(field => $"{field.Number}:{field.Type}{(field.IsRepeated ? "[]" : "")}"));
+        return (type.Name, fields) switch
+        {
+            ("Timestamp", "1:Int64 2:Int32") => ProtoJsonForm.Timestamp,
+            ("Duration", "1:Int64 2:Int32") => ProtoJsonForm.Duration,
+            ("FieldMask", "1:String[]") => ProtoJsonForm.FieldMask,
+            ("Any", "1:String 2:Bytes") => ProtoJsonForm.Any,
+            ("Value", "1:Enum 2:Double 3:String 4:Bool 5:Message 6:Message") => ProtoJsonForm.Value,
+            ("Struct" or "ListValue", "1:Message[]") => ProtoJsonForm.Wrapper,
+            _ when type.Fields is [{ NamedType: null } only] && type.Name == $"{only.Type}Value" => ProtoJsonForm.Wrapper,
+            _ => ProtoJsonForm.Object,
+        };
+    }
+
+    /// <summary>The message that an Any names; null if the schema does not know it.</summary>
+    public static ProtoMessage? Packed(string url, ProtoNames names) => names.Find(url[(url.LastIndexOf('/') + 1)..], null) as ProtoMessage;
+
+    /// <summary>The string for a message; null if its type or its value has none.</summary>
+    public static string? Format(ProtoJsonForm form, ProtoData data) => (form, (long)data[1].Bits, (int)data[2].Bits) switch
+    {
+        (ProtoJsonForm.Timestamp, >= MinTimestamp and <= MaxTimestamp and long seconds, >= 0 and < Second and int nanos) =>
+            $"{DateTimeOffset.FromUnixTimeSeconds(seconds):s}{Fraction(nanos)}Z",
+        (ProtoJsonForm.Duration, >= 0 and <= MaxDuration and long seconds, >= 0 and < Second and int nanos) => $"{seconds}{Fraction(nanos)}s",
+        (ProtoJsonForm.Duration, <= 0 and >= -MaxDuration and long seconds, <= 0 and > -Second and int nanos) =>
+            $"-{-seconds}{Fraction(-nanos)}s",
+        (ProtoJsonForm.FieldMask, _, _) => FormatPaths([.. data.All(1).Select(path => path.Text)]),
+        _ => null,
+    };
+
+    /// <summary>The reverse of <see cref="Format"/>; null if the text is invalid.</summary>
+    public static ProtoWriter? Parse(ProtoJsonForm form, string text)
+    {
+        if (form == ProtoJsonForm.FieldMask) return ParsePaths(text).Aggregate(new ProtoWriter(), (writer, path) => writer.Text(1, path));
+        if (form == ProtoJsonForm.Duration && Duration.Match(text) is { Success: true } duration)
+        {
+            long seconds = long.Parse(duration.Groups[1].Value, Culture);
+            int nanos = text[0] == '-' ? -Nanos(duration) : Nanos(duration);
+            return Math.Abs(seconds) <= MaxDuration ? Time(seconds, nanos) : null;
+        }
+
+        if (form != ProtoJsonForm.Timestamp || Timestamp.Match(text) is not { Success: true } match) return null;
+        bool isValid = DateTimeOffset.TryParseExact(match.Result("$1$3"), "yyyy-MM-ddTHH:mm:ssK", Culture, default, out DateTimeOffset time);
+        return isValid ? Time(time.ToUnixTimeSeconds(), Nanos(match)) : null;
+    }
+
+    private static string? FormatPaths(string[] paths)
+    {
+        string text = string.Join(',', paths.Select(ProtoField.CamelCase));
+        return ParsePaths(text).SequenceEqual(paths) ? text : null;
+    }
+
+    private static string[] ParsePaths(string text) =>
+        Regex.Replace(text, "[A-Z]", "_$0").ToLowerInvariant().Split(',', StringSplitOptions.RemoveEmptyEntries);
+
+    private static int Nanos(Match match) => int.Parse(match.Groups[2].Value.PadRight(9, '0'), Culture);
+
+    private static ProtoWriter Time(long seconds, int nanos) =>
+        new ProtoWriter().Number(1, seconds == 0 ? null : seconds).Number(2, nanos == 0 ? null : nanos);
+
+    private static string Fraction(int nanos)
+    {
+        string text = $".{nanos:D9}";
+        while (text.EndsWith("000", StringComparison.Ordinal)) text = text[..^3];
+        return text.TrimEnd('.');
+    }
+}

@@ -1,0 +1,78 @@
+namespace Chronik.Schemas;
+
+/// <summary>The declarations that a file can name: its own, those of its imports, and what these import in public.</summary>
+internal sealed class ProtoNames
+{
+    private static readonly HashSet<string> Keywords =
+        ["optional", "required", "repeated", "group", "message", "enum", "extend", "extensions", "reserved", "oneof", "option", "stream"];
+
+    private readonly Package _top = new();
+    private readonly ProtoScope _package;
+
+    public ProtoNames(ProtoFile file)
+    {
+        _package = Add(file);
+        Queue<ProtoFile> pending = new(file.Imported.OrderBy(each => each.Key, StringComparer.Ordinal).Select(each => each.Value));
+        while (pending.TryDequeue(out ProtoFile? next))
+        {
+            if (Files.Contains(next)) continue;
+            Add(next);
+            foreach (ProtoFile import in next.PublicImports) pending.Enqueue(import);
+        }
+    }
+
+    public HashSet<ProtoFile> Files { get; } = [];
+
+    /// <summary>Looks for a name from the innermost scope of a declaration outwards; for a full name if there is no declaration.</summary>
+    public ProtoNode? Find(string name, ProtoNode? user, bool isExtension = false)
+    {
+        string[] parts = name.TrimStart('.').Split('.');
+        for (ProtoNode? scope = user is null || name.StartsWith('.') ? _top : user; scope is not null; scope = scope.Parent)
+        {
+            if (scope is ProtoFile) scope = _package;
+            ProtoNode? found = Member(scope, parts[0]);
+            if (parts.Length > 1 && found is not (ProtoScope or ProtoEnum)) continue;
+            found = parts.Skip(1).Aggregate(found, Member);
+            if (isExtension ? found is ProtoField { ExtendeeName: not null } : found is ProtoMessage or ProtoEnum) return found;
+            if (parts.Length > 1) break;
+        }
+
+        return null;
+    }
+
+    public ProtoMessage Message(string name, ProtoNode user) =>
+        Find(name, user) as ProtoMessage ?? throw user.Invalid($"The message '{ProtoLimits.Excerpt(name)}' is not declared or imported.");
+
+    /// <summary>A short name that finds a declaration. Descriptors do not tell how the author spelled it.</summary>
+    public string Spell(ProtoNode target, ProtoNode user)
+    {
+        if (target.Root.Name == user.Root.Name)
+        {
+            if (Finds(target.Name)) return target.Name;
+            if (Finds(target.LocalName)) return target.LocalName;
+        }
+
+        return Finds(target.FullName) ? target.FullName : $".{target.FullName}";
+
+        bool Finds(string name) =>
+            !Keywords.Contains(name) && ProtoScalars.TypeOf(name) == ProtoType.Unresolved && Find(name, user, target is ProtoField) == target;
+    }
+
+    private static ProtoNode? Member(ProtoNode? scope, string name) => (scope as ProtoScope)?.Members.GetValueOrDefault(name);
+
+    private Package Add(ProtoFile file)
+    {
+        Files.Add(file);
+        Package package = _top;
+        foreach (string part in file.Name.Split('.', StringSplitOptions.RemoveEmptyEntries))
+        {
+            package.Members.TryAdd(part, new Package { Parent = package });
+            package = package.Members[part] as Package ?? throw package.Members[part].Invalid("A package has the same name.");
+        }
+
+        foreach ((string name, ProtoNode member) in file.Members) package.Members.TryAdd(name, member);
+        return package;
+    }
+
+    private sealed class Package : ProtoScope;
+}

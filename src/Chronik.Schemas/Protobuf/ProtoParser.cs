@@ -1,0 +1,207 @@
+namespace Chronik.Schemas;
+
+/// <summary>Reads .proto text. <see cref="ProtoLinker"/> checks its meaning.</summary>
+/// <remarks>The parser of protobuf-net takes quadratic time in the number of fields, and flattens lists of messages in options.</remarks>
+internal sealed class ProtoParser(ProtoTokens tokens)
+{
+    private readonly ProtoOptionParser _options = new(tokens);
+    private readonly ProtoFile _file = new();
+    private int _depth;
+
+    public static ProtoFile Parse(string text) => new ProtoParser(new ProtoTokens(text)).Read();
+
+    public static bool IsProto3(string syntax) => syntax is "proto2" or "proto3"
+        ? syntax == "proto3"
+        : throw new SchemaException($"The syntax '{ProtoLimits.Excerpt(syntax)}' is not supported. Use proto2 or proto3.");
+
+    private ProtoFile Read()
+    {
+        if (tokens.Next is null) throw new SchemaException("The schema is empty.");
+        if (tokens.Take("edition")) throw tokens.Invalid("Editions are not supported. Use proto2 or proto3.");
+        if (tokens.Take("syntax"))
+        {
+            tokens.Expect("=");
+            _file.IsProto3 = IsProto3(Ended(tokens.Text()));
+        }
+
+        while (tokens.Next is not null)
+        {
+            if (tokens.Take(";") || _options.TakeStatement(_file) || TakeDeclaration(_file)) continue;
+            if (_file.Name == "" && tokens.Take("package")) _file.Name = Ended(tokens.DottedName());
+            else if (tokens.Take("import")) Import();
+            else if (tokens.Take("service")) Service();
+            else throw tokens.Expected("a message, an enum or another declaration");
+        }
+
+        return _file;
+    }
+
+    private T Ended<T>(T value)
+    {
+        tokens.Expect(";");
+        return value;
+    }
+
+    private void Import()
+    {
+        string? modifier = Array.Find(["public", "weak"], tokens.Take);
+        ProtoImport import = new(Ended(tokens.Text()), modifier);
+        _file.Imports.Add(import);
+    }
+
+    private void Block(ProtoNode? node, Action statement)
+    {
+        tokens.Expect("{");
+        while (!tokens.Take("}"))
+        {
+            if (tokens.Next is null) throw tokens.Expected("'}'");
+            if (tokens.Take(";")) continue;
+            if (node is null || !_options.TakeStatement(node)) statement();
+        }
+    }
+
+    private bool TakeDeclaration(ProtoScope scope)
+    {
+        if (tokens.Take("message")) Message(scope, new ProtoMessage { Name = tokens.Name(), IsSpelledOut = true });
+        else if (tokens.Take("enum")) Enum(scope);
+        else if (tokens.Take("extend")) Extend(scope, tokens.DottedName());
+        else return false;
+        return true;
+    }
+
+    private void Extend(ProtoScope scope, string extendee) =>
+        Block(null, () => scope.Extensions.Add(Field(scope, new ProtoField { ExtendeeName = extendee })));
+
+    private void Message(ProtoScope scope, ProtoMessage message)
+    {
+        _depth = ProtoLimits.Deeper(_depth);
+        scope.Messages.Add(message);
+        Block(message, () =>
+        {
+            if (TakeDeclaration(message)) return;
+            if (tokens.Take("reserved")) Reserved(message.Reserved, ProtoField.MaxNumber);
+            else if (tokens.Take("extensions")) ExtensionRanges(message);
+            else if (tokens.Take("oneof")) Oneof(message);
+            else message.Fields.Add(Field(message, new ProtoField()));
+        });
+        message.IsMapEntry = message.Option("map_entry") == "true";
+        _depth--;
+    }
+
+    private void Oneof(ProtoMessage message)
+    {
+        ProtoOneof oneof = new() { Name = tokens.Name() };
+        message.Oneofs.Add(oneof);
+        Block(oneof, () => message.Fields.Add(Field(message, new ProtoField { Oneof = oneof })));
+    }
+
+    private ProtoField Field(ProtoScope scope, ProtoField field)
+    {
+        if (tokens.Take("optional")) field.Label = ProtoLabel.Optional;
+        else if (tokens.Take("required")) field.Label = ProtoLabel.Required;
+        else if (tokens.Take("repeated")) field.Label = ProtoLabel.Repeated;
+        field.TypeName = tokens.DottedName();
+        if (field.TypeName == "map" && tokens.Take("<")) Map(scope, field);
+        else field.Name = tokens.Name();
+        tokens.Expect("=");
+        field.Number = tokens.Integer();
+        foreach (ProtoOption option in _options.InBrackets())
+        {
+            if (option.Name == "default") field.Default = option;
+            else if (option is { Name: "json_name", Bytes: not null }) field.JsonName = new ProtoValue(0, option.Bytes).Text;
+            else field.Options.Add(option);
+        }
+
+        if (field.TypeName != "group") return Ended(field);
+        (field.Type, field.TypeName, field.Name) = (ProtoType.Group, field.Name, field.Name.ToLowerInvariant());
+        Message(scope, new ProtoMessage { Name = field.TypeName });
+        return field;
+    }
+
+    private void Map(ProtoScope scope, ProtoField field)
+    {
+        if (field is not { Label: ProtoLabel.None, Oneof: null, ExtendeeName: null })
+            throw tokens.Invalid("A map cannot have a label, be in a oneof, or be an extension.");
+        ProtoLimits.Deeper(_depth);
+        ProtoLabel label = _file.IsProto3 ? ProtoLabel.None : ProtoLabel.Optional;
+        ProtoMessage entry = new() { IsMapEntry = true, Options = [new ProtoOption("map_entry", "true")] };
+        entry.Fields.Add(new ProtoField { Name = "key", Number = 1, Label = label, TypeName = tokens.DottedName() });
+        tokens.Expect(",");
+        entry.Fields.Add(new ProtoField { Name = "value", Number = 2, Label = label, TypeName = tokens.DottedName() });
+        tokens.Expect(">");
+        field.Name = tokens.Name();
+        field.Label = ProtoLabel.Repeated;
+        field.TypeName = entry.Name = field.MapEntryName;
+        scope.Messages.Add(entry);
+    }
+
+    private void Reserved(ProtoReserved reserved, int max)
+    {
+        do
+        {
+            if (tokens.Next is '"' or '\'') reserved.Names.Add(tokens.Text());
+            else reserved.Ranges.Add(Range(max));
+        }
+        while (tokens.Take(","));
+        tokens.Expect(";");
+    }
+
+    private void ExtensionRanges(ProtoMessage message)
+    {
+        List<ProtoRange> ranges = [Range(ProtoField.MaxNumber)];
+        while (tokens.Take(",")) ranges.Add(Range(ProtoField.MaxNumber));
+        ranges[0].Options = Ended(_options.InBrackets());
+        if (ranges is [{ Options.Count: > 0 }, _, ..]) throw tokens.Invalid("Give each range with options a statement of its own.");
+        message.ExtensionRanges.AddRange(ranges);
+    }
+
+    private ProtoRange Range(int max)
+    {
+        int first = tokens.Integer();
+        if (!tokens.Take("to")) return new ProtoRange(first, first);
+        return new ProtoRange(first, tokens.Take("max") ? max : tokens.Integer());
+    }
+
+    private void Enum(ProtoScope scope)
+    {
+        ProtoEnum type = new() { Name = tokens.Name() };
+        scope.Enums.Add(type);
+        Block(type, () =>
+        {
+            if (tokens.Take("reserved")) Reserved(type.Reserved, int.MaxValue);
+            else type.Values.Add(EnumValue(tokens.Name()));
+        });
+    }
+
+    private ProtoEnumValue EnumValue(string name)
+    {
+        tokens.Expect("=");
+        return Ended(new ProtoEnumValue { Name = name, Number = tokens.Integer(), Options = _options.InBrackets() });
+    }
+
+    private void Service()
+    {
+        ProtoService service = new() { Name = tokens.Name() };
+        _file.Services.Add(service);
+        Block(service, () => service.Methods.Add(Method()));
+    }
+
+    private ProtoMethod Method()
+    {
+        tokens.Expect("rpc");
+        string name = tokens.Name();
+        ProtoArgument input = Argument();
+        tokens.Expect("returns");
+        ProtoMethod method = new() { Name = name, Input = input, Output = Argument() };
+        if (!tokens.Take(";")) Block(method, () => throw tokens.Expected("an option"));
+        return method;
+    }
+
+    private ProtoArgument Argument()
+    {
+        tokens.Expect("(");
+        ProtoArgument argument = new(IsStream: tokens.Take("stream"), TypeName: tokens.DottedName());
+        tokens.Expect(")");
+        return argument;
+    }
+}

@@ -1,0 +1,141 @@
+using System.Text;
+using System.Text.Json;
+
+namespace Chronik.Schemas;
+
+/// <summary>A .proto file in the syntax proto2 or proto3.</summary>
+internal sealed class ProtobufSchema : ParsedSchema
+{
+    private readonly ProtoFile _file;
+    private readonly Lazy<ProtoNames> _names;
+
+    /// <summary>The file whose messages records name. A file that only passes on one public import stands for that one.</summary>
+    private readonly ProtoFile _records;
+
+    private ProtobufSchema(ProtoFile file, Dictionary<string, ProtoFile> references)
+    {
+        ProtoNames names = ProtoLinker.Link(file, references.GetValueOrDefault);
+        file.Nodes.ForEach(new ProtoOptions(names).Interpret);
+        Canonical = new ProtoPrinter(names, normalize: false).Print(file);
+        _file = file;
+        _records = file.Members.Count == 0 && file.PublicImports.ToArray() is [ProtoFile only] ? only : file;
+
+        // The names grow with the imports, and few schemas need them again.
+        _names = new Lazy<ProtoNames>(() => new ProtoNames(file));
+    }
+
+    public override SchemaType Type => SchemaType.Protobuf;
+
+    public override string Canonical { get; }
+
+    public override string Normalized => field ??= Normalize();
+
+    /// <param name="text">The text of a .proto file, or a FileDescriptorProto in base64.</param>
+    /// <exception cref="SchemaException">The schema is invalid.</exception>
+    public static ProtobufSchema Parse(string text, IReadOnlyList<ResolvedReference> references)
+    {
+        if (Encoding.UTF8.GetByteCount(text) > SchemaLimits.SchemaBytes)
+            throw new SchemaException($"The schema is larger than the limit of {SchemaLimits.SchemaBytes} bytes.");
+        if (Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) != text) throw new SchemaException("The schema is not valid Unicode.");
+        Dictionary<string, ProtoFile> files = [];
+        foreach ((string name, ParsedSchema schema) in references)
+            files[name] = (schema as ProtobufSchema)?._file ?? throw new SchemaException($"The reference '{name}' is no Protobuf schema.");
+        text = text.TrimStart('\uFEFF');
+
+        // The registry stores text, so a descriptor is valid only if its text is.
+        if (ReadDescriptor(text) is { } descriptor) text = new ProtobufSchema(descriptor, files).Canonical;
+        return new ProtobufSchema(ProtoParser.Parse(text), files);
+    }
+
+    public override string? InFormat(string format) =>
+        format == "serialized" ? Convert.ToBase64String(ProtoDescriptorWriter.Write(_file, new ProtoNames(_file))) : null;
+
+    public override IReadOnlyList<Incompatibility> ProblemsReading(ParsedSchema writer, Comparison comparison) =>
+        new ProtoComparison(comparison).Compare(_file, ((ProtobufSchema)writer)._file);
+
+    public override int[]? FindMessage(string name)
+    {
+        List<ProtoMessage> all = [.. _records.Nodes.OfType<ProtoMessage>().Where(message => !message.IsMapEntry)];
+        ProtoMessage? found = all.Find(message => message.FullName == name.TrimStart('.'))
+            ?? all.Find(message => message.LocalName == name)
+            ?? all.Find(message => message.Name == name);
+        Stack<int> path = [];
+        for (; found?.Parent is ProtoScope parent; found = parent as ProtoMessage) path.Push(parent.Messages.IndexOf(found));
+        return path.Count == 0 ? null : [.. path];
+    }
+
+    public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) =>
+        Pick(message) is { } type ? ProtoValidator.Validate(type, data) : NoMessage(message);
+
+    public override void Decode(ReadOnlySpan<byte> data, ReadOnlySpan<int> message, Utf8JsonWriter json)
+    {
+        if (data.Length > SchemaLimits.DecodedBytes)
+            throw new SchemaException($"The data is larger than the limit of {SchemaLimits.DecodedBytes} bytes for JSON.");
+        if (Validate(data, message) is { } problem) throw new SchemaException(problem);
+        try
+        {
+            new ProtoDecoder(json, _names).Message(Pick(message)!, new ProtoData(new ProtoValue(0, data.ToArray())));
+        }
+        catch (InvalidOperationException) when (json.CurrentDepth >= json.Options.MaxDepth)
+        {
+            throw new SchemaException($"The JSON is deeper than the limit of {json.Options.MaxDepth} levels.");
+        }
+    }
+
+    public override byte[] Encode(JsonElement value, ReadOnlySpan<int> message) =>
+        new ProtoEncoder(_names).Encode(Pick(message) ?? throw new SchemaException(NoMessage(message)), value);
+
+    /// <summary>Null if the text is not base64, as no .proto text is: each declaration has a semicolon or braces.</summary>
+    private static ProtoFile? ReadDescriptor(string text)
+    {
+        byte[] bytes = new byte[text.Length];
+        if (!Convert.TryFromBase64String(text, bytes, out int length) || length == 0) return null;
+        try
+        {
+            return ProtoDescriptorReader.Read(bytes.AsMemory(0, length));
+        }
+        catch (SchemaException problem)
+        {
+            throw new SchemaException($"The schema is neither .proto text nor a usable descriptor in base64. {problem.Message}");
+        }
+    }
+
+    private string Normalize()
+    {
+        try
+        {
+            return new ProtoPrinter(new ProtoNames(_file), normalize: true).Print(_file);
+        }
+        catch (SchemaException)
+        {
+            // Full names have made the text too large to be parsed again.
+            return Canonical;
+        }
+    }
+
+    private static string NoMessage(ReadOnlySpan<int> path) => $"The schema has no message at the path [{string.Join(", ", path.ToArray())}].";
+
+    private ProtoMessage? Pick(ReadOnlySpan<int> path)
+    {
+        ProtoScope? scope = _records;
+        foreach (int index in path.IsEmpty ? [0] : path)
+        {
+            if (scope is null || (uint)index >= scope.Messages.Count) return null;
+
+            // Most clients count map entries. No record is one, so an index that hits one is from a client that skips them.
+            scope = scope.Messages[index].IsMapEntry ? SkippingMapEntries(scope, index) : scope.Messages[index];
+        }
+
+        return scope as ProtoMessage;
+    }
+
+    private static ProtoMessage? SkippingMapEntries(ProtoScope scope, int index)
+    {
+        foreach (ProtoMessage message in scope.Messages)
+        {
+            if (!message.IsMapEntry && index-- == 0) return message;
+        }
+
+        return null;
+    }
+}
