@@ -2,6 +2,7 @@ using System.Net;
 using Chronik.Broker.Tls;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
+using Chronik.Security;
 
 namespace Chronik.Http;
 
@@ -40,6 +41,12 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
 
     /// <summary>True if a Kafka listener accepts the caller's proof, at whichever address. Rules for everybody mean only these.</summary>
     public bool HasKafkaIdentity(CallerOrigin caller) => DenialReason(caller with { IsLoopback = true }) is null;
+
+    /// <summary>A login by OAUTHBEARER for each Kafka listener at which the caller could try one.</summary>
+    public IEnumerable<ISaslExchange> BearerLogins(CallerOrigin caller) => Reachable(caller)
+        .Where(port => port.Info.Login?.Mechanisms.Contains(BearerExchange.Name) == true)
+        .Where(port => port.Tls?.Clients != ClientCertificates.Required || IsCertified(port, caller))
+        .Select(port => port.Info.Login!.Others(BearerExchange.Name)).OfType<ISaslExchange>();
 
     /// <summary>Why no Kafka listener would serve a caller; null if one would.</summary>
     public string? DenialReason(CallerOrigin caller)
@@ -80,9 +87,12 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
     private bool SharesAuthority(ListenerSecurity port) =>
         port.Tls is { Clients: not ClientCertificates.None } tls && tls.Files.TrustStore == http.Tls?.Files.TrustStore;
 
+    private bool IsCertified(ListenerSecurity port, CallerOrigin caller) =>
+        SharesAuthority(port) && NameAt(http, caller) is not null && NameAt(port, caller) is not null;
+
     private bool Admits(ListenerSecurity port, CallerOrigin caller)
     {
-        bool isCertified = SharesAuthority(port) && NameAt(http, caller) is not null && NameAt(port, caller) is not null;
+        bool isCertified = IsCertified(port, caller);
         if (port.Tls?.Clients == ClientCertificates.Required && !isCertified) return false;
 
         // A password wins over a certificate, so the caller is then the password's user.

@@ -21,7 +21,7 @@ internal sealed class HttpGuard(HostNames names, HttpLogins logins)
         if (checksSiteFirst && CrossSiteRefusal(request, access) is { } crossSite) return crossSite;
 
         bool needsLogin = audience != HttpAudience.Anybody;
-        if (needsLogin && await logins.RefusalAsync(context, audience).ConfigureAwait(false) is { } refusal) return refusal;
+        if (needsLogin && await logins.RefusalAsync(context, access).ConfigureAwait(false) is { } refusal) return refusal;
 
         bool checksSiteLast = access.CrossSite == CrossSiteCheck.Commands && !HttpMethods.IsGet(request.Method);
         return checksSiteLast ? CrossSiteRefusal(request, access) : null;

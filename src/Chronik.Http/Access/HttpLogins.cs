@@ -24,7 +24,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 
     private const int CacheMax = 1000;
 
-    private static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
+    public static readonly TimeSpan FailureDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Checking a password takes 2 ms, and the console asks every second.</summary>
     private static readonly TimeSpan CacheTime = TimeSpan.FromMinutes(1);
@@ -46,8 +46,9 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         context.Connection.RemoteIpAddress is { } address ? Client.HostOf(address.GetAddressBytes()) : "unknown";
 
     /// <summary>Why a request is not served; null if it is. Sets the request's <see cref="HttpCaller"/>.</summary>
-    public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, HttpAudience audience)
+    public async ValueTask<HttpRefusal?> RefusalAsync(HttpContext context, RouteAccess route)
     {
+        HttpAudience audience = route.Audience;
         bool checksAcls = _mode == AccessMode.On;
 
         // Such a request is never refused. Only the audit log needs its caller: for a command, or for what would be refused.
@@ -60,9 +61,13 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         if (!isPrivate && _mode != AccessMode.Off) Audit(context, services, client, NeedsTls);
         if (!isPrivate && checksAcls) return HttpRefusal.Forbidden(NeedsTls);
 
+        ISaslExchange[] bearerLogins = isPrivate && route.IsRegistry ? [.. policy.BearerLogins(origin)] : [];
+        if (bearerLogins.Length > 0 && TokenOf(context.Request, "Bearer") is { } bearer)
+            return await BearerLogin.RefusalAsync(context, services, client, bearerLogins, bearer).ConfigureAwait(false);
+
         // Without users, a password in the request is that of a proxy.
         bool hasUsers = policy.TakesPasswords || checksAcls || (isForAnybody && _mode == AccessMode.Log);
-        if (isPrivate && hasUsers && BasicToken(context.Request) is { } token)
+        if (isPrivate && hasUsers && TokenOf(context.Request, "Basic") is { } token)
         {
             Principal? user = await LogInAsync(services, client, token).ConfigureAwait(false);
             if (user is null && !isForAnybody) return AskForLogin(context);
@@ -75,6 +80,7 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         if (audience != HttpAudience.Operators && caller.ClientDenialReason is null) return null;
         if (audience != HttpAudience.KafkaClients) return RefuseOperator(context, services, caller, origin);
         bool mayLogIn = isPrivate && policy.TakesPasswords && !origin.HasPassword;
+        if (bearerLogins.Length > 0 && !mayLogIn) return BearerLogin.Ask(context);
         return mayLogIn ? AskForLogin(context) : HttpRefusal.Forbidden(caller.ClientDenialReason!);
     }
 
@@ -84,8 +90,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
         HasPassword: false,
         (context.Features.Get<ITlsConnectionFeature>() as TlsSession)?.ClientName);
 
-    private static string? BasicToken(HttpRequest request) =>
-        AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out AuthenticationHeaderValue? login) && login.Scheme == "Basic"
+    private static string? TokenOf(HttpRequest request, string scheme) =>
+        AuthenticationHeaderValue.TryParse(request.Headers.Authorization, out AuthenticationHeaderValue? login) && login.Scheme == scheme
             ? login.Parameter
             : null;
 

@@ -1,5 +1,6 @@
 using Chronik.Gateway.Access;
 using Chronik.Http;
+using Chronik.Registry;
 using Chronik.Server.Configuration;
 using Chronik.Server.Logging;
 using Chronik.WebConsole;

@@ -1,0 +1,33 @@
+using System.Text;
+using Chronik.Gateway;
+using Chronik.Security;
+
+namespace Chronik.Http;
+
+/// <summary>Checks the Bearer token of a request as the Kafka listeners check that of an OAUTHBEARER login.</summary>
+internal static class BearerLogin
+{
+    /// <summary>Why the token is refused; null if a listener takes it. Sets the request's <see cref="HttpCaller"/>.</summary>
+    public static async Task<HttpRefusal?> RefusalAsync(
+        HttpContext context, GatewayServices services, Client client, ISaslExchange[] logins, string token)
+    {
+        byte[] message = Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
+        Users users = services.UsersAt(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        SaslStep[] steps = await Task.Run(() => Array.ConvertAll(logins, login => login.Next(message, users))).ConfigureAwait(false);
+        if (steps.Select(step => step.Identity).FirstOrDefault(one => one is not null) is { } identity)
+        {
+            context.Features.Set(new HttpCaller(client with { Principal = identity.Principal }, services.Access, null));
+            return null;
+        }
+
+        services.Logins.Failed(client, $"HTTP: {steps[0].Failure}");
+        await Task.Delay(HttpLogins.FailureDelay).ConfigureAwait(false);
+        return Ask(context);
+    }
+
+    public static HttpRefusal Ask(HttpContext context)
+    {
+        context.Response.Headers.WWWAuthenticate = "Bearer realm=\"chronik\"";
+        return new HttpRefusal(StatusCodes.Status401Unauthorized, "log in with a valid Bearer token");
+    }
+}
