@@ -46,6 +46,13 @@ public static class ChronikBuilderExtensions
         return builder;
     }
 
+    /// <summary>Serves the schema registry. Projects that reference a broker named kafka get KAFKA_SCHEMAREGISTRYURL.</summary>
+    /// <param name="builder">The broker.</param>
+    /// <param name="port">The port of the registry; null for a free port.</param>
+    public static IResourceBuilder<ChronikResource> WithSchemaRegistry(this IResourceBuilder<ChronikResource> builder, int? port = null) =>
+        builder.WithHttpEndpoint(port: port, name: ChronikResource.RegistryEndpointName)
+            .WithUrlForEndpoint(ChronikResource.RegistryEndpointName, url => url.DisplayText = "Schema registry");
+
     /// <summary>Changes a setting of the broker. docs/configuration.md lists all keys.</summary>
     /// <param name="builder">The broker.</param>
     /// <param name="key">The key, such as <c>chronik.broker.auto.create.topics.enable</c>.</param>
@@ -76,6 +83,8 @@ public static class ChronikBuilderExtensions
         Add("--kafka", ReferenceExpression.Create($"127.0.0.1:{kafka.Property(EndpointProperty.TargetPort)}"));
         Add("--advertise", ReferenceExpression.Create($"localhost:{kafka.Property(EndpointProperty.Port)}"));
         Add("--http", ReferenceExpression.Create($"127.0.0.1:{chronik.HttpEndpoint.Property(EndpointProperty.TargetPort)}"));
+        if (chronik.SchemaRegistryEndpoint is { Exists: true } registry)
+            Add("--registry", ReferenceExpression.Create($"127.0.0.1:{registry.Property(EndpointProperty.TargetPort)}"));
         foreach ((string key, string value) in chronik.Settings) Add("--set", $"{key}={value}");
 
         void Add(string option, object value)

@@ -10,6 +10,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schemas;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -122,6 +123,9 @@ public sealed class ChronikNode : IBrokerNode
     public Task Left => _parts.Left;
 
     public ClusterOperator Operator => _parts.Operator;
+
+    /// <summary>Created on first use, so that a node without schemas loads none of their code.</summary>
+    internal Lazy<NodeSchemas> Schemas => _parts.Schemas;
 
     public ClusterRestore Restore => _parts.Restore;
 

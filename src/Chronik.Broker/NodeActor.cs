@@ -7,6 +7,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -56,7 +57,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(
             Props.Create(() => new RpcActor(
                 controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares)),
+                setup.Shares, setup.SchemaLog)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
@@ -146,6 +147,7 @@ internal sealed record NodeSetup(
     TransactionRouter TransactionRouter,
     MarkerWriter Markers,
     ShareRouter Shares,
+    SchemaLog SchemaLog,
     ControllerSetup Controller,
     CommandRouter Router,
     LeadershipsSetup Leaderships,

@@ -10,6 +10,7 @@ using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -32,6 +33,7 @@ internal sealed class NodeParts : IDisposable
     private readonly RegisterBroker _registration;
     private readonly ControllerSetup _controller;
     private readonly TopicSource _topics;
+    private readonly SchemaLog _schemaLog;
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -95,12 +97,16 @@ internal sealed class NodeParts : IDisposable
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         NodeRpcClient calls = new(Node, _others);
         Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
-        _topics = new TopicSource(
-            new MetadataReader(Partitions, Published).ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);
+        MetadataReader metadata = new(Partitions, Published);
+        _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);
         Shares = new ShareRouter(Node, Locator, Partitions, calls);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
+        _schemaLog = new SchemaLog(Node, Partitions, Locator, calls);
+        Schemas = new(() => new NodeSchemas(
+            new SchemaFollower(Node, _schemaLog, metadata, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
+            () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time));
         Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
         Published.Changed += Readiness.Check;
         peers.Leaders.Changed += Readiness.Settle;
@@ -143,6 +149,8 @@ internal sealed class NodeParts : IDisposable
 
     public CoordinatorRouter Coordinators { get; }
 
+    public Lazy<NodeSchemas> Schemas { get; }
+
     public NodeRequests Requests { get; }
 
     public Task<NodeActors> Actors => _actors.Task;
@@ -167,6 +175,7 @@ internal sealed class NodeParts : IDisposable
         Transactions,
         Markers,
         Shares,
+        _schemaLog,
         _controller,
         Router,
         new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { ElectionTimeout = options.ElectionTimeout },

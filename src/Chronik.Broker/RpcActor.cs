@@ -4,6 +4,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 
@@ -22,6 +23,7 @@ namespace Chronik.Broker;
 ///   another node's coordinator - WriteMarkers ----------> rpc -- appended to partitions that are led here
 ///   another node's coordinator - ShareStateRequest -----> rpc -- CoordinatorOrder -> replicas that lead here, which answer
 ///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
+///   another node's registry - ReadSchemas, AppendSchemas -> rpc -- the replica of _schemas that leads here
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>
@@ -31,7 +33,7 @@ internal sealed class RpcActor : ReceiveActor
 
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
-        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares)
+        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas)
     {
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);
@@ -41,6 +43,8 @@ internal sealed class RpcActor : ReceiveActor
         if (transactions is not null) Receive<JoinTransaction>(join => transactions.JoinHereAsync(join).PipeTo(Sender));
         if (markers is not null) Receive<WriteMarkers>(order => markers.WriteAsync(order).PipeTo(Sender));
         if (shares is not null) Receive<ShareStateRequest>(order => shares.ApplyHereAsync(order).PipeTo(Sender));
+        if (schemas is not null) Receive<ReadSchemas>(read => schemas.ReadHereAsync(read).PipeTo(Sender));
+        if (schemas is not null) Receive<AppendSchemas>(append => schemas.AppendHereAsync(append).PipeTo(Sender));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>

@@ -6,6 +6,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
+using Chronik.Broker.Schemas;
 using Chronik.Metadata;
 
 namespace Chronik.Broker;
@@ -75,6 +76,10 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(ShareStateResponse))]
 [JsonSerializable(typeof(AwaitMetadata))]
 [JsonSerializable(typeof(MetadataPropagated))]
+[JsonSerializable(typeof(ReadSchemas))]
+[JsonSerializable(typeof(SchemaPage))]
+[JsonSerializable(typeof(AppendSchemas))]
+[JsonSerializable(typeof(SchemasAppended))]
 internal sealed partial class RpcJson : JsonSerializerContext
 {
     /// <summary>The format of all messages. Short names tell subtypes apart.</summary>

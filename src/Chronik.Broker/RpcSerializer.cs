@@ -6,6 +6,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
+using Chronik.Broker.Schemas;
 
 namespace Chronik.Broker;
 
@@ -46,6 +47,10 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["shares-ordered-1"] = typeof(ShareStateResponse),
         ["await-metadata-1"] = typeof(AwaitMetadata),
         ["metadata-shown-1"] = typeof(MetadataPropagated),
+        ["read-schemas-1"] = typeof(ReadSchemas),
+        ["schema-page-1"] = typeof(SchemaPage),
+        ["append-schemas-1"] = typeof(AppendSchemas),
+        ["schemas-appended-1"] = typeof(SchemasAppended),
     };
 
     private static readonly Dictionary<Type, string> Manifests = Types.ToDictionary(pair => pair.Value, pair => pair.Key);

@@ -12,6 +12,9 @@ public static class TopicNames
     /// <summary>Holds the cluster's metadata. The metadata image does not list it, because all nodes know it.</summary>
     public const string ClusterMetadata = "__cluster_metadata";
 
+    /// <summary>Holds the schema registry. It is not internal: MirrorMaker, or another registry, may write to it.</summary>
+    public const string Schemas = "_schemas";
+
     public const int MaxLength = 249;
 
     public static bool IsInternal(string name) => name is ConsumerOffsets or TransactionState or ClusterMetadata;

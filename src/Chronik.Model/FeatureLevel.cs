@@ -34,7 +34,10 @@ public static class FeatureLevel
     /// </summary>
     public const int Secured = 4;
 
-    public const int Newest = Secured;
+    /// <summary>Level 5: brokers look into records. They serve the schema registry, and check records against it.</summary>
+    public const int RecordAware = 5;
+
+    public const int Newest = RecordAware;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

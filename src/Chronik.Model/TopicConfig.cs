@@ -90,4 +90,6 @@ public sealed record TopicConfig
 
     /// <summary>delete.retention.ms: how long tombstones stay after the first compaction.</summary>
     public long DeleteRetentionMs { get; init; } = 24L * 60 * 60 * 1000;
+
+    internal SchemaChecks SchemaChecks { get; init; }
 }

@@ -26,4 +26,5 @@ internal enum ReplicaFault
     AcceptBeforeCommit, // Members of share groups get their answer before it is committed.
     ArchiveAtOnce, // A record that a share group's member gives back is never delivered again.
     BeginAgain, // A share group that is told to begin again forgets its progress.
+    AppendAnywhere, // A change of the schema registry is appended after changes that its decision has not seen.
 }

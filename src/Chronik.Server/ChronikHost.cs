@@ -5,13 +5,13 @@ using Akka.Actor;
 using Chronik.Broker;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Schemas;
 using Chronik.Broker.Tls;
 using Chronik.Broker.Transport;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Tls;
 using Chronik.Groups;
-using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
@@ -53,7 +53,7 @@ public sealed class ChronikHost : IAsyncDisposable
     private readonly HostPorts _ports;
     private readonly HostStop _stop;
     private readonly NodeEndpoints _endpoints;
-    private readonly HttpLogins _httpLogins;
+    private readonly HostHttp _http;
     private readonly BufferPool _buffers = new();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -80,11 +80,10 @@ public sealed class ChronikHost : IAsyncDisposable
         _clients = new WaitingClients(options, files, _log);
         _stop = new HostStop(_log);
         _endpoints = new NodeEndpoints(options);
-        _httpLogins = new HttpLogins(options.Gateway.Access, _endpoints.HttpPolicy);
         _ports = new HostPorts(_options, maxFrameBytes, logs, files, _clients);
-        HttpGuard guard = new(HostHttp.NamesOf(options, _log), _httpLogins);
         AuditLog audit = new(logs.CreateLogger(AuditLog.Category), parts.Time);
-        _ports.App.Run(HostHttp.RoutesOf(this, guard, audit, _ports.App.Services).RespondAsync);
+        _http = new HostHttp(this, options, _endpoints, audit, _log, _ports.App.Services);
+        _ports.App.Run(_http.RespondAsync);
         _gatewayMetrics = new GatewayMetrics(_meters);
     }
 
@@ -98,7 +97,10 @@ public sealed class ChronikHost : IAsyncDisposable
     public IReadOnlyList<IPEndPoint> KafkaEndpoints => _ports.Kafka;
 
     /// <summary>The address of health, metrics and the console.</summary>
-    public Uri HttpAddress => new($"{(_options.Http.Tls is null ? "http" : "https")}://{_ports.Http}");
+    public Uri HttpAddress => new(_ports.UrlOf(_options.Http));
+
+    /// <summary>The address of the schema registry (schema.registry.url); null without <c>chronik.registry</c>.</summary>
+    public Uri? RegistryAddress => _options.Registry is { } port ? new Uri(_ports.UrlOf(port)) : null;
 
     /// <summary>The port for other nodes, with port 0 replaced by the port that was chosen; null for a node without a cluster.</summary>
     public int? AkkaPort =>
@@ -116,8 +118,9 @@ public sealed class ChronikHost : IAsyncDisposable
             string cluster = _options.Cluster is { } joined
                 ? $", cluster {_node!.ClusterId} with {_node.LiveBrokers} nodes at {joined.Listener.Endpoint.Address}:{AkkaPort}"
                 : "";
-            return $"chronik ready: kafka {string.Join(',', KafkaEndpoints)}, http {HttpAddress.ToString().TrimEnd('/')}{cluster}, "
-                + $"data {_options.Storage.DataDirectory} ({age} s)";
+            string registry = _options.Registry is { } port ? $", registry {_ports.UrlOf(port)}" : "";
+            return $"chronik ready: kafka {string.Join(',', KafkaEndpoints)}, http {HttpAddress.ToString().TrimEnd('/')}{registry}"
+                + $"{cluster}, data {_options.Storage.DataDirectory} ({age} s)";
         }
     }
 
@@ -236,6 +239,9 @@ public sealed class ChronikHost : IAsyncDisposable
         $"Console: {(HttpAddress.Host is "0.0.0.0" or "[::]" ? new UriBuilder(HttpAddress) { Host = "localhost" }.Uri : HttpAddress)}";
 
     internal void LogConsoleLine() => _log.Say(LogLevel.Information, ConsoleLine);
+
+    /// <summary>Null until the node is ready.</summary>
+    internal NodeSchemas? Schemas => _ready.Task.IsCompletedSuccessfully ? _node!.Schemas.Value : null;
 
     /// <summary>Null while the node is starting.</summary>
     internal NodeConsole? Console => _console;
@@ -406,7 +412,7 @@ public sealed class ChronikHost : IAsyncDisposable
                 Answered = _parts.Answered,
                 ForwardingTls = InterBrokerTls,
             };
-            _httpLogins.Begin(services);
+            _http.Begin(services);
             IActorRef connections = await node.ActorOfAsync(ConnectionsActor.Props(services), "connections").ConfigureAwait(false);
             _clients.Admit(new KafkaConnectionHandler(services, connections, () => _files.ForClients, _files.Limit));
             _ready.TrySetResult();

@@ -17,6 +17,7 @@ internal static class CommandLine
         ["--data"] = "chronik.data",
         ["--advertise"] = "chronik.kafka.advertise",
         ["--http"] = "chronik.http",
+        ["--registry"] = "chronik.registry",
         ["--node-id"] = "chronik.node-id",
         ["--rack"] = "chronik.rack",
         ["--datacenter"] = "chronik.datacenter",
@@ -76,7 +77,7 @@ internal static class CommandLine
     public static string CureOf(ChronikStartException failure) => failure.InnerException switch
     {
         SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } =>
-            ". Stop the program that listens there, or name another address with --kafka, --http or --akka.",
+            ". Stop the program that listens there, or name another address with --kafka, --http, --registry or --akka.",
         StorageException { IsLocked: true } => ". Stop that process, or name another folder with --data.",
         _ => string.Empty,
     };
@@ -87,8 +88,9 @@ internal static class CommandLine
             ? $", akka {joined.Listener.Text}, seeds [{string.Join(", ", joined.Seeds)}], bootstrap-expect {joined.BootstrapExpect}"
                 + (joined.Discovery is { } discovery ? $", discovery {discovery.Name}" : string.Empty)
             : string.Empty;
+        string registry = options.Registry is { } port ? $", registry {port.Text}" : string.Empty;
         return $"chronik: the configuration is valid: node {options.NodeId}, kafka {string.Join(',', options.Kafka.Select(l => l.Text))}, "
-            + $"http {options.Http.Text}{cluster}, data {options.Storage.DataDirectory}, "
+            + $"http {options.Http.Text}{registry}{cluster}, data {options.Storage.DataDirectory}, "
             + (files.Any() ? $"from {string.Join(" and ", files)}" : "from no file");
     }
 

@@ -16,6 +16,7 @@ internal static class ProgramHelp
           produce         Writes records
           consume         Reads and searches records
           group           Shows and moves consumer groups
+          schema          Lists, checks and registers schemas
           user            Manages users and their passwords
           acl             Manages permissions, and says why a user is refused
           quota           Limits users, clients and IP addresses
@@ -40,6 +41,7 @@ internal static class ProgramHelp
           --kafka HOST:PORT      Where clients connect; repeatable (127.0.0.1:9092)     chronik.kafka.listeners
           --advertise HOST:PORT  The address that clients are told to use               chronik.kafka.advertise
           --http HOST:PORT       Console, health and metrics (127.0.0.1:9644)           chronik.http
+          --registry [HOST:PORT] Also serves a schema registry (127.0.0.1:8081)         chronik.registry
           --node-id N            This broker's id (1)                                   chronik.node-id
           --rack NAME            This broker's rack                                     chronik.rack
           --datacenter NAME      This broker's data centre                              chronik.datacenter

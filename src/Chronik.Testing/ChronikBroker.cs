@@ -31,6 +31,10 @@ public sealed class ChronikBroker : IAsyncDisposable
     /// <summary>The address for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>
     public string BootstrapServers { get; }
 
+    /// <summary>The address of the schema registry (schema.registry.url).</summary>
+    /// <exception cref="InvalidOperationException"><see cref="ChronikBrokerOptions.SchemaRegistry"/> is not set.</exception>
+    public string SchemaRegistryUrl => _node.RegistryUrl;
+
     /// <summary>The certificate of the authority that clients must trust (ssl.ca.pem), as PEM.</summary>
     /// <exception cref="InvalidOperationException">The broker was started without <see cref="ChronikBrokerOptions.Tls"/>.</exception>
     public string CaPem => TestCertificates.Require(_certificates).AuthorityPem;

@@ -11,6 +11,7 @@ public sealed class ChronikBrokerOptions
     {
         ["chronik.kafka.listeners"] = $"set {nameof(Port)} instead, or leave it at 0 for a free one",
         ["chronik.http"] = "leave it out: the port is always a free one",
+        ["chronik.registry"] = $"set {nameof(SchemaRegistry)} instead",
         ["chronik.data"] = "leave it out: everything is kept in memory",
         ["chronik.node-id"] = "leave it out: nodes are numbered from 1",
     };
@@ -35,6 +36,9 @@ public sealed class ChronikBrokerOptions
     /// <see cref="ChronikBroker.CaPem"/>.
     /// </summary>
     public bool Tls { get; set; }
+
+    /// <summary>Serves the schema registry on a free port: see <see cref="ChronikBroker.SchemaRegistryUrl"/>.</summary>
+    public bool SchemaRegistry { get; set; }
 
     /// <summary>Further settings, such as <c>chronik.broker.auto.create.topics.enable</c>. docs/configuration.md lists all keys.</summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>();

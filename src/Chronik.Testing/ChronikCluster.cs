@@ -25,6 +25,10 @@ public sealed class ChronikCluster : IAsyncDisposable
     /// <summary>The addresses of all nodes for Kafka clients (bootstrap.servers), including nodes that are not running.</summary>
     public string BootstrapServers => string.Join(',', _nodes.Select(node => node.Endpoint));
 
+    /// <summary>The addresses of the schema registry on all nodes (schema.registry.url), separated by commas.</summary>
+    /// <exception cref="InvalidOperationException"><see cref="ChronikBrokerOptions.SchemaRegistry"/> is not set.</exception>
+    public string SchemaRegistryUrl => string.Join(',', _nodes.Select(node => node.RegistryUrl));
+
     /// <inheritdoc cref="ChronikBroker.CaPem"/>
     public string CaPem => TestCertificates.Require(_certificates).AuthorityPem;
 

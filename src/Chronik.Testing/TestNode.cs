@@ -16,6 +16,7 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
     private MemoryDisk _disk = new();
     private volatile ChronikHost? _host;
     private IPEndPoint? _endpoint;
+    private Uri? _registry;
 
     public int Id => id;
 
@@ -28,6 +29,10 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
     /// <summary>The address for clients. Known after the first start.</summary>
     public IPEndPoint Endpoint => _endpoint!;
 
+    /// <summary>Known after the first start.</summary>
+    public string RegistryUrl => _registry?.GetLeftPart(UriPartial.Authority)
+        ?? throw new InvalidOperationException($"There is no schema registry: set {nameof(options.SchemaRegistry)} in the options.");
+
     public bool Leads(string topic, int partition) =>
         _host?.Node?.Find(new TopicPartition(topic, partition)) is { View.IsLeader: true };
 
@@ -36,13 +41,15 @@ internal sealed class TestNode(int id, ChronikBrokerOptions options, TestCertifi
     public async Task StartAsync(params IEnumerable<(string Key, string Value)> settings)
     {
         int port = _endpoint?.Port ?? options.Port;
-        ChronikOptions loaded = options.Load(id, port, [.. certificates?.Settings ?? [], .. settings]);
+        string registry = options.SchemaRegistry ? $"127.0.0.1:{_registry?.Port ?? 0}" : "";
+        ChronikOptions loaded = options.Load(id, port, [.. certificates?.Settings ?? [], ("chronik.registry", registry), .. settings]);
         TextWriter log = options.Log is { } line ? new LogWriter(line) : TextWriter.Null;
         HostParts parts = new() { Disk = _disk, Time = clock, HasMetrics = false, Users = options.Users, Answered = MayAnswer };
         try
         {
             ChronikHost host = await ChronikHost.StartAsync(loaded, log, parts).ConfigureAwait(false);
             _endpoint = host.KafkaEndpoints[0];
+            _registry = host.RegistryAddress;
             _host = host;
         }
         catch (ChronikStartException e) when (port != 0 && e.InnerException is SocketException or IOException)

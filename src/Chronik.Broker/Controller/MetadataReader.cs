@@ -1,7 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Replication;
 
 namespace Chronik.Broker.Controller;
 
@@ -12,9 +11,7 @@ internal sealed class MetadataReader(LocalPartitions partitions, PublishedMetada
     public async Task<MetadataImage?> ReadAsync()
     {
         if (partitions.Find(PartitionId.Metadata) is not { } log) return null;
-        Confirmation confirmation = new();
-        log.ConfirmRead(confirmation);
-        if (!await confirmation.Task.ConfigureAwait(false)) return null;
+        if (!await log.ConfirmReadAsync().ConfigureAwait(false)) return null;
         try
         {
             await published.WaitForAsync(log.View.HighWatermark, LocalAsk.Timeout).ConfigureAwait(false);
@@ -24,14 +21,5 @@ internal sealed class MetadataReader(LocalPartitions partitions, PublishedMetada
         {
             return null;
         }
-    }
-
-    private sealed class Confirmation : IReadSink
-    {
-        private readonly TaskCompletionSource<bool> _confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<bool> Task => _confirmed.Task;
-
-        public void Confirmed(bool isCurrent) => _confirmed.TrySetResult(isCurrent);
     }
 }

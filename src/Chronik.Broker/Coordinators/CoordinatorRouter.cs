@@ -87,10 +87,10 @@ internal sealed class CoordinatorRouter(
     }
 
     /// <summary>
-    /// Creates a coordinators' topic if necessary. The topic is in the metadata before its partitions have leaders. So all requests wait
+    /// Creates a topic of the broker if necessary. The topic is in the metadata before its partitions have leaders. So all requests wait
     /// for the same creation.
     /// </summary>
-    private Task EnsureTopicAsync(string name)
+    public Task EnsureTopicAsync(string name)
     {
         lock (_internalTopicLock)
         {
@@ -105,9 +105,12 @@ internal sealed class CoordinatorRouter(
     {
         try
         {
-            NewTopic topic = name == TopicNames.ConsumerOffsets
-                ? InternalTopics.ConsumerOffsets(node.Metadata.Image, node.Self, settings, expectedNodes)
-                : InternalTopics.TransactionState(node.Metadata.Image, node.Self, settings, expectedNodes);
+            NewTopic topic = name switch
+            {
+                TopicNames.ConsumerOffsets => InternalTopics.ConsumerOffsets(node.Metadata.Image, node.Self, settings, expectedNodes),
+                TopicNames.TransactionState => InternalTopics.TransactionState(node.Metadata.Image, node.Self, settings, expectedNodes),
+                _ => SchemasTopic.Describe(node.Metadata.Image, node.Self, settings, expectedNodes),
+            };
             await commands.SubmitAsync(new CreateTopics([topic]), InternalTopicTimeout).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TimeoutException or AskTimeoutException or MetadataAppendException)

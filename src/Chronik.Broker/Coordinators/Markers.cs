@@ -64,13 +64,13 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
         return marker.Topic == TopicNames.ConsumerOffsets ? WriteOffsetsAsync(marker) : AppendAsync(marker, partition);
     }
 
-    private Task<KafkaError> AppendAsync(MarkerRequest marker, Partition partition)
+    private async Task<KafkaError> AppendAsync(MarkerRequest marker, Partition partition)
     {
-        Sink sink = new();
+        AwaitedAppend sink = new();
         BufferSlice batch = node.Buffers.Copy(marker.Build(node.NowMs));
         partition.Append(marker.ToAppend(batch, sink, 0));
         batch.Release();
-        return sink.Task;
+        return (await sink.Result.ConfigureAwait(false)).Error;
     }
 
     /// <summary>The group coordinator writes this marker in order with its own records.</summary>
@@ -80,14 +80,5 @@ internal sealed class MarkerWriter(NodeContext node, LocalPartitions partitions,
         MarkerWritten written =
             await coordinator.Ask<MarkerWritten>(new WriteMarker(marker), Timeout.InfiniteTimeSpan).ConfigureAwait(false);
         return written.Error;
-    }
-
-    private sealed class Sink : IAppendSink
-    {
-        private readonly TaskCompletionSource<KafkaError> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public Task<KafkaError> Task => _ended.Task;
-
-        public void Appended(int slot, in AppendResult result) => _ended.TrySetResult(result.Error);
     }
 }

@@ -84,6 +84,14 @@ public sealed class Partition
         lock (_readsLock) (_readIndex ?? Replica).Tell(read, ActorRefs.NoSender);
     }
 
+    /// <summary>As <see cref="ConfirmRead"/>. False if no leader has confirmed in time.</summary>
+    internal Task<bool> ConfirmReadAsync()
+    {
+        Confirmation confirmation = new();
+        ConfirmRead(confirmation);
+        return confirmation.Task;
+    }
+
     /// <summary>The replica's child that confirms reads; null if there is none. Once it is replaced, the former one gets no read.</summary>
     internal IActorRef? ReadIndex
     {
@@ -130,5 +138,14 @@ public sealed class Partition
         _view = view;
         if (view.IsLeader == before.IsLeader && view.Failure == before.Failure) Waiters.Advance(view.HighWatermark);
         else Waiters.WakeAll(view.HighWatermark);
+    }
+
+    private sealed class Confirmation : IReadSink
+    {
+        private readonly TaskCompletionSource<bool> _confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<bool> Task => _confirmed.Task;
+
+        public void Confirmed(bool isCurrent) => _confirmed.TrySetResult(isCurrent);
     }
 }

@@ -14,11 +14,14 @@ internal static class BrokerCommand
     public const string TakeOver = "take-over";
     public const string Check = "--check";
     public const string Yes = "--yes";
+    public const string Registry = "--registry";
+
+    private const string UsualRegistry = "127.0.0.1:8081";
 
     private static readonly string[] ValueOptions =
     [
         "--data", "--advertise", "--http", "--node-id", "--rack", "--datacenter", "--bootstrap-expect", "--kafka", "--akka", "--seed",
-        "--config", "--set",
+        Registry, "--config", "--set",
     ];
 
     /// <summary>The options that start a broker, for the shell's completion.</summary>
@@ -33,7 +36,7 @@ internal static class BrokerCommand
     /// <exception cref="ClientException">A word is not understood. It is a misuse if the first word is an unknown command.</exception>
     public static ILookup<string, string> Parse(string[] args, IReadOnlyCollection<string> commands)
     {
-        ParseResult parsed = LiteralParser.Parse(Create("chronik", flags: []), JoinValues(args));
+        ParseResult parsed = LiteralParser.Parse(Create("chronik", flags: []), JoinValues([.. WithRegistryAt(UsualRegistry, args)]));
         List<(string Option, string Value)> given = [];
         for (int i = 0; i < parsed.Tokens.Count; i += 2)
         {
@@ -46,6 +49,17 @@ internal static class BrokerCommand
         }
 
         return given.ToLookup(one => one.Option, one => one.Value, StringComparer.Ordinal);
+    }
+
+    /// <summary>Gives <see cref="Registry"/> an address where it has none.</summary>
+    public static IEnumerable<string> WithRegistryAt(string address, string[] args)
+    {
+        for (int i = 0; i < args.Length; i++)
+        {
+            bool isAlone = args[i] == Registry && (i + 1 == args.Length || args[i + 1].StartsWith('-'));
+            yield return isAlone ? $"{Registry}={address}" : args[i];
+            if (!isAlone && ValueOptions.Contains(args[i]) && i + 1 < args.Length) yield return args[++i];
+        }
     }
 
     private static Command Create(string name, string[] flags)

@@ -8,6 +8,7 @@ internal sealed class LocalCluster(string folder)
     private readonly int _kafkaPort = Port("CHRONIK_KAFKA_PORT", 19092);
     private readonly int _akkaPort = Port("CHRONIK_AKKA_PORT", 19192);
     private readonly int _httpPort = Port("CHRONIK_HTTP_PORT", 19292);
+    private readonly int _registryPort = Port("CHRONIK_REGISTRY_PORT", 18081);
 
     public string Folder => folder;
 
@@ -59,15 +60,27 @@ internal sealed class LocalCluster(string folder)
     public string[] ArgumentsOf(LocalNode node)
     {
         int expect = int.Parse(File.ReadAllText(ExpectFile), CultureInfo.InvariantCulture);
-        string options = UsesSavedOptions ? OptionsFile : NewOptionsFile;
         return
         [
             "--node-id", $"{node.Id}", "--data", node.Data, "--kafka", node.Kafka, "--http", node.Http,
             "--akka", Address(_akkaPort, node.Id),
             .. Enumerable.Range(1, expect).SelectMany(seed => (string[])["--seed", Address(_akkaPort, seed)]),
             "--bootstrap-expect", $"{expect}", "--set", $"chronik.broker.default.replication.factor={Math.Min(expect, 3)}",
-            .. File.Exists(options) ? File.ReadAllLines(options) : [],
+            .. BrokerCommand.WithRegistryAt(Address(_registryPort, node.Id), ReadOptions()),
         ];
+    }
+
+    /// <summary>The address of a node's schema registry; null unless the options have --registry without an address.</summary>
+    public string? RegistryOf(LocalNode node)
+    {
+        string address = Address(_registryPort, node.Id);
+        return BrokerCommand.WithRegistryAt(address, ReadOptions()).SequenceEqual(ReadOptions()) ? null : $"http://{address}";
+    }
+
+    private string[] ReadOptions()
+    {
+        string file = UsesSavedOptions ? OptionsFile : NewOptionsFile;
+        return File.Exists(file) ? File.ReadAllLines(file) : [];
     }
 
     private static string Address(int first, int id) => $"127.0.0.1:{first + id - 1}";

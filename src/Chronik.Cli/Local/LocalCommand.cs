@@ -60,6 +60,7 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
             Its folder has the nodes' data, logs and process ids ({folder}). Delete it for a new cluster.
             Ports count up from 19092 (Kafka), 19192 (between nodes) and 19292 (console and health).
             CHRONIK_CLUSTER, CHRONIK_KAFKA_PORT, CHRONIK_AKKA_PORT and CHRONIK_HTTP_PORT change these; CHRONIK names another executable.
+            `up --registry` adds a schema registry, at ports from 18081 (CHRONIK_REGISTRY_PORT).
             """;
         string[] path = local.Subcommands.Any(command => command.Name == verb) ? [Name, verb!] : [Name];
         Command root = new("chronik") { local, new HelpOption { Recursive = true } };
@@ -134,6 +135,8 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
         await new LocalStart(cluster, output, errors).UpAsync(nodes, options);
         string brokers = string.Join(',', nodes.Select(node => node.Kafka));
         await output.WriteLineAsync($"bootstrap: {brokers}");
+        string[] registries = [.. nodes.Select(cluster.RegistryOf).OfType<string>()];
+        if (registries.Length > 0) await output.WriteLineAsync($"registry: {string.Join(',', registries)}");
         await errors.WriteLineAsync($"Console: http://{nodes[0].Http}/");
         ChangeProfile(profile => profile.Select(cluster.Folder, brokers, nodes[0].Http));
     }

@@ -11,6 +11,10 @@ internal sealed record ShownValue(string Format, string Text, int Bytes, bool Is
     /// <summary>The parts of the text that a filter has found, in their order; null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Hit>? Hits { get; init; }
+
+    /// <summary>Null unless the bytes name a known schema.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ShownSchema? Schema { get; init; }
 }
 
 /// <summary>A part of a text, counted in units of UTF-16.</summary>

@@ -14,6 +14,13 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
 {
     protected override void Authorize(DescribeConfigsRequest body, RequestAccess<DescribeConfigsResponse> access)
     {
+        // Every client may use the schema registry.
+        if (HttpPortQuestion.Is(body, HttpPortQuestion.RegistryKey))
+        {
+            access.None();
+            return;
+        }
+
         // Describe on the cluster allows reading its status over HTTP, so it also allows asking for the HTTP port.
         if (HttpPortQuestion.Is(body) && access.Allows(AclOperation.Describe, AclResource.Cluster, isAudited: false)) return;
         access.Filter(
@@ -34,7 +41,10 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
                 if (asked.ConfigurationKeys is null || asked.ConfigurationKeys.Count == 0
                     || asked.ConfigurationKeys.Contains(config.Key.Name))
                     result.Configs.Add(Describe(config, body));
-            if (HttpPortQuestion.Is(body) && request.Connection.Listener.HttpAddress is { } http) result.Configs.Add(DescribeHttp(http));
+            if (HttpPortQuestion.Is(body) && request.Connection.Listener.HttpAddress is { } http)
+                result.Configs.Add(DescribePort(HttpPortQuestion.Key, http));
+            if (HttpPortQuestion.Is(body, HttpPortQuestion.RegistryKey) && request.Connection.Listener.RegistryAddress is { } registry)
+                result.Configs.Add(DescribePort(HttpPortQuestion.RegistryKey, registry));
             response.Results.Add(result);
         }
 
@@ -87,9 +97,9 @@ internal sealed class DescribeConfigsHandler(GatewayServices services)
             Synonyms = body.IncludeSynonyms ? [.. config.Synonyms.Select(Describe)] : [],
         };
 
-    private static DescribeConfigsResponse.DescribeConfigsResourceResult DescribeHttp(string address) => new()
+    private static DescribeConfigsResponse.DescribeConfigsResourceResult DescribePort(string key, string address) => new()
     {
-        Name = HttpPortQuestion.Key,
+        Name = key,
         Value = address,
         ReadOnly = true,
         ConfigSource = (sbyte)ConfigSource.StaticBroker,

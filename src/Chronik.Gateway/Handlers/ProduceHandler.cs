@@ -38,14 +38,9 @@ internal sealed class ProduceHandler(GatewayServices services)
     protected override void Serve(ProduceRequest body, Request request, RequestAccess<ProduceResponse>? access)
     {
         ProduceOperation operation = new(Services, body, request, access);
-        if (!operation.IsTransactional)
-        {
-            operation.Start();
-            return;
-        }
 
-        // A request that waits for its coordinator also holds up the later ones, so that batches stay in order.
-        OrderedWork waiting = request.Connection.TransactionalProduces;
+        // A request that waits for its coordinator or for schemas also holds up the later ones, so that batches stay in order.
+        OrderedWork waiting = request.Connection.WaitingProduces;
         Task confirmed = operation.ConfirmAsync();
         if (waiting.IsEmpty && confirmed.IsCompleted) operation.Start();
         else waiting.Add(operation, confirmed);

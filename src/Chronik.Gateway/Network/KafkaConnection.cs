@@ -44,7 +44,7 @@ internal sealed class KafkaConnection
     private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _closing = new();
     private Forwarder? _forwarder;
-    private OrderedWork? _transactionalProduces;
+    private OrderedWork? _waitingProduces;
     private PooledBuffer? _body;
     private MemoryLease _lease;
     private volatile bool _waitsForRoom;
@@ -128,8 +128,8 @@ internal sealed class KafkaConnection
     /// <summary>Created on first use. For the connection actor's thread.</summary>
     public Forwarder Forwarder => _forwarder ??= new Forwarder(Services, Abort);
 
-    /// <summary>Produce requests that wait for a transaction coordinator. Created on first use, on the connection actor's thread.</summary>
-    public OrderedWork TransactionalProduces => _transactionalProduces ??= new OrderedWork(this);
+    /// <summary>Produce requests that wait for a transaction coordinator or for schemas. For the connection actor's thread.</summary>
+    public OrderedWork WaitingProduces => _waitingProduces ??= new OrderedWork(this);
 
     /// <summary>
     /// Partitions that the latest fetch left out because their leaders did not confirm in time how far they may be read; null for none. The

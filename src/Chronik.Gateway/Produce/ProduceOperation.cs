@@ -35,47 +35,43 @@ internal sealed class ProduceOperation(
     private readonly List<ProduceSlot> _slots = SlotsFor(body);
     private readonly bool _isForwarded = Forwarder.IsForwarded(request.ClientId);
     private TransactionConfirmation? _transaction; // For a request with a transactional id.
+    private SchemaValidation? _schemas; // For a request with a topic that demands schemas.
     private ForwardedProduce? _toForward; // For batches of other leaders.
     private int _pending = 1;
     private int _answered;
-    private bool _isClientGone; // The client disconnected before Start.
+    private bool _isDropped; // The request ended before Start, so it appends nothing.
     private DetachedMemory? _detached; // Set when the request timed out.
 
     // Only acks=all has a deadline, so other requests save reading the clock.
     public long DueAt { get; } = body.Acks == (short)RequiredAcks.All ? DueAfter(services.Time, body.TimeoutMs) : long.MaxValue;
 
     /// <summary>True when the request has a transactional id.</summary>
-    public bool IsTransactional => body.TransactionalId is not null;
+    private bool IsTransactional => body.TransactionalId is not null;
 
-    /// <summary>
-    /// Asks the transaction's coordinator where necessary. Does not touch the batches between its return and <see cref="Start"/>.
-    /// </summary>
+    /// <summary>Asks the transaction's coordinator, and checks schemas, where that is necessary.</summary>
     public Task ConfirmAsync()
     {
         request.Operation = this;
         if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
         if (access is { Refusal: not KafkaError.None }) return Task.CompletedTask;
-        _transaction = new TransactionConfirmation(services, body, request, access);
-        return _transaction.ConfirmAsync();
+        if (IsTransactional) _transaction = new TransactionConfirmation(services, body, request, access);
+        Task confirmed = _transaction?.ConfirmAsync() ?? Task.CompletedTask;
+        if (!SchemaValidation.IsNeeded(services, body, request)) return confirmed;
+        _schemas = new SchemaValidation(services, body, request);
+        return Task.WhenAll(confirmed, _schemas.RunAsync(access));
     }
 
-    /// <summary>The client disconnected before <see cref="Start"/>.</summary>
+    /// <summary>The client disconnected, or the request timed out, before <see cref="Start"/>.</summary>
     public void Dispose()
     {
-        _isClientGone = true;
+        _isDropped = true;
         CompletePending();
     }
 
     public void Start()
     {
         request.Operation = null;
-        if (_isClientGone) return;
-        if (Volatile.Read(ref _answered) != 0)
-        {
-            CompletePending(); // The request timed out before its turn: append nothing.
-            return;
-        }
-
+        if (_isDropped) return;
         KafkaError refused = CheckRequest();
         int slot = 0;
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
@@ -95,8 +91,6 @@ internal sealed class ProduceOperation(
             _toForward.Send();
         }
 
-        if (body.Acks == (short)RequiredAcks.All) request.Deadline = this;
-
         // For the initial 1 of _pending, which keeps the request open until all batches were passed on.
         CompletePending();
     }
@@ -111,11 +105,13 @@ internal sealed class ProduceOperation(
 
     public void Expire()
     {
+        IDisposable? unstarted = request.Operation;
         request.Operation = null;
         DetachedMemory detached = request.Detach();
         _detached = detached;
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
         else detached.ReturnMemory(); // The last partition has answered just now.
+        unstarted?.Dispose();
     }
 
     public (IResponseMessage? Response, string? CloseReason) MakeResponse()
@@ -221,6 +217,13 @@ internal sealed class ProduceOperation(
             return;
         }
 
+        SchemaVerdict verdict = CheckSchemas(slot, config);
+        if (verdict.Error is not (KafkaError.None or KafkaError.NotEnoughReplicas))
+        {
+            state.Refuse(verdict.Error, verdict.Message, verdict.BadRecord < 0 ? [] : [verdict.BadRecord]);
+            return;
+        }
+
         PooledBuffer? compressed = null;
         if (RecordBatchCompressor.CodecOf(config.CompressionType) is { } codec && codec != header.Compression)
         {
@@ -233,7 +236,7 @@ internal sealed class ProduceOperation(
         {
             IsForwarded = _isForwarded,
             ConfirmedAt = _transaction?.ConfirmedAt(slot),
-            Unconfirmed = refusal,
+            Unconfirmed = refusal ?? verdict.Message,
         };
         Interlocked.Increment(ref _pending);
         partition.Append(append);
@@ -247,6 +250,9 @@ internal sealed class ProduceOperation(
         if (!IsTransactional) return (KafkaError.InvalidTxnState, "the request of a transaction needs a transactional id");
         return _transaction?.Check(slot) ?? default;
     }
+
+    private SchemaVerdict CheckSchemas(int slot, TopicConfig config) => _schemas?.VerdictOf(slot)
+        ?? (config.SchemaChecks == SchemaChecks.None ? default : SchemaVerdict.Retry("the topic has just changed"));
 
     private void CompletePending()
     {

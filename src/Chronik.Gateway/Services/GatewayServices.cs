@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Broker.Schemas;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.FatalAnswers;
 using Chronik.Gateway.Memory;
@@ -74,6 +75,9 @@ public sealed class GatewayServices
 
     /// <summary>Bytes of large decoded requests and of large unsent answers.</summary>
     public long AnswerBytesInUse => AnswerMemory.InUse;
+
+    /// <summary>Null for a node that cannot check schemas. Topics that demand them then take no records.</summary>
+    internal Lazy<NodeSchemas>? Schemas => (Node as ChronikNode)?.Schemas;
 
     /// <summary>Gets who logged in, and who could not.</summary>
     internal LoginLog Logins { get; }

@@ -44,6 +44,9 @@ public sealed record ListenerInfo(string Name, ListenerProtocol Protocol)
     /// <summary>Where this node listens for HTTP, as a URL. <c>chronik cluster</c> asks for it; null: clients are not told.</summary>
     internal string? HttpAddress { get; init; }
 
+    /// <summary>The same for the schema registry; null if this node serves none.</summary>
+    internal string? RegistryAddress { get; init; }
+
     /// <summary>Makes the names of users out of those of certificates; null: both are the same.</summary>
     public PrincipalMapper? Names { get; init; }
 

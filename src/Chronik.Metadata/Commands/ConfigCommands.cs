@@ -35,6 +35,9 @@ internal static class ConfigCommands
         TopicConfigs.Compacts(name, value) && !TopicNames.IsInternal(topic)
             ? draft.Requires(FeatureLevel.Compacting, "To compact logs")?.Message : null;
 
+    /// <summary>Why a known config cannot be set while older brokers, which would ignore it, may be in the cluster.</summary>
+    public static string? RefuseLevel(Draft draft, ConfigKey key) => draft.Requires(key.Since, key.Name)?.Message;
+
     /// <summary>Why a topic cannot have its leaders in this data centre; null if it can, or if the value does not ask for it.</summary>
     public static string? RefuseDataCenter(Draft draft, string name, string value)
     {
@@ -49,7 +52,7 @@ internal static class ConfigCommands
     public static string? Conflict(Draft draft, ImmutableSortedDictionary<string, string> configs)
     {
         DecisionContext context = draft.Context;
-        return TopicConfigs.Conflict(Value) ?? (IsRemote(configs) ? RefuseObjectStore(draft) : null);
+        return TopicConfigs.Conflict(Value) ?? SchemaConfigs.Conflict(configs) ?? (IsRemote(configs) ? RefuseObjectStore(draft) : null);
 
         string Value(string key)
         {
@@ -59,6 +62,11 @@ internal static class ConfigCommands
                 ? BrokerConfigs.Value(draft.Image, context.Self, context.Settings, inherited) : known.Default;
         }
     }
+
+    private static string? RefuseChange(Draft draft, TopicImage topic, ImmutableSortedDictionary<string, string> after) =>
+        Conflict(draft, after)
+        ?? RefuseDisabling(topic.Configs, after)
+        ?? (SchemasTopic.IsGuarded(draft, topic) ? SchemasTopic.Flaw(topic.Partitions.Length, after) : null);
 
     private static string? RefuseObjectStore(Draft draft) => draft.Context.Settings.HasObjectStore
         ? draft.Requires(FeatureLevel.Compacting, "To copy records to an object store")?.Message
@@ -98,7 +106,7 @@ internal static class ConfigCommands
             if (refusal is not null) return Refused(refusal.Error, refusal.Message);
         }
 
-        if (resource.Kind == ConfigResourceKind.Topic && (Conflict(draft, after) ?? RefuseDisabling(before, after)) is { } conflict)
+        if (resource.Kind == ConfigResourceKind.Topic && RefuseChange(draft, draft.Image.Topics[resource.Name], after) is { } conflict)
             return Refused(KafkaError.InvalidConfig, conflict);
         if (before.IsEmpty && !after.IsEmpty && RefuseOneMore(draft.Image, resource) is { } full)
             return Refused(KafkaError.PolicyViolation, full);
@@ -135,7 +143,7 @@ internal static class ConfigCommands
         }
 
         string? reason = RefuseValue(draft, resource, change.Key, value) ?? RefuseCompaction(draft, resource.Name, change.Key, value)
-            ?? RefuseDataCenter(draft, change.Key, value);
+            ?? RefuseDataCenter(draft, change.Key, value) ?? RefuseLevel(draft, FindKey(resource, change.Key)!);
         if (reason is not null) return new(ErrorOf(resource), reason);
         configs = configs.SetItem(change.Key, ConfigValues.Canonical(FindKey(resource, change.Key)!, value));
         return null;

@@ -62,7 +62,7 @@ internal static class TopicCommands
             string? reason = value is null
                 ? $"Null value not supported for topic configs: {key}"
                 : TopicConfigs.Refusal(key, value) ?? ConfigCommands.RefuseCompaction(draft, topic.Name, key, value)
-                    ?? ConfigCommands.RefuseDataCenter(draft, key, value);
+                    ?? ConfigCommands.RefuseDataCenter(draft, key, value) ?? ConfigCommands.RefuseLevel(draft, TopicConfigs.Find(key)!);
             if (reason is null && configs.ContainsKey(key)) reason = $"Config {key} appears more than once.";
             if (reason is not null) return Refused(topic.Name, KafkaError.InvalidConfig, reason);
             configs[key] = ConfigValues.Canonical(TopicConfigs.Find(key)!, value!);
@@ -116,6 +116,8 @@ internal static class TopicCommands
                 : Refused(null, KafkaError.UnknownTopicId, $"No topic has the id {reference.Id}.", reference.Id);
         }
 
+        if (SchemasTopic.IsGuarded(draft, topic))
+            return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.DeletionRefusal, topic.Id);
         draft.Add(new TopicDeleted(topic.Id));
         return new TopicResult(KafkaError.None, null, topic.Name, topic.Id);
     }
@@ -139,6 +141,8 @@ internal static class TopicCommands
             return Refused(topic.Name, KafkaError.InvalidPartitions, message, topic.Id);
         }
 
+        if (SchemasTopic.IsGuarded(draft, topic))
+            return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.Flaw(more.TotalCount, topic.Configs), topic.Id);
         int count = more.TotalCount - current;
         ImmutableArray<PartitionImage> partitions = [];
         Refusal? refusal = more.Assignments is null

@@ -27,5 +27,8 @@ public sealed class BrokerSettings
     /// <summary>True if chronik.remote.store is set.</summary>
     public bool HasObjectStore { get; init; }
 
+    /// <summary>True if chronik.registry is set.</summary>
+    internal bool HasRegistry { get; init; }
+
     public string? Find(string key) => _configs.GetValueOrDefault(key);
 }

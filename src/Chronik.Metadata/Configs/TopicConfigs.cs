@@ -106,6 +106,7 @@ public static class TopicConfigs
             IsCopyDisabled = ConfigValues.Boolean(Value(RemoteCopyDisable)),
             RestoredEpoch = topic.RestoredEpoch,
             RestoredPartitions = topic.RestoredPartitions,
+            SchemaChecks = SchemaConfigs.ChecksOf(topic.Configs),
         };
     }
 

@@ -41,6 +41,10 @@ public readonly ref struct RecordView
 
     /// <summary>For foreach.</summary>
     public RecordHeaders Headers => new(_headers, HeaderCount);
+
+    /// <summary>The same record with other bytes. A key or a value that is null stays null.</summary>
+    internal RecordView With(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        new(Offset, Timestamp, IsKeyNull ? -1 : key.Length, key, IsValueNull ? -1 : value.Length, value, HeaderCount, _headers);
 }
 
 public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isNull)

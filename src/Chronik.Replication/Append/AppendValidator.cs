@@ -98,6 +98,8 @@ internal sealed class AppendValidator(
         if (!leadership.IsServing) return (KafkaError.NotLeaderOrFollower, "this node does not lead the partition at the moment");
         if (request.Epoch.Value >= 0 && request.Epoch != _core.Term.ToLeaderEpoch())
             return (KafkaError.NotLeaderOrFollower, $"the batch is for the leader of epoch {request.Epoch}, which this node is not");
+        if (request.ExpectedOffset is { } expected && expected != proposal.NextOffset && !group.Has(ReplicaFault.AppendAnywhere))
+            return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
         if (request.Acks == RequiredAcks.All && !followers.HasEnoughInSync)
             return (KafkaError.NotEnoughReplicas,

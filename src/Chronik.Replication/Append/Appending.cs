@@ -34,7 +34,7 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// </summary>
     public KafkaOffset? ConfirmedAt { get; init; }
 
-    /// <summary>Why the coordinator could not confirm the transaction. Refused here, so that later batches do not overtake.</summary>
+    /// <summary>Why the transaction or the schemas are not confirmed. Refused here, so that later batches do not overtake.</summary>
     public string? Unconfirmed { get; init; }
 
     /// <summary>Only the leader of this epoch may append the batch; unknown: any leader.</summary>
@@ -45,6 +45,9 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
 
     /// <summary>For a marker: true if its epoch is above that of the transaction that it ends (KIP-890).</summary>
     public bool IsRaised { get; init; }
+
+    /// <summary>The batch is appended only if it gets this offset; otherwise the answer is OFFSET_OUT_OF_RANGE. Null for any.</summary>
+    internal KafkaOffset? ExpectedOffset { get; init; }
 
     internal void Answer(in AppendResult result) => sink?.Appended(slot, result);
 

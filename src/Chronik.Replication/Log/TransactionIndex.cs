@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication;
 
@@ -77,6 +78,10 @@ public sealed class TransactionIndex
             if (aborted.ProducerId == producerId) return true;
         return false;
     }
+
+    /// <summary>True if consumers of committed records get the records of a batch below the last stable offset.</summary>
+    internal bool IsVisible(in RecordBatchView batch) =>
+        !batch.IsControl && !(batch.IsTransactional && IsAborted(batch.ProducerId, batch.BaseOffset));
 
     internal TransactionIndex Begin(long producerId, short epoch, KafkaOffset firstOffset) => _open.ContainsKey(producerId)
         ? this

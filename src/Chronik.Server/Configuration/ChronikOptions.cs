@@ -27,6 +27,11 @@ public sealed record ChronikOptions
     /// <summary>Where health and metrics are served. Key: <c>chronik.http</c>.</summary>
     public required Listener Http { get; init; }
 
+    /// <summary>Where the schema registry is served; null for nowhere. Key: <c>chronik.registry</c>.</summary>
+    public Listener? Registry { get; init; }
+
+    internal IEnumerable<Listener> HttpPorts => Registry is null ? [Http] : [Http, Registry];
+
     /// <summary>Further names under which the HTTP port answers. Key: <c>chronik.http-hosts</c>.</summary>
     public IReadOnlyList<string> HttpHosts { get; init; } = [];
 

@@ -75,8 +75,8 @@ internal sealed class IneffectiveKeys(ConfigurationLayers layers, ChronikOptions
 
     private Listener[] PortsOf(BrokerKey key) => key.Listener switch
     {
-        null => [.. options.Kafka, options.Http],
-        TlsReader.HttpName => [options.Http],
+        null => [.. options.Kafka, .. options.HttpPorts],
+        TlsReader.HttpName => [.. options.HttpPorts],
         _ => [.. options.Kafka.Where(listener => listener.Info.Name == key.Listener)],
     };
 

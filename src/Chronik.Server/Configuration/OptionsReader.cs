@@ -26,11 +26,14 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private const int KiB = 1 << 10;
     private const int MiB = 1 << 20;
     private const int ClusterRebalanceDelayMs = 3_000;
+    private const string RegistryKey = "chronik.registry";
 
     private readonly AddressReader _addresses = new(layers);
 
     // Kafka's names for settings that have their own key here. DescribeConfigs shows them with that key's value.
     private readonly Dictionary<string, string> _kafkaNames = new(StringComparer.Ordinal);
+
+    private bool HasRegistry => Text(RegistryKey).Length > 0;
 
     public ChronikOptions Read()
     {
@@ -65,7 +68,8 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             NodeId = new NodeId(node),
             Data = data,
             Kafka = listeners,
-            Http = Http(tls, logins),
+            Http = Http("chronik.http", tls, logins),
+            Registry = HasRegistry ? Http(RegistryKey, tls, logins) : null,
             HttpHosts = HttpHosts(),
             Searches = new SearchLimits(
                 Int(SearchLimits.AtOnceKey, 1, 1000), Size(SearchLimits.BytesKey, MiB), Duration(SearchLimits.TimeKey)),
@@ -330,6 +334,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))
     {
         HasObjectStore = hasObjectStore,
+        HasRegistry = HasRegistry,
         MaxPartitionsPerBroker = Int("chronik.limits.partitions-per-broker", 1, int.MaxValue),
     };
 
@@ -347,16 +352,15 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         ? $"[{info.AdvertisedHost}]:{info.AdvertisedPort}"
         : $"{info.AdvertisedHost}:{info.AdvertisedPort}";
 
-    private Listener Http(TlsReader tls, LoginReader logins)
+    private Listener Http(string key, TlsReader tls, LoginReader logins)
     {
-        const string Key = "chronik.http";
-        string text = layers.Get(Key).Text;
+        string text = layers.Get(key).Text;
         bool hasTls = text.StartsWith(AddressReader.HttpsScheme, StringComparison.OrdinalIgnoreCase);
-        Listener listener = _addresses.Listener(Key, text);
+        Listener listener = _addresses.Listener(key, text);
         return !hasTls ? listener : logins.Read(listener with
         {
             Info = new ListenerInfo(TlsReader.HttpName, ListenerProtocol.Ssl),
-            Tls = tls.Read(TlsReader.HttpName, $"{Key} = {text}"),
+            Tls = tls.Read(TlsReader.HttpName, $"{key} = {text}"),
         });
     }
 

@@ -6,7 +6,7 @@ using Chronik.Server.Configuration;
 
 namespace Chronik.Server.Endpoints;
 
-/// <summary>Every endpoint of a node: each Kafka listener, the HTTP port, and the port for nodes.</summary>
+/// <summary>Every endpoint of a node: each Kafka listener, the HTTP port, the schema registry, and the port for nodes.</summary>
 /// <remarks>
 /// The Kafka listeners are the measure. An endpoint that other machines reach gets a warning if it asks for less than one of them.
 /// </remarks>
@@ -34,12 +34,15 @@ internal sealed class NodeEndpoints
         Kafka = [.. kafka.Select(one => Judge(one, KafkaWeakness))];
         Http = Judge(OfHttp(options.Http), HttpWeakness);
         Nodes = options.Cluster is { } cluster ? Judge(OfNodes(cluster), NodesWeakness) : null;
-        All = Nodes is null ? [.. Kafka, Http] : [.. Kafka, Http, Nodes];
+        Registry = options.Registry is { } registry ? Judge(OfRegistry(registry), MissingHttps) : null;
+        All = [.. Kafka, Http, .. new[] { Registry, Nodes }.OfType<NodeEndpoint>()];
     }
 
     public IReadOnlyList<NodeEndpoint> Kafka { get; }
 
     public NodeEndpoint Http { get; }
+
+    public NodeEndpoint? Registry { get; }
 
     /// <summary>Null for a node without a cluster.</summary>
     public NodeEndpoint? Nodes { get; }
@@ -53,7 +56,9 @@ internal sealed class NodeEndpoints
     public IEnumerable<string> Warnings => All.Select(one => one.Warning).OfType<string>();
 
     /// <summary>Decides from the same table whether a Kafka listener would serve a caller of the HTTP port.</summary>
-    public HttpAccessPolicy HttpPolicy => new(SecurityOf(Http), [.. Kafka.Select(SecurityOf)]);
+    public HttpAccessPolicy HttpPolicy => PolicyOf(Http);
+
+    public HttpAccessPolicy PolicyOf(NodeEndpoint http) => new(SecurityOf(http), [.. Kafka.Select(SecurityOf)]);
 
     private static ListenerSecurity SecurityOf(NodeEndpoint endpoint) =>
         new(endpoint.Port.Endpoint.Address, endpoint.Port.Info, endpoint.Port.Tls, endpoint.NeedsProof);
@@ -93,6 +98,15 @@ internal sealed class NodeEndpoints
         return _checksAcls && !http.IsEncrypted ? http with { IsLocal = true } : http;
     }
 
+    /// <summary>The registry serves only callers that a Kafka listener would serve, so it never asks for less.</summary>
+    private NodeEndpoint OfRegistry(Listener port)
+    {
+        string? proof = _guarded is null ? CertificateFor(port) : "the login or certificate of a Kafka client";
+        NodeEndpoint registry = new("registry", port, proof is null ? null : $"callers with {proof}", port.Tls is not null);
+        bool needsTls = _checksAcls || _guarded is not null || Kafka.All(kafka => kafka.IsEncrypted);
+        return _areLocal || (needsTls && !registry.IsEncrypted) ? registry with { IsLocal = true } : registry;
+    }
+
     private string? KafkaWeakness(NodeEndpoint kafka)
     {
         if (!kafka.NeedsProof && _guarded is { } guarded)
@@ -123,10 +137,12 @@ internal sealed class NodeEndpoints
 
         if (obeysAnybody && _areLocal)
             return $"lets anybody remove nodes, although only this machine reaches the Kafka listeners: {advice}";
-        return !http.IsEncrypted && _encrypted is { } encrypted
-            ? $"has no TLS, unlike {encrypted.Name}: set {http.Port.Key} = https://{http.Port.Text}"
-            : null;
+        return MissingHttps(http);
     }
+
+    private string? MissingHttps(NodeEndpoint http) => !http.IsEncrypted && _encrypted is { } encrypted
+        ? $"has no TLS, unlike {encrypted.Name}: set {http.Port.Key} = https://{http.Port.Text}"
+        : null;
 
     private string? NodesWeakness(NodeEndpoint nodes)
     {

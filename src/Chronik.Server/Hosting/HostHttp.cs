@@ -1,18 +1,49 @@
+using Chronik.Gateway;
 using Chronik.Gateway.Access;
 using Chronik.Http;
 using Chronik.Server.Configuration;
+using Chronik.Server.Endpoints;
 using Chronik.Server.Logging;
 using Chronik.WebConsole;
 
 namespace Chronik.Server.Hosting;
 
-/// <summary>Puts the HTTP port together.</summary>
-internal static class HostHttp
+/// <summary>Puts the HTTP port and the port of the schema registry together.</summary>
+internal sealed class HostHttp
 {
     private const string NotFound = "There are / for people, /api/v1, /health/live, /health/ready, /metrics and /cluster/status.";
 
+    private readonly List<HttpLogins> _logins = [];
+    private readonly Listener _consolePort;
+    private readonly RouteTable _console;
+    private readonly RouteTable? _registry;
+
+    public HostHttp(
+        ChronikHost host, ChronikOptions options, NodeEndpoints endpoints, AuditLog audit, ILogger log, IServiceProvider services)
+    {
+        HostNames names = NamesOf(options, log);
+        _consolePort = options.Http;
+        _console = RoutesOf(host, GuardOf(endpoints.Http), audit, services);
+        if (endpoints.Registry is { } registry) _registry = RegistryRoutesOf(host, GuardOf(registry), audit, services);
+
+        HttpGuard GuardOf(NodeEndpoint endpoint)
+        {
+            _logins.Add(new HttpLogins(options.Gateway.Access, endpoints.PolicyOf(endpoint)));
+            return new HttpGuard(names, _logins[^1]);
+        }
+    }
+
+    /// <summary>The node is ready: it knows users and ACLs.</summary>
+    public void Begin(GatewayServices services) => _logins.ForEach(logins => logins.Begin(services));
+
+    public Task RespondAsync(HttpContext context) =>
+        (_registry is null || ReferenceEquals(HostPorts.PortOf(context), _consolePort) ? _console : _registry).RespondAsync(context);
+
+    private static RouteTable RegistryRoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services) =>
+        new(guard, [], NotFound, services);
+
     /// <summary>All families of routes. A new one needs a line here.</summary>
-    public static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)
+    private static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)
     {
         RouteFamily[] families =
         [
@@ -24,9 +55,9 @@ internal static class HostHttp
     }
 
     /// <summary>The hosts of all listeners, the advertised hosts, and chronik.http-hosts.</summary>
-    public static HostNames NamesOf(ChronikOptions options, ILogger log)
+    private static HostNames NamesOf(ChronikOptions options, ILogger log)
     {
-        List<Listener> listeners = [.. options.Kafka, options.Http];
+        List<Listener> listeners = [.. options.Kafka, .. options.HttpPorts];
         if (options.Cluster is { } cluster) listeners.Add(cluster.Listener);
         string?[] names =
         [

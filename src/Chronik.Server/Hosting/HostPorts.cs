@@ -21,7 +21,7 @@ namespace Chronik.Server.Hosting;
 internal sealed class HostPorts
 {
     private readonly List<ListenOptions> _kafka = [];
-    private ListenOptions? _http;
+    private readonly Dictionary<string, ListenOptions> _http = []; // By the key of the port.
 
     /// <summary>Checks that the addresses are free, and builds the application. Does not listen yet.</summary>
     /// <param name="maxFrameBytes">
@@ -30,12 +30,10 @@ internal sealed class HostPorts
     /// <exception cref="ChronikStartException">An address is not available.</exception>
     public HostPorts(ChronikOptions options, int maxFrameBytes, LineLoggerProvider logs, OpenFiles files, WaitingClients clients)
     {
-        foreach (Listener listener in options.Kafka.Append(options.Http)) Try(listener);
+        foreach (Listener listener in options.Kafka.Concat(options.HttpPorts)) Try(listener);
         ILogger log = logs.CreateLogger("chronik");
         Certificates = new NodeCertificates(options, log);
         if (options.Cluster is { } cluster) Try(cluster.Listener);
-        HttpConnectionLimit limit = new(
-            files.HttpConnections, $"chronik.http = {options.Http.Text}", files.Limit, line => log.Say(LogLevel.Warning, line));
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.SetMinimumLevel(options.LogLevel).AddProvider(logs);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
@@ -47,17 +45,17 @@ internal sealed class HostPorts
             .AddHocon(ConfigurationFactory.FromResource("akka.conf", typeof(ChronikHost).Assembly), HoconAddMode.Append)
             .AddHocon(ChronikNode.DefaultConfig(), HoconAddMode.Append)
             .AddSetup(ChronikNode.LogFilter()));
-        string scheme = options.Http.Tls is null ? "http" : "https";
         builder.WebHost.UseChronikKafkaTransport().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(options.Http.Endpoint, listener =>
+            foreach (Listener port in options.HttpPorts)
             {
-                _http = listener;
-                listener.Use(limit.Limit);
-                if (Certificates.Of(options.Http) is { } own)
-                    listener.Use(new TlsPort(own, options.Http.Tls!, null, log).Secure);
-            });
+                // Each port has a share of its own, so that clients of the registry cannot lock health checks out.
+                int share = files.HttpConnections / options.HttpPorts.Count();
+                HttpConnectionLimit limit = new(share, $"{port.Key} = {port.Text}", files.Limit, line => log.Say(LogLevel.Warning, line));
+                kestrel.Listen(port.Endpoint, listener => ServeHttp(port, listener, limit, log));
+            }
+
             foreach (Listener address in options.Kafka)
             {
                 kestrel.Listen(address.Endpoint, listener =>
@@ -67,7 +65,8 @@ internal sealed class HostPorts
                     if (Certificates.Of(address) is { } own) listener.Use(new TlsPort(own, address.Tls!, protocol, log).Secure);
                     listener.Run(connection =>
                     {
-                        connection.Features.Set(address.Info with { HttpAddress = $"{scheme}://{Http}" });
+                        string? registry = options.Registry is { } port ? UrlOf(port) : null;
+                        connection.Features.Set(address.Info with { HttpAddress = UrlOf(options.Http), RegistryAddress = registry });
                         return clients.ServeAsync(connection);
                     });
                 });
@@ -88,7 +87,11 @@ internal sealed class HostPorts
     /// <summary>The certificates of all ports.</summary>
     public NodeCertificates Certificates { get; }
 
-    public IPEndPoint Http => _http!.IPEndPoint!;
+    /// <summary>The port at which a request has arrived.</summary>
+    public static Listener? PortOf(HttpContext request) => request.Features.Get<Listener>();
+
+    /// <summary>The address of an HTTP port, with port 0 replaced by the port that was chosen.</summary>
+    public string UrlOf(Listener port) => $"{(port.Tls is null ? "http" : "https")}://{_http[port.Key].IPEndPoint}";
 
     /// <exception cref="ChronikStartException">A port is not available.</exception>
     public async Task BindAsync()
@@ -101,6 +104,18 @@ internal sealed class HostPorts
         {
             throw new ChronikStartException(e.Message.ReplaceLineEndings(" "), e);
         }
+    }
+
+    private void ServeHttp(Listener port, ListenOptions listener, HttpConnectionLimit limit, ILogger log)
+    {
+        _http[port.Key] = listener;
+        listener.Use(limit.Limit);
+        if (Certificates.Of(port) is { } own) listener.Use(new TlsPort(own, port.Tls!, null, log).Secure);
+        listener.Use(next => connection =>
+        {
+            connection.Features.Set(port);
+            return next(connection);
+        });
     }
 
     /// <summary>Binds an address for a moment. Kestrel would not say which of several addresses failed.</summary>

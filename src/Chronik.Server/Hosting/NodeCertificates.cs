@@ -12,7 +12,7 @@ internal sealed class NodeCertificates : IDisposable
     /// <exception cref="ChronikStartException">A file cannot be used.</exception>
     public NodeCertificates(ChronikOptions options, ILogger log)
     {
-        IEnumerable<Listener?> ports = options.Kafka.Append(options.Http).Append(options.Cluster?.Listener);
+        IEnumerable<Listener?> ports = options.Kafka.Concat(options.HttpPorts).Append(options.Cluster?.Listener);
         IEnumerable<TlsSettings> all = ports.Select(port => port?.Tls).OfType<TlsSettings>();
         foreach (TlsSettings settings in all.DistinctBy(settings => settings.Files))
         {

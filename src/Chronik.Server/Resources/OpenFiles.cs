@@ -17,7 +17,7 @@ internal sealed class OpenFiles(int limit, IDisk disk)
 
     public int Limit => limit;
 
-    /// <summary>The limit of connections to the HTTP port.</summary>
+    /// <summary>The limit of connections to all HTTP ports.</summary>
     public int HttpConnections => Math.Clamp(limit / 16, 16, 1000);
 
     /// <summary>

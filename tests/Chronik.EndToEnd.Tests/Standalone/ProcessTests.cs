@@ -148,7 +148,7 @@ public sealed class ProcessTests
         Assert.NotEqual(0, exitCode);
         Assert.Equal(
             $"chronik: chronik.kafka.listeners = {taken.LocalEndpoint}: Address already in use. Stop the program that listens there, or "
-            + "name another address with --kafka, --http or --akka.\n", error);
+            + "name another address with --kafka, --http, --registry or --akka.\n", error);
         Assert.False(Directory.Exists(broker.Data + "-other"));
 
         (exitCode, _, error) = await BrokerProcess.RunAsync("--data", broker.Data, "--kafka", "127.0.0.1:0", "--http", "127.0.0.1:0");

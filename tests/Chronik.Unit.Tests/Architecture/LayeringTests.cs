@@ -16,7 +16,8 @@ public sealed partial class LayeringTests
         ["Chronik.Raft"] = ["Chronik.Model"],
         ["Chronik.Metadata"] = ["Chronik.Model"],
         ["Chronik.Security"] = ["Chronik.Model", "Chronik.Metadata"],
-        ["Chronik.Clients"] = ["Chronik.Metadata", "Chronik.Protocol"],
+        ["Chronik.Schemas"] = ["protobuf-net.Reflection"],
+        ["Chronik.Clients"] = ["Chronik.Metadata", "Chronik.Protocol", "Chronik.Schemas", "DiffPlex"],
         ["Chronik.Groups"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Transactions"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Storage"] = ["Chronik.Model", "Chronik.Protocol"],
@@ -27,11 +28,12 @@ public sealed partial class LayeringTests
         [
             "Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
             "Chronik.Transactions", "Chronik.Storage", "Chronik.ObjectStore", "Chronik.Replication", "Chronik.Persistence", "Akka",
-            "Akka.Persistence", "Akka.Remote", "Akka.Cluster",
+            "Akka.Persistence", "Akka.Remote", "Akka.Cluster", "Chronik.Schemas",
         ],
         ["Chronik.Gateway"] =
             ["Chronik.Protocol", "Chronik.Security", "Chronik.Clients", "Chronik.Broker", "Akka", "Microsoft.IdentityModel.JsonWebTokens"],
         ["Chronik.Http"] = ["Chronik.Gateway"],
+        ["Chronik.Registry"] = ["Chronik.Http"],
         ["Chronik.WebConsole"] = ["Chronik.Http"],
         ["Chronik.Server"] =
         [
@@ -39,6 +41,7 @@ public sealed partial class LayeringTests
             "Chronik.Storage", "Chronik.ObjectStore", "Chronik.Persistence", "Chronik.Broker", "Chronik.Gateway", "Akka",
             "Akka.Hosting", "Akka.Persistence", "DnsClient", "Chronik.Http", "Chronik.WebConsole", "OpenTelemetry",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol", "OpenTelemetry.Exporter.Prometheus.AspNetCore", "Chronik.Cli",
+            "Chronik.Registry",
         ],
         ["Chronik.Cli"] = ["Chronik.Security", "Chronik.Clients", "Chronik.Storage", "System.CommandLine"],
         ["Chronik.Aspire"] = ["Aspire.Hosting"],
@@ -47,7 +50,7 @@ public sealed partial class LayeringTests
             "Chronik.Server", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
             "AWSSDK.SecurityToken", "DnsClient", "K4os.Compression.LZ4.Streams", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
             "OpenTelemetry.Exporter.OpenTelemetryProtocol",
-            "OpenTelemetry.Exporter.Prometheus.AspNetCore", "Snappier", "ZstdSharp.Port",
+            "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection", "Snappier", "ZstdSharp.Port",
         ],
         ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka"],
         ["Chronik.Testing"] = ["Chronik.Server", "Chronik.Akka"],
@@ -60,7 +63,7 @@ public sealed partial class LayeringTests
 
     private static readonly string[] Pure =
         ["Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
-            "Chronik.Transactions", "Chronik.Replication",
+            "Chronik.Transactions", "Chronik.Replication", "Chronik.Schemas",
         ];
 
     /// <summary>Pure, too, so that the simulator can step it.</summary>
@@ -71,8 +74,8 @@ public sealed partial class LayeringTests
     /// <summary>The folders of Chronik.Broker: each may refer to those before it. The files outside all folders may refer to all.</summary>
     private static readonly string[] BrokerFolders =
     [
-        "Tls", "Liveness", "Transport", "ObjectStore", "Partitions", "Leadership", "Controller", "Coordinators", "Remote", "Operations",
-        "Bootstrap",
+        "Tls", "Liveness", "Transport", "ObjectStore", "Partitions", "Leadership", "Controller", "Coordinators", "Schemas", "Remote",
+        "Operations", "Bootstrap",
     ];
 
     /// <summary>The folders of Chronik.Gateway, by the same rule.</summary>

@@ -1,0 +1,134 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Schemas;
+
+namespace Chronik.Broker.Schemas;
+
+/// <summary>The schema registry on one node. Its methods throw <see cref="RegistryException"/>. Thread-safe.</summary>
+/// <remarks>
+/// Any node decides on a change. The leader of _schemas appends the records only directly after those that the decision has seen.
+/// Otherwise the node reads on, and decides again. docs/decisions/registry.md says why.
+/// </remarks>
+/// <param name="createTopic">Creates _schemas. It ignores failures.</param>
+internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<Task> createTopic, TimeProvider time)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RecentAge = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim _changing = new(1);
+
+    public SchemaCache Cache { get; } = new(SchemaParser.Parse);
+
+    /// <summary>Answers from an image with every change that any node has answered before this call.</summary>
+    public Task<T> ReadAsync<T>(Func<RegistryImage, T> read, CancellationToken stop) =>
+        WithinTimeoutAsync(async attempts => read((await CurrentAsync(attempts).ConfigureAwait(false)).Image), stop);
+
+    /// <summary>As <see cref="ReadAsync"/>. But while _schemas has no leader, a read that succeeds in memory is answered.</summary>
+    public Task<T> FindAsync<T>(Func<RegistryImage, T> find, CancellationToken stop) => WithinTimeoutAsync(async attempts =>
+    {
+        bool isCurrent = await follower.CatchUpAsync().WaitAsync(attempts.Stop).ConfigureAwait(false) is null;
+        try
+        {
+            if (follower.State is { } known) return find(known.Image);
+        }
+        catch (RegistryException) when (!isCurrent)
+        {
+            // Only a current image can tell that something does not exist.
+        }
+
+        return find((await CurrentAsync(attempts).ConfigureAwait(false)).Image);
+    }, stop);
+
+    /// <summary>An image that is at most a second old while _schemas has a leader. For callers that ask for each batch.</summary>
+    public ValueTask<RegistryImage> RecentAsync(CancellationToken stop) =>
+        follower.State is { } known && follower.Age < RecentAge ? new(known.Image) : new(FindAsync(image => image, stop));
+
+    /// <summary>Answers when the change is committed.</summary>
+    /// <param name="decide">Is called again if another change came first.</param>
+    public Task<T> ChangeAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, CancellationToken stop) =>
+        WithinTimeoutAsync(async attempts =>
+        {
+            await _changing.WaitAsync(attempts.Stop).ConfigureAwait(false);
+            try
+            {
+                while (true)
+                {
+                    RegistryState state = await CurrentAsync(attempts).ConfigureAwait(false);
+                    RegistryChange<T> change = decide(state.Image);
+                    if (change.Records.Count == 0) return change.Answer;
+                    if (await TryWriteAsync(state, change.Records, attempts).ConfigureAwait(false)) return change.Answer;
+                }
+            }
+            finally
+            {
+                _changing.Release();
+            }
+        }, stop);
+
+    /// <summary>False if the records are certainly not written, and never will be.</summary>
+    private async Task<bool> TryWriteAsync(RegistryState state, IReadOnlyList<SchemaRecord> records, Attempts attempts)
+    {
+        if (state.Topic is not { } topic)
+        {
+            await createTopic().WaitAsync(attempts.Stop).ConfigureAwait(false);
+            await attempts.PauseAsync("it cannot be created. It needs as many live nodes as __consumer_offsets").ConfigureAwait(false);
+            return false;
+        }
+
+        if (SchemasTopic.Flaw(topic.Partitions.Length, topic.Configs) is { } flaw)
+            throw new RegistryException(RegistryErrors.StoreError, flaw);
+        AppendSchemas append = new(topic.Id.Value, state.End, records);
+        for (bool mayBeWritten = false; ;)
+        {
+            SchemasAppended result = await log.AppendAsync(append).WaitAsync(attempts.Stop).ConfigureAwait(false);
+            if (result.Error == KafkaError.None) return true;
+            if (result.Error == KafkaError.MessageTooLarge)
+                throw new RegistryException(RegistryErrors.SchemaTooLarge, $"The topic {topic.Name} refuses: {result.Message}.");
+
+            // An answer may be lost although the records are committed. The records that have got the offset tell.
+            mayBeWritten |= result.Error != KafkaError.OffsetOutOfRange;
+            ReadSchemas read = new(append.Topic, append.Offset);
+            SchemaPage page = await log.ReadAsync(read).WaitAsync(attempts.Stop).ConfigureAwait(false);
+            if (page.End > append.Offset) return mayBeWritten && append.IsIn(page);
+            await attempts.PauseAsync(result.Message ?? $"{result.Error}").ConfigureAwait(false);
+        }
+    }
+
+    private async Task<RegistryState> CurrentAsync(Attempts attempts)
+    {
+        while (await follower.CatchUpAsync().WaitAsync(attempts.Stop).ConfigureAwait(false) is { } failure)
+            await attempts.PauseAsync(failure).ConfigureAwait(false);
+        return follower.State!;
+    }
+
+    private async Task<T> WithinTimeoutAsync<T>(Func<Attempts, Task<T>> work, CancellationToken stop)
+    {
+        using CancellationTokenSource limit = new(Timeout, time);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(stop, limit.Token);
+        Attempts attempts = new(time, either.Token);
+        try
+        {
+            return await work(attempts).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new RegistryException(
+                RegistryErrors.Timeout, $"The topic {TopicNames.Schemas} did not answer within {Timeout.TotalSeconds} s: {attempts.Cause}.");
+        }
+    }
+
+    /// <summary>The time limit of one request, and why its last attempt has failed.</summary>
+    private sealed class Attempts(TimeProvider time, CancellationToken stop)
+    {
+        public CancellationToken Stop => stop;
+
+        public string Cause { get; private set; } = "it is still being read, or earlier changes wait for it";
+
+        public Task PauseAsync(string cause)
+        {
+            Cause = cause;
+            return Task.Delay(Backoff, time, stop);
+        }
+    }
+}

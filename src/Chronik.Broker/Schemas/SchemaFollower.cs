@@ -1,0 +1,86 @@
+using Akka.Event;
+using Chronik.Broker.Controller;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Schemas;
+
+namespace Chronik.Broker.Schemas;
+
+/// <summary>The registry after the records of _schemas before <paramref name="End"/>.</summary>
+/// <param name="Topic">Null while the topic does not exist.</param>
+internal sealed record RegistryState(RegistryImage Image, TopicImage? Topic, long End);
+
+/// <summary>Keeps this node's copy of the registry. It reads only when asked, so an idle registry wakes nothing. Thread-safe.</summary>
+internal sealed class SchemaFollower(NodeContext node, SchemaLog log, MetadataReader metadata, ILoggingAdapter logger)
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private Task _lastRound = Task.CompletedTask;
+    private Task<string?>? _waitingRound;
+    private SchemaLogReader? _reader;
+    private volatile RegistryState? _state;
+    private long _triedAt;
+
+    /// <summary>Null until the log was read to its end once.</summary>
+    public RegistryState? State => _state;
+
+    /// <summary>The time since the last attempt to catch up has ended.</summary>
+    public TimeSpan Age => node.Time.GetElapsedTime(Volatile.Read(ref _triedAt));
+
+    /// <summary>Makes <see cref="State"/> show everything that was committed before the call. Returns why that failed, or null.</summary>
+    /// <remarks>A running round may have asked the leader too early. So all callers that arrive meanwhile share the next one.</remarks>
+    public Task<string?> CatchUpAsync()
+    {
+        lock (_lock)
+        {
+            if (_waitingRound is null) _lastRound = _waitingRound = RunAfterAsync(_lastRound);
+            return _waitingRound;
+        }
+    }
+
+    private async Task<string?> RunAfterAsync(Task earlier)
+    {
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        lock (_lock) _waitingRound = null;
+        string? failure = await ReadAsync().ConfigureAwait(false);
+        Volatile.Write(ref _triedAt, node.Time.GetTimestamp());
+        return failure;
+    }
+
+    private async Task<string?> ReadAsync()
+    {
+        MetadataImage? image = node.Metadata.Image;
+        if (image.Level < FeatureLevel.RecordAware)
+        {
+            string advice = FeatureLevel.HowToReach(FeatureLevel.RecordAware, image.Level);
+            throw new RegistryException(RegistryErrors.StoreError, $"The schema registry needs {advice}");
+        }
+
+        // Another node may have created the topic a moment ago.
+        if (!image.Topics.ContainsKey(TopicNames.Schemas)) image = await metadata.ReadAsync().ConfigureAwait(false);
+        if (image is null) return "the cluster has no controller";
+        if (image.Topics.TryGetValue(TopicNames.Schemas, out TopicImage? topic)) return await ReadAsync(topic).ConfigureAwait(false);
+        _state = new RegistryState(RegistryImage.Empty, null, 0);
+        return null;
+    }
+
+    private async Task<string?> ReadAsync(TopicImage topic)
+    {
+        if (_reader?.Topic != topic.Id.Value) _reader = new SchemaLogReader(topic.Id.Value, line => logger.Warning("{0}", line));
+        long reportedAt = node.Time.GetTimestamp();
+        while (true)
+        {
+            SchemaPage page = await log.ReadAsync(new ReadSchemas(_reader.Topic, _reader.Next)).ConfigureAwait(false);
+            if (page.Failure is not null) return page.Failure;
+            if (_reader.Take(page)) break;
+            if (node.Time.GetElapsedTime(reportedAt) < ProgressInterval) continue;
+            logger.Info("reading {0}: offset {1} of {2}", topic.Name, _reader.Next, page.End);
+            reportedAt = node.Time.GetTimestamp();
+        }
+
+        _state = new RegistryState(_reader.Image, topic, _reader.Next);
+        return null;
+    }
+}

@@ -1,0 +1,64 @@
+using Chronik.Broker.Controller;
+using Chronik.Broker.Coordinators;
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Schemas;
+
+/// <summary>Reads and appends the records of _schemas at its leader, on any node. Thread-safe.</summary>
+internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, PartitionLocator locator, NodeRpcClient calls)
+{
+    private const string NoLeader = "it has no leader. `chronik cluster status` shows which nodes are missing";
+
+    public async Task<SchemaPage> ReadAsync(ReadSchemas read) =>
+        await AskLeaderAsync(read.Topic, read, ReadHereAsync).ConfigureAwait(false) ?? SchemaPage.Failed(NoLeader);
+
+    public async Task<SchemasAppended> AppendAsync(AppendSchemas append) =>
+        await AskLeaderAsync(append.Topic, append, AppendHereAsync).ConfigureAwait(false) ?? new(KafkaError.RequestTimedOut, NoLeader);
+
+    /// <summary>The page's end covers everything that was committed before the call.</summary>
+    public async Task<SchemaPage> ReadHereAsync(ReadSchemas read)
+    {
+        if (partitions.Find(PartitionOf(read.Topic)) is not { } partition) return SchemaPage.Failed(NoLeader);
+        bool isCurrent = await partition.ConfirmReadAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (!isCurrent || partition.Published is not { IsLeader: true } view) return SchemaPage.Failed(NoLeader);
+        try
+        {
+            return SchemaPage.Read(view, read.From);
+        }
+        catch (StorageException failure)
+        {
+            if (failure.IsDamage) partition.ReportDamage(failure.Message);
+            return SchemaPage.Failed(failure.Message);
+        }
+    }
+
+    public async Task<SchemasAppended> AppendHereAsync(AppendSchemas append)
+    {
+        if (partitions.Find(PartitionOf(append.Topic)) is not { } partition) return new(KafkaError.NotLeaderOrFollower, NoLeader);
+        byte[] bytes = append.Build(node.NowMs);
+        int limit = partition.View.Config.MaxMessageBytes;
+        if (bytes.Length > limit)
+            return new(KafkaError.MessageTooLarge, $"the change has {bytes.Length} bytes, and its max.message.bytes is {limit}");
+        AwaitedAppend awaited = new();
+        BufferSlice batch = node.Buffers.Copy(bytes);
+        partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = new KafkaOffset(append.Offset) });
+        batch.Release();
+        AppendResult result = await awaited.Result.ConfigureAwait(false);
+        return new SchemasAppended(result.Error, result.Message);
+    }
+
+    private static PartitionId PartitionOf(Guid topic) => new(new TopicId(topic), 0);
+
+    private async Task<TAnswer?> AskLeaderAsync<TRequest, TAnswer>(Guid topic, TRequest request, Func<TRequest, Task<TAnswer>> answerHere)
+        where TRequest : IRpcMessage
+        where TAnswer : class
+    {
+        NodeId leader = locator.LeaderOf(PartitionOf(topic));
+        return leader == node.Self
+            ? await answerHere(request).ConfigureAwait(false)
+            : await calls.AskAsync(leader, request).ConfigureAwait(false) as TAnswer;
+    }
+}

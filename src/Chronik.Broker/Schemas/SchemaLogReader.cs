@@ -1,0 +1,35 @@
+using Chronik.Schemas;
+
+namespace Chronik.Broker.Schemas;
+
+/// <summary>Builds the registry's image from the pages of _schemas. Pure, so that the simulator runs it.</summary>
+/// <param name="warn">Gets a line for a record that is skipped.</param>
+internal sealed class SchemaLogReader(Guid topic, Action<string> warn)
+{
+    private (int Epoch, long TombstonesTo) _source;
+
+    public Guid Topic => topic;
+
+    /// <summary>A compacted log shows a state that has existed only at its end, so use this only there.</summary>
+    public RegistryImage Image { get; private set; } = RegistryImage.Empty;
+
+    /// <summary>The offset of the next page.</summary>
+    public long Next { get; private set; }
+
+    /// <summary>Applies the page that was read from <see cref="Next"/>. True if it reaches the end of the log.</summary>
+    public bool Take(SchemaPage page)
+    {
+        // Compaction may have removed the tombstone of a record that is in the image. Only reading from the start forgets that record.
+        bool mayLackTombstones = Next > 0 && Next < page.TombstonesTo && _source != (page.Epoch, page.TombstonesTo);
+        if (mayLackTombstones)
+        {
+            (Image, Next) = (RegistryImage.Empty, 0);
+            return false;
+        }
+
+        _source = (page.Epoch, page.TombstonesTo);
+        if (page.Records.Count > 0) Image = Image.Apply(page.Records, warn);
+        Next = page.Next;
+        return Next >= page.End;
+    }
+}

@@ -1,0 +1,135 @@
+using Chronik.Broker.Schemas;
+using Chronik.Gateway.Access;
+using Chronik.Gateway.Network;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Schemas;
+
+namespace Chronik.Gateway.Produce;
+
+/// <param name="BadRecord">The index of the first invalid record in its batch; -1 for none.</param>
+internal readonly record struct SchemaVerdict(KafkaError Error, string? Message, int BadRecord = -1)
+{
+    /// <summary>Every client retries this error.</summary>
+    public static SchemaVerdict Retry(string reason) => new(KafkaError.NotEnoughReplicas, $"the schemas are not checked yet: {reason}");
+}
+
+/// <summary>Checks the batches of one request for topics that demand schemas, before the request starts.</summary>
+internal sealed class SchemaValidation(GatewayServices services, ProduceRequest body, Request request)
+{
+    private static readonly TimeSpan BatchTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>A schema can make its check slow. Such checks must leave processors to Raft.</summary>
+    private static readonly SemaphoreSlim Decoders = new(Math.Max(1, Environment.ProcessorCount / 2));
+
+    private readonly Dictionary<int, Task<SchemaVerdict>> _verdicts = [];
+
+    public static bool IsNeeded(GatewayServices services, ProduceRequest body, Request request)
+    {
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+            if (FindValidated(services, topic, request) is not null) return true;
+        return false;
+    }
+
+    public Task RunAsync(RequestAccess<ProduceResponse>? access)
+    {
+        int first = 0;
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+        {
+            if (access?.IsDenied(topic) != true && FindValidated(services, topic, request) is { } image)
+            {
+                foreach ((int i, ProduceRequest.PartitionProduceData data) in topic.PartitionData.Index())
+                    if (services.Node.Find(image.Id, data.Index) is { } partition && request.SliceOf(data.Records) is { Length: > 0 } batch)
+                        _verdicts[first + i] = JudgeAsync(image, batch, partition.View.Config.MaxMessageBytes);
+            }
+
+            first += topic.PartitionData.Count;
+        }
+
+        return Task.WhenAll(_verdicts.Values);
+    }
+
+    /// <summary>Null if the batch was not checked. Call it after <see cref="RunAsync"/> has completed.</summary>
+    public SchemaVerdict? VerdictOf(int slot) => _verdicts.GetValueOrDefault(slot)?.GetAwaiter().GetResult();
+
+    private static TopicImage? FindValidated(GatewayServices services, ProduceRequest.TopicProduceData topic, Request request)
+    {
+        MetadataImage metadata = services.Node.Metadata;
+        TopicImage? image = request.Version >= ProduceOperation.FirstVersionWithTopicIds
+            ? metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId))
+            : metadata.Topics.GetValueOrDefault(topic.Name);
+        return image is { Configs.IsEmpty: false } && SchemaConfigs.ChecksOf(image.Configs) != SchemaChecks.None ? image : null;
+    }
+
+    // ProducedBatch refuses a batch that is too large or damaged, and names the cause. Such a verdict only must not let it pass.
+    private async Task<SchemaVerdict> JudgeAsync(TopicImage topic, BufferSlice batch, int maxBytes)
+    {
+        if (batch.Length > maxBytes) return new SchemaVerdict(KafkaError.MessageTooLarge, null);
+        batch.Retain(); // The request ends early if its client disconnects.
+        try
+        {
+            NodeSchemas schemas = services.Schemas!.Value;
+            RegistryImage recent = await schemas.RecentAsync(CancellationToken.None).ConfigureAwait(false);
+            (SchemaVerdict verdict, bool lacksSchema) = await CheckAsync(recent, topic, batch).ConfigureAwait(false);
+            if (!lacksSchema) return verdict;
+            RegistryImage current = await schemas.ReadAsync(image => image, CancellationToken.None).ConfigureAwait(false);
+            return current == recent ? verdict : (await CheckAsync(current, topic, batch).ConfigureAwait(false)).Verdict;
+        }
+        catch (RegistryException e)
+        {
+            return SchemaVerdict.Retry(e.Message);
+        }
+        catch (SchemaException e)
+        {
+            return new SchemaVerdict(KafkaError.InvalidRecord, $"a record names a schema that is invalid: {e.Message}");
+        }
+        catch (ProtocolException e)
+        {
+            return new SchemaVerdict(KafkaError.CorruptMessage, e.Message);
+        }
+        finally
+        {
+            batch.Release();
+        }
+    }
+
+    private async ValueTask<(SchemaVerdict Verdict, bool LacksSchema)> CheckAsync(RegistryImage image, TopicImage topic, BufferSlice batch)
+    {
+        SchemaChecks checks = SchemaConfigs.ChecksOf(topic.Configs);
+        SchemaCache? parser = checks.HasFlag(SchemaChecks.Payload) ? services.Schemas!.Value.Cache : null;
+        List<SubjectCheck> parts = [];
+        if (checks.HasFlag(SchemaChecks.Keys)) parts.Add(new SubjectCheck(image, parser, topic.Name, isKey: true));
+        if (checks.HasFlag(SchemaChecks.Values)) parts.Add(new SubjectCheck(image, parser, topic.Name, isKey: false));
+        if (parser is null) return Check(parts, batch);
+        await Decoders.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            return Check(parts, batch);
+        }
+        finally
+        {
+            Decoders.Release();
+        }
+    }
+
+    private static (SchemaVerdict Verdict, bool LacksSchema) Check(List<SubjectCheck> parts, BufferSlice batch)
+    {
+        long dueMs = Environment.TickCount64 + (long)BatchTimeout.TotalMilliseconds;
+        int index = 0;
+        foreach (RecordView record in new RecordBatchView(batch.Span).Records())
+        {
+            if (Environment.TickCount64 > dueMs)
+                return (Invalid($"the check of its batch takes more than {BatchTimeout.TotalSeconds} s. Send smaller batches"), false);
+            foreach (SubjectCheck part in parts)
+                if (part.Refusal(record) is { } refusal) return (Invalid(refusal), part.LacksSchema);
+            index++;
+        }
+
+        return default;
+
+        SchemaVerdict Invalid(string reason) => new(KafkaError.InvalidRecord, $"record {index} of the batch is refused: {reason}", index);
+    }
+}

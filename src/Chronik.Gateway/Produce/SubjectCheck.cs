@@ -1,0 +1,41 @@
+using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Schemas;
+
+namespace Chronik.Gateway.Produce;
+
+/// <summary>Checks the keys or the values of one batch against the topic's subject. A valid record allocates nothing here.</summary>
+/// <param name="parser">Null if only ids are checked.</param>
+internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, string topic, bool isKey)
+{
+    private readonly string _subject = RecordSchemas.SubjectOf(topic, isKey);
+    private readonly Dictionary<SchemaId, ParsedSchema?> _known = [];
+    private readonly int[] _message = parser is null ? [] : new int[SchemaLimits.Depth];
+
+    /// <summary>True if a record was refused for a schema that a newer image may have.</summary>
+    public bool LacksSchema { get; private set; }
+
+    private string Part => isKey ? "key" : "value";
+
+    /// <summary>Why a record is refused; null if it is valid.</summary>
+    /// <exception cref="SchemaException">The stored schema is invalid.</exception>
+    public string? Refusal(in RecordView record)
+    {
+        if (isKey ? record.IsKeyNull : record.IsValueNull) return null;
+        if (!RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix))
+            return $"its {Part} names no schema. Write it with a serializer for the schema registry";
+        if (!_known.TryGetValue(prefix.Id, out ParsedSchema? schema))
+        {
+            StoredSchema? stored = image.FindLive(_subject, prefix.Id);
+            LacksSchema = stored is null;
+            if (stored is null) return $"its {Part} names schema {prefix.Id}, which is not a version of the subject {_subject}";
+            _known[prefix.Id] = schema = parser?.Parse(image, stored);
+        }
+
+        if (schema is null) return null;
+        string? problem = prefix.TryOpen(schema.Type, _message, out int length, out ReadOnlySpan<byte> data)
+            ? schema.Validate(data, _message.AsSpan(0, length))
+            : "the indexes of its Protobuf message are damaged";
+        return problem is null ? null : $"its {Part} does not fit schema {prefix.Id}: {problem}";
+    }
+}

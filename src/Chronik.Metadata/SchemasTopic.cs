@@ -1,0 +1,43 @@
+using Chronik.Model;
+
+namespace Chronik.Metadata;
+
+/// <summary>The settings that the topic of the schema registry needs.</summary>
+internal static class SchemasTopic
+{
+    private const string Name = TopicNames.Schemas;
+
+    public const string DeletionRefusal =
+        $"{Name} holds the schemas that records refer to. To delete it, first take chronik.registry out of the settings of all nodes.";
+
+    /// <summary>JSON's escapes can make the record of a schema several times as large as its text.</summary>
+    private const int MaxMessageBytes = 8 << 20;
+
+    /// <summary>The topic gets as many replicas as __consumer_offsets.</summary>
+    public static NewTopic Describe(MetadataImage image, NodeId node, BrokerSettings settings, int expected)
+    {
+        NewTopic offsets = InternalTopics.ConsumerOffsets(image, node, settings, expected);
+        return offsets with
+        {
+            Name = Name,
+            PartitionCount = 1,
+            Configs =
+            [
+                .. offsets.Configs, new(TopicConfigs.MaxMessageBytes, $"{MaxMessageBytes}"), new(TopicConfigs.Durability, "fsync"),
+            ],
+        };
+    }
+
+    /// <summary>True if the registry needs a topic, so that commands must not harm it.</summary>
+    public static bool IsGuarded(Draft draft, TopicImage topic) =>
+        topic.Name == Name && draft.Context.Settings.HasRegistry && Flaw(topic.Partitions.Length, topic.Configs) is null;
+
+    /// <summary>Why such a topic could lose schemas, or their order; null if it is safe.</summary>
+    public static string? Flaw(int partitions, IReadOnlyDictionary<string, string> configs)
+    {
+        const string Needs = $"The schema registry needs the topic {Name} with";
+        if (partitions != 1) return $"{Needs} 1 partition, not {partitions}.";
+        if (configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) != "compact") return $"{Needs} {TopicConfigs.CleanupPolicy}=compact.";
+        return configs.GetValueOrDefault(TopicConfigs.Durability) == "relaxed" ? $"{Needs} {TopicConfigs.Durability}=fsync." : null;
+    }
+}
