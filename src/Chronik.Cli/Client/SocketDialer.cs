@@ -21,6 +21,8 @@ internal sealed class SocketDialer(string brokers, ClientSecurity? security) : I
     /// <summary>The profile in use, for messages.</summary>
     public Profile? Profile { get; init; }
 
+    public ClientSecurity? Security => security;
+
     public IEnumerable<string> First => Split(brokers);
 
     public string AdviceForFirst => Profile switch

@@ -1,5 +1,3 @@
-using System.Net.Http.Headers;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Clients;
@@ -13,7 +11,6 @@ internal sealed class NodeSilentException(string message) : CommandException(mes
 /// <summary>Sends requests to a node's /cluster endpoints.</summary>
 internal sealed class ClusterClient : IDisposable
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15); // A node answers after 10 s if there is no controller.
     private static readonly TimeSpan RestoreTimeout = TimeSpan.FromMinutes(5); // The node first lists the whole object store.
 
@@ -25,23 +22,8 @@ internal sealed class ClusterClient : IDisposable
     /// <exception cref="CommandException">The address is wrong, or not safe for the password.</exception>
     public ClusterClient(string address, ClientSecurity? security)
     {
-        string scheme = security?.HasTls == true ? "https" : "http";
-        _address = address.Contains("://", StringComparison.Ordinal) ? address : $"{scheme}://{address}";
-        if (!Uri.TryCreate(_address, UriKind.Absolute, out Uri? uri))
-            throw new CommandException($"--http {address}: must be HOST:PORT", ExitCodes.Usage);
-
-        SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTimeout, AllowAutoRedirect = false };
-        if (security?.HasTls == true) handler.SslOptions = security.TlsFor(uri.Host);
-        _http = new HttpClient(handler)
-        {
-            BaseAddress = uri,
-            Timeout = Timeout.InfiniteTimeSpan, // Each request has its own time limit.
-        };
-        if (security?.Login is not { } login) return;
-        if (uri.Scheme != Uri.UriSchemeHttps && !uri.IsLoopback)
-            throw new CommandException($"{_address}: the password could be read on its way; use https://", ExitCodes.Usage);
-        string token = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{login.User}:{login.Password}"));
-        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", token);
+        _http = HttpClients.Open("--http", address, security);
+        _address = _http.BaseAddress!.OriginalString;
     }
 
     public void Dispose() => _http.Dispose();
@@ -92,7 +74,7 @@ internal sealed class ClusterClient : IDisposable
             stop.ThrowIfCancellationRequested();
             string reason = e is HttpRequestException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
                 : limit.IsCancellationRequested ? $"no answer within {most.TotalSeconds:0} s"
-                : $"no connection within {ConnectTimeout.TotalSeconds} s";
+                : $"no connection within {HttpClients.ConnectTimeout.TotalSeconds} s";
             Uri node = _http.BaseAddress!;
             bool isClosed = e is HttpRequestException { HttpRequestError: HttpRequestError.ResponseEnded };
             string advice = isClosed && node.Scheme == Uri.UriSchemeHttp ? $"; if it has TLS, use --http https://{node.Authority}" : "";

@@ -19,9 +19,7 @@ internal static class HttpFinder
         Uri listener = await HttpPortQuestion.AskAsync(broker)
             ?? throw new CommandException($"{broker.Address} is too old to tell its HTTP port; name it with --http HOST:PORT");
         string? id = (await cluster.MetadataAsync([])).ClusterId;
-
-        // The host is the one that the user has named, never one from an answer: the request carries the password.
-        string address = $"{listener.Scheme}://{HostOf(broker.Address)}:{listener.Port}";
+        string address = AddressOf(listener, broker);
         ClusterClient client = new(address, security);
         try
         {
@@ -56,6 +54,10 @@ internal static class HttpFinder
             return new ClusterClient(other, security);
         }
     }
+
+    /// <summary>The host is the one that the user has named, never one from an answer: the request carries the password.</summary>
+    public static string AddressOf(Uri listener, ClientConnection broker) =>
+        $"{listener.Scheme}://{HostOf(broker.Address)}:{listener.Port}";
 
     // Addresses in Kafka's settings begin with a protocol.
     private static string HostOf(string broker) => Uri.TryCreate($"kafka://{broker.Split("://")[^1]}", UriKind.Absolute, out Uri? uri)

@@ -9,6 +9,7 @@ internal sealed class ConsumeCommand(Runner run)
 {
     private readonly Argument<string[]> _topics = run.Topic<string[]>("TOPIC");
     private readonly PrintOptions _print = new();
+    private readonly RegistryOption _registry = new();
 
     private readonly Option<string?> _from = new("--offset", "-o")
     {
@@ -37,7 +38,7 @@ internal sealed class ConsumeCommand(Runner run)
         _topics.Arity = ArgumentArity.OneOrMore;
         Command command = new("consume", "Prints the records of topics, each on a line")
         {
-            _topics, _from, _count, _follow, _group, _partitions,
+            _topics, _from, _count, _follow, _group, _partitions, _registry,
         };
         foreach (Option option in _print.All) command.Add(option);
         run.Set(command, RunAsync);
@@ -51,7 +52,9 @@ internal sealed class ConsumeCommand(Runner run)
         RecordPrinter printer = new(session.Terminal.Output, _print.FormatOf(session, hasTopics: topics.Length > 1));
         using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
         long most = session.Get(_count) ?? long.MaxValue;
-        RecordOutput output = new(printer, _print.FilterOf(session), progress, most, session.Terminal.Errors);
+        using SchemaLookup schemas = new(session, _registry);
+        SchemaDecoder decoder = _print.DecoderOf(session, schemas);
+        RecordOutput output = new(printer, decoder, _print.FilterOf(session), progress, most, session.Terminal.Errors);
         Reading reading = new(output, position, session.Get(_follow) || position == Position.End, session.Get(_group));
 
         // A mistake in the last topic must not show only after the first one is printed and committed.

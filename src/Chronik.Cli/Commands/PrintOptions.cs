@@ -23,7 +23,7 @@ internal sealed class PrintOptions
 
     private readonly Option<string?> _keyFormat = new("--key-format")
     {
-        Description = $"Decode keys, also for the filter: {string.Join(", ", Formats)}",
+        Description = $"Decode keys, also for the filter: {string.Join(", ", Formats)}. auto and json use the schema registry",
         HelpName = "FORMAT",
     };
 
@@ -56,6 +56,14 @@ internal sealed class PrintOptions
     /// <exception cref="ClientException">The filter or a format is not understood.</exception>
     public ExplainedFilter FilterOf(Session session) => new(
         session.Get(_filter) ?? "", Chosen(session, _keyFormat) ?? ValueFormats.Auto, Chosen(session, _valueFormat) ?? ValueFormats.Auto);
+
+    /// <summary>Decodes the parts that a person, a filter or a chosen format needs as JSON.</summary>
+    public SchemaDecoder DecoderOf(Session session, SchemaLookup schemas)
+    {
+        bool isForPeople = session.Terminal.IsOutputRead && !session.IsJson;
+        string? unchosen = isForPeople || session.Get(_filter) is not null ? ValueFormats.Auto : null;
+        return new SchemaDecoder(schemas.Find, Chosen(session, _keyFormat) ?? unchosen, Chosen(session, _valueFormat) ?? unchosen);
+    }
 
     /// <exception cref="CommandException">A format is not understood, or options contradict each other.</exception>
     public RecordFormat FormatOf(Session session, bool hasTopics)

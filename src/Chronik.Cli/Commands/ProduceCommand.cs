@@ -40,6 +40,9 @@ internal static class ProduceCommand
         {
             topic, file, key, separator, headers, partition, compression,
         };
+        RegistryOption registry = new();
+        (EncodingOptions keyEncoding, EncodingOptions valueEncoding) = (new(isKey: true), new(isKey: false));
+        foreach (Option option in valueEncoding.All.Concat(keyEncoding.All).Append(registry)) command.Add(option);
         run.Set(command, async session =>
         {
             if (session.Get(key) is not null && session.Get(separator) is not null)
@@ -57,6 +60,8 @@ internal static class ProduceCommand
                 : new LineReader(session.Get(separator) is { Length: > 0 } between ? Separator.Parse(between) : null);
             int? number = session.Get(partition);
             await using Stream input = session.Get(file) is { } named ? Open(named) : session.Terminal.Input;
+            SchemaEncoder? keys = await keyEncoding.EncoderAsync(session, registry, session.Get(topic));
+            SchemaEncoder? values = await valueEncoding.EncoderAsync(session, registry, session.Get(topic));
             MetadataResponse.MetadataResponseTopic target = await FindOrCreateAsync(session, session.Get(topic));
             if (number is { } one) target.Choose([one]);
             Producer producer = await Producer.OpenAsync(session.Cluster, target, CodecOf(session.Get(compression)!));
@@ -69,11 +74,8 @@ internal static class ProduceCommand
                 PipeReader lines = await UnicodeText.OpenAsync(input, session.Stop);
                 await reader.ReadAsync(lines, producer, async record =>
                 {
-                    await producer.AddAsync(record with
-                    {
-                        Key = record.Key ?? fixedKey,
-                        Headers = [.. record.Headers, .. all],
-                    }, number);
+                    NewRecord whole = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. all] };
+                    await producer.AddAsync(await EncodeAsync(whole), number);
                     progress.Add(1);
                 }, session.Stop);
             }
@@ -82,6 +84,19 @@ internal static class ProduceCommand
                 string reason = e.Message[^1] is '.' or '?' ? e.Message : $"{e.Message}.";
                 string doubt = producer.Doubtful > 0 ? $"; the next {producer.Doubtful} may be written or not" : string.Empty;
                 throw new CommandException($"{reason} Records written: {producer.Written}{doubt}.", CommandException.ExitCodeOf(e));
+            }
+
+            async ValueTask<NewRecord> EncodeAsync(NewRecord record)
+            {
+                try
+                {
+                    return SchemaEncoder.Encode(record, keys, values);
+                }
+                catch (ClientException e)
+                {
+                    await producer.FlushAsync(); // As after any other bad line, the records before it are written.
+                    throw new ClientException($"record {progress.Records + 1}: {RecordPrinter.Harmless(e.Message)}");
+                }
             }
         });
         return command;

@@ -5,7 +5,8 @@ namespace Chronik.Cli;
 
 /// <summary>Takes the records of all topics of one <c>consume</c>: filters, prints and counts them.</summary>
 /// <param name="most">How many records to print.</param>
-internal sealed class RecordOutput(RecordPrinter printer, ExplainedFilter filter, Progress progress, long most, TextWriter errors)
+internal sealed class RecordOutput(
+    RecordPrinter printer, SchemaDecoder schemas, ExplainedFilter filter, Progress progress, long most, TextWriter errors)
 {
     private bool _hasExplained;
 
@@ -17,8 +18,9 @@ internal sealed class RecordOutput(RecordPrinter printer, ExplainedFilter filter
 
     public void Take(string topic, int partition, in RecordView record)
     {
-        if (!filter.Matches(record)) return;
-        printer.Print(topic, partition, record);
+        RecordView decoded = schemas.Decode(record);
+        if (!filter.Matches(decoded)) return;
+        printer.Print(topic, partition, record, decoded);
         progress.Add(1);
     }
 

@@ -41,10 +41,13 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         ? string.Concat(text.Select(one => IsCommand(one) ? $"\\x{(int)one:x2}" : $"{one}"))
         : text;
 
-    public void Print(string topic, int partition, in RecordView record)
+    /// <param name="decoded">The record with JSON in place of data that has a schema. Programs get that only with a format.</param>
+    public void Print(string topic, int partition, in RecordView record, in RecordView decoded)
     {
         if (format.Layout is null) PrintJson(topic, partition, record);
-        foreach (LayoutPart part in _layout) Print(part, topic, partition, record);
+        RecordView shown = format.IsForPeople ? decoded : record.With(
+            format.KeyFormat is null ? record.Key : decoded.Key, format.ValueFormat is null ? record.Value : decoded.Value);
+        foreach (LayoutPart part in _layout) Print(part, topic, partition, shown);
         if (_text.WrittenCount > FlushAt) Flush();
     }
 

@@ -61,4 +61,6 @@ internal sealed record SessionAnswer(
 [JsonSerializable(typeof(QuotaPage))]
 [JsonSerializable(typeof(QuotaRequest))]
 [JsonSerializable(typeof(IReadOnlyList<EntranceRow>))]
+[JsonSerializable(typeof(SubjectPage))]
+[JsonSerializable(typeof(SubjectAnswer))]
 internal sealed partial class ApiJson : JsonSerializerContext;

@@ -19,7 +19,8 @@ internal static class ApiV1
     ];
 
     public static IReadOnlyList<ApiRoute> Routes { get; } =
-        [.. OfCluster(), .. AccessRoutes.Create(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create()];
+        [.. OfCluster(), .. AccessRoutes.Create(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create(),
+            .. SchemasApi.Routes()];
 
     public static ApiParameter Order(string orders) => new("order", "string", orders);
 

@@ -10,6 +10,15 @@ internal static class RecordRoutes
 {
     private const string Lines = "application/x-ndjson";
 
+    /// <summary>They are also options of <c>chronik produce</c>.</summary>
+    public static readonly ApiParameter[] Encoding =
+    [
+        new("value-schema", "string", "Write the value's JSON with this version of the subject TOPIC-value: latest, or a number"),
+        new("value-message", "string", "For Protobuf: another message than the schema's first"),
+        new("key-schema", "string", "The same for the key, with the subject TOPIC-key"),
+        new("key-message", "string", "The Protobuf message of the key"),
+    ];
+
     private static readonly ApiParameter[] Formats =
     [
         new("key", "string", $"The format of keys: {string.Join(", ", ValueFormats.All)}. By default, each key's bytes decide"),
@@ -60,7 +69,7 @@ internal static class RecordRoutes
             ContentType = Lines,
         },
         Change(KafkaClients, "POST", "topics/{topic}/records", "Write a record. The body is an object as `chronik produce --json` reads it",
-            ApiJson.Default.JsonElement, RecordsApi.WriteAsync, new ApiParameter("partition", "integer", "By default the key decides")),
+            ApiJson.Default.JsonElement, RecordsApi.WriteAsync, [new("partition", "integer", "By default the key decides"), .. Encoding]),
         Change(KafkaClients, "DELETE", "topics/{topic}/records", "Delete all records of a topic", TopicChangesApi.EmptyAsync),
         Get(KafkaClients, "topics/{topic}/records/{partition}/{offset}", "One record, with up to 64 KiB of its key and its value",
             ApiJson.Default.ShownRecord, RecordsApi.OneAsync, [.. Formats, new("filter", "string", "Marks the hits of this filter")]),

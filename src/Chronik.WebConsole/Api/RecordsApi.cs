@@ -18,7 +18,10 @@ internal static class RecordsApi
     {
         HitMarker marker = new(FilterParser.Parse(call.Text("filter") ?? ""));
         RecordViewer viewer = new(SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value"), isOpened: true);
-        return marker.Mark(await FindAsync<ShownRecord>(call, viewer.Show));
+        SchemaDecoder? schemas = await CallerSchemas.DecoderAsync(call, call["topic"]);
+        ShownRecord shown = await FindAsync(call, (partition, in batch, in record, isHidden, stable) =>
+            viewer.Show(partition, batch, schemas is null || batch.IsControl ? record : schemas.Decode(record), isHidden, stable));
+        return marker.Mark(shown.DescribedBy(schemas));
     }
 
     public static async Task DownloadAsync(ApiCall call)
@@ -47,7 +50,9 @@ internal static class RecordsApi
         TopicImage image = call.Topic(AclOperation.Write);
         if (TopicNames.IsInternal(image.Name))
             throw ApiException.BadRequest($"{image.Name} belongs to the brokers: clients cannot write to it");
-        NewRecord record = Read(body);
+        NewRecord typed = Read(body);
+        SchemaEncoder? keys = await CallerSchemas.EncoderAsync(call, image.Name, isKey: true);
+        NewRecord record = SchemaEncoder.Encode(typed, keys, await CallerSchemas.EncoderAsync(call, image.Name, isKey: false));
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
         int? named = call.Number("partition");
         int? partition = null;
@@ -55,7 +60,7 @@ internal static class RecordsApi
         else if (record.Key is { } key) partition = Partitioner.PartitionOf(key.Span, topic.Partitions.Count);
         string size = record.Value is { } value ? $"a record of {Words.Size(value.Length + (record.Key?.Length ?? 0))}" : "a tombstone";
         string place = partition is null ? "any partition" : $"partition {partition}";
-        Change change = new($"Write {size} to {place} of {image.Name}.", call.ProduceCommand(image.Name, named, record, body))
+        Change change = new($"Write {size} to {place} of {image.Name}.", call.ProduceCommand(image.Name, named, typed, body))
         {
             Warnings = WarningFor(record) is { } warning ? [warning] : [],
         };

@@ -105,7 +105,7 @@ internal static class SearchApi
         // A caller that reads slowly must not keep the slot.
         using CancellationTokenSource overdue = new(limits.Time + (4 * call.Timeout));
         using CancellationTokenRegistration abort = overdue.Token.Register(call.Context.Abort);
-        RecordSearch search = new(call.Cluster, request, limits);
+        RecordSearch search = new(call.Cluster, request with { Schemas = await CallerSchemas.DecoderAsync(call, request.Topic) }, limits);
         await search.PrepareAsync();
         response.ContentType = contentType;
         response.Headers["X-Accel-Buffering"] = "no"; // Tells nginx to pass each line on at once.

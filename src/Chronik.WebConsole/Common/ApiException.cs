@@ -1,6 +1,7 @@
 using Chronik.Broker.Controller;
 using Chronik.Clients;
 using Chronik.Model;
+using Chronik.Schemas;
 
 namespace Chronik.WebConsole;
 
@@ -22,6 +23,9 @@ internal sealed class ApiException(int status, string message, KafkaError error 
         ClientException { IsTemporary: true } or ConnectionLostException or TimeoutException or MetadataAppendException
             or Akka.Actor.AskTimeoutException => new(StatusCodes.Status503ServiceUnavailable, failure.Message),
         ClientException client => new(StatusOf(client.Error), client.Message, client.Error),
+        RegistryException { Status: StatusCodes.Status404NotFound } => new(StatusCodes.Status404NotFound, failure.Message),
+        RegistryException => new(StatusCodes.Status503ServiceUnavailable, failure.Message),
+        SchemaException => BadRequest(failure.Message),
         BadHttpRequestException bad => new(bad.StatusCode, bad.Message),
         _ => null,
     };

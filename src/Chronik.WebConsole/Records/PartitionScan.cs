@@ -7,7 +7,8 @@ namespace Chronik.WebConsole;
 /// <summary>The options that all partitions of a search share.</summary>
 /// <param name="Ahead">How many found records a partition keeps before the search takes them.</param>
 /// <param name="AheadBytes">The same in bytes, for the lines of an export.</param>
-internal sealed record ScanOptions(ExplainedFilter Filter, IRecordViewer Viewer, bool IsNewestFirst, int Ahead, long AheadBytes);
+internal sealed record ScanOptions(
+    ExplainedFilter Filter, IRecordViewer Viewer, SchemaDecoder? Schemas, bool IsNewestFirst, int Ahead, long AheadBytes);
 
 /// <summary>
 /// One partition of a search: the range that is left, and the records that were found but not yet taken. It decides where to fetch, and
@@ -117,8 +118,10 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
             _at = offset + 1;
             if (options.IsNewestFirst) _windowTime ??= record.Timestamp;
             else Time = record.Timestamp;
-            if (!options.Filter.Matches(record)) continue;
-            ShownRecord shown = options.Viewer.Show(partition, batch, record, isHidden, stable);
+            RecordView decoded = options.Schemas is { } schemas && !batch.IsControl ? schemas.Decode(record) : record;
+            if (!options.Filter.Matches(decoded)) continue;
+            RecordView viewed = options.Viewer.KeepsBytes ? record : decoded;
+            ShownRecord shown = options.Viewer.Show(partition, batch, viewed, isHidden, stable).DescribedBy(options.Schemas);
             if (shown.Line is { } line) _lineBytes += line.Length + LineOverheadBytes;
             (options.IsNewestFirst ? _window : Found).Enqueue(shown);
             if (_window.Count > options.Ahead) _hasDropped = _window.TryDequeue(out _);

@@ -15,6 +15,8 @@ internal abstract class RecordExport : IRecordViewer
     /// <summary>The last line of a file that lacks records.</summary>
     public abstract byte[] Incomplete(string why);
 
+    public virtual bool KeepsBytes => false;
+
     public ShownRecord Show(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable) =>
         new(partition, record.Offset.Value, record.Timestamp)
         {
@@ -37,6 +39,8 @@ internal sealed class JsonLinesExport : RecordExport
         [.. "{\"incomplete\":\""u8, .. JsonEncodedText.Encode(why).EncodedUtf8Bytes, .. "\"}\n"u8];
 
     /// <summary>A record that is not committed must not become a committed one in another topic.</summary>
+    public override bool KeepsBytes => true;
+
     protected override byte[] LineOf(int partition, in RecordView record, string? transaction)
     {
         _line.ResetWrittenCount();

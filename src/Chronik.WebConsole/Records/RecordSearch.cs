@@ -12,6 +12,9 @@ namespace Chronik.WebConsole;
 /// <param name="Partition">Null for all partitions.</param>
 internal sealed record SearchRequest(string Topic, string From, string To, int? Partition, ExplainedFilter Filter, IRecordViewer Viewer)
 {
+    /// <summary>Null in a cluster without schemas.</summary>
+    public SchemaDecoder? Schemas { get; init; }
+
     public bool IsNewestFirst { get; init; }
 
     /// <summary>The most records to return; null for all, in an export.</summary>
@@ -63,7 +66,8 @@ internal sealed class RecordSearch(KafkaCluster cluster, SearchRequest request, 
         Dictionary<int, long> stable =
             await PartitionOffsets.ListAsync(cluster, request.Topic, open, PartitionOffsets.End, isCommitted: true);
         int ahead = request.Records is { } most ? Math.Clamp(AheadOfAll / (open.Length + 1), 1, most) : int.MaxValue;
-        ScanOptions options = new(request.Filter, request.Viewer, request.IsNewestFirst, ahead, AheadBytesOfAll / (open.Length + 1));
+        ScanOptions options =
+            new(request.Filter, request.Viewer, request.Schemas, request.IsNewestFirst, ahead, AheadBytesOfAll / (open.Length + 1));
         foreach (int i in open) _scans[i] = new PartitionScan(options, i, _lows[i], _highs[i], stable[i]);
         _offsets = _scans.Values.Sum(scan => scan.Left);
 

@@ -8,6 +8,9 @@ namespace Chronik.WebConsole;
 /// <summary>Copies what a search keeps of a record that it has found.</summary>
 internal interface IRecordViewer
 {
+    /// <summary>True if it needs the bytes of the log, not the JSON that their schema makes of them.</summary>
+    bool KeepsBytes => false;
+
     /// <param name="isHidden">True if consumers with read_committed pass over the batch.</param>
     /// <param name="stable">The last stable offset of the partition.</param>
     ShownRecord Show(int partition, in RecordBatchView batch, in RecordView record, bool isHidden, long stable);

@@ -35,6 +35,10 @@ internal sealed record ShownRecord(int Partition, long Offset, long Timestamp)
 
     /// <summary>In an export, the record's line; empty to leave the record out.</summary>
     internal byte[]? Line { get; init; }
+
+    /// <summary>Names the schemas of the record that a decoder has just decoded.</summary>
+    internal ShownRecord DescribedBy(SchemaDecoder? schemas) =>
+        schemas is null ? this : this with { Key = schemas.Describe(Key, isKey: true), Value = schemas.Describe(Value, isKey: false) };
 }
 
 /// <summary>The range of a search, as positions or bookmarks. Null leaves the parameter of the same name in force.</summary>

@@ -14,6 +14,7 @@ import { Overview } from './overview.js';
 import { Partitions } from './partitions.js';
 import { Badge, Dialog, Heading, isTyping, Loaded } from './parts.js';
 import { Rights } from './rights.js';
+import { Subject, Subjects } from './schemas.js';
 import { Topic } from './topic.js';
 import { Topics } from './topics.js';
 
@@ -22,6 +23,7 @@ const pages = [
   { part: '', title: 'Overview', key: 'o', view: Overview },
   { part: 'topics', title: 'Topics', key: 't', view: Topics, one: Topic },
   { part: 'groups', title: 'Groups', key: 'g', view: Groups, one: Group },
+  { part: 'schemas', title: 'Schemas', key: 's', view: Subjects, one: Subject },
   { part: 'nodes', title: 'Nodes', key: 'n', view: Nodes, isForOperators: true },
   { part: 'partitions', title: 'Partitions', key: 'p', view: Partitions, isForOperators: true },
   { part: 'rights', title: 'ACLs', key: 'r', view: Rights, isForOperators: true },

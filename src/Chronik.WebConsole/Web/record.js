@@ -5,6 +5,7 @@ import { linkWith, setParams } from './address.js';
 import { ask, topicPath, urlOf, usePolled } from './api.js';
 import { bytes, duration, moment, zone } from './format.js';
 import { Badge, Copy, Dialog, isTyping, Loaded, Problem } from './parts.js';
+import { RecordSchema } from './schemas.js';
 
 const formats = { text: 'Text', json: 'JSON', msgpack: 'MessagePack', int: 'Integer', float: 'Float', uuid: 'UUID', hex: 'Hex' };
 const largeBytes = 65536;
@@ -88,6 +89,7 @@ function Part({ part, title, shown, path, params }) {
         <a class="button quiet" href=${urlOf(`${path}/${part}`)} aria-label="Download the ${part}" download>Download</a>
       </div>
     </div>
+    ${shown.schema && html`<${RecordSchema} schema=${shown.schema} />`}
     ${params[part] && params[part] !== shown.format && html`
       <p class="notice note">These bytes are not ${formats[params[part]]}. They are shown as ${formats[shown.format]}.</p>`}
     ${shown.isCut && html`<p class="notice note">This is only the beginning. The download has all ${bytes(shown.bytes)}.</p>`}

@@ -2,13 +2,15 @@
 import { html } from './html.js';
 import { topicPath } from './api.js';
 import { ChangeDialog, Field } from './change.js';
+import { SchemaFields, schemaParams } from './schemas.js';
 
 const editableLength = 65536;
 
 export const example = { key: 'order-1', value: '{"customer": "anna", "item": "tea", "amount": 2}' };
 
 /** Binary and very long parts cannot be edited. They are sent as they are. */
-const isFixed = (record, part) => `${part}Base64` in record || record[part]?.length > editableLength;
+const isFixed = (record, part) => `${part}Base64` in record || record[part]?.length > editableLength
+  || record[part]?.includes('\0') || record.headers?.some(one => one.key === `__${part}_schema_id`);
 
 const hasFixedHeaders = record => (record.headers ?? [])
   .some(one => typeof one.value !== 'string' || /[=\r\n]/.test(one.key) || /[\r\n]/.test(one.value));
@@ -38,7 +40,7 @@ export function SendDialog({ topic, record, onDone, onClose }) {
     return {
       method: 'POST',
       path: topicPath(topic.name) + '/records',
-      params: { partition: fields.partition },
+      params: { partition: fields.partition, ...schemaParams(fields) },
       body: {
         ...partOf(record, 'key', fields.key),
         ...fields.tombstone ? { value: null } : partOf(record, 'value', fields.value),
@@ -59,6 +61,7 @@ export function SendDialog({ topic, record, onDone, onClose }) {
         <//>
       </div>
       <${Field} label="Value" hint="text or JSON">${isFixed(record, 'value') ? fixed : text('value', 7, record.value, example.value)}<//>
+      <${SchemaFields} topic=${topic.name} parts=${['key', 'value'].filter(part => !isFixed(record, part))} />
       <${Field} label="Headers" hint="optional, one NAME=VALUE on each line">
         ${hasFixedHeaders(record) ? fixed : text('headers', 2, headerLines(record))}
       <//>

@@ -1,0 +1,86 @@
+using System.Globalization;
+using Chronik.Broker.Schemas;
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Http;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Schemas;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The schemas that the caller of one request may read.</summary>
+internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
+{
+    public const string Latest = "latest";
+
+    public RegistryImage Image => image;
+
+    /// <summary>True if the cluster has schemas, whichever registry has written them.</summary>
+    private static bool Exist(ApiCall call) =>
+        call.Metadata.Level >= FeatureLevel.RecordAware && call.Metadata.Topics.ContainsKey(TopicNames.Schemas);
+
+    /// <exception cref="RegistryException">The schemas cannot be read.</exception>
+    public static async Task<CallerSchemas> OfAsync(ApiCall call)
+    {
+        if (!Exist(call)) return new CallerSchemas(call, RegistryImage.Empty);
+        NodeSchemas schemas = call.Api.Node.Schemas.Value;
+        return new CallerSchemas(call, await schemas.FindAsync(current => current, call.Context.RequestAborted));
+    }
+
+    /// <summary>Decodes a topic's records in the request's formats. While the schemas cannot be read, records show their bytes.</summary>
+    public static async Task<SchemaDecoder?> DecoderAsync(ApiCall call, string topic)
+    {
+        if (!Exist(call)) return null;
+        try
+        {
+            CallerSchemas schemas = await OfAsync(call).WaitAsync(ApiCall.ReadTimeout);
+            return new SchemaDecoder(id => schemas.Find(id, topic), SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value"));
+        }
+        catch (Exception e) when (e is RegistryException or TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The encoder that the parameters key-schema or value-schema ask for; null without them.</summary>
+    public static async Task<SchemaEncoder?> EncoderAsync(ApiCall call, string topic, bool isKey)
+    {
+        string part = isKey ? "key" : "value";
+        string? message = call.Text($"{part}-message");
+        if (call.Text($"{part}-schema") is not { } version)
+            return message is null ? null : throw ApiException.BadRequest($"{part}-message needs {part}-schema");
+        CallerSchemas schemas = await OfAsync(call);
+        string subject = schemas.Image.Resolve(RecordSchemas.SubjectOf(topic, isKey));
+        return new SchemaEncoder(schemas.Parse(schemas.Version(subject, version)), message, isKey);
+    }
+
+    public bool MayRead(StoredSchema schema) => SubjectAccess.MayRead(call.Caller, schema.Subject);
+
+    /// <param name="version">A number, or <see cref="Latest"/>.</param>
+    public StoredSchema Version(string subject, string version)
+    {
+        if (!SubjectAccess.MayRead(call.Caller, subject))
+            call.Require(AclOperation.Read, AclResource.Topic(SubjectAccess.TopicOf(subject)));
+        if (version == Latest) return image.Latest(subject) ?? throw RegistryErrors.NoSubject(subject);
+        return int.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            ? image.Version(subject, number) ?? throw RegistryErrors.NoVersion(number)
+            : throw ApiException.BadRequest($"{version}: a version is a number, or {Latest}");
+    }
+
+    private NamedSchema? Find(SchemaId id, string topic)
+    {
+        IEnumerable<StoredSchema?> own = ((bool[])[false, true]).Select(isKey => image.FindLive(RecordSchemas.SubjectOf(topic, isKey), id));
+        try
+        {
+            return own.OfType<StoredSchema>().Concat(image.Uses(id)).FirstOrDefault(MayRead) is { } stored ? Parse(stored) : null;
+        }
+        catch (SchemaException)
+        {
+            return null;
+        }
+    }
+
+    private NamedSchema Parse(StoredSchema stored) =>
+        new(stored.Id, call.Api.Node.Schemas.Value.Cache.Parse(image, stored), stored.Subject, stored.Version);
+}
