@@ -73,7 +73,8 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
     {
         JsonObject json = namesVersion ? new() { ["subject"] = schema.Subject, ["version"] = schema.Version, ["id"] = schema.Id } : [];
         SchemaContent content = schema.Content;
-        if (isFormatted && Format is { } format) content = content with { Text = Cache.Parse(image, schema).InFormat(format) ?? schema.Text };
+        if (isFormatted && Format is { } format)
+            content = content with { Text = Cache.Parse(image, schema).InFormat(format) ?? schema.Text };
         if (string.Equals(Url.Query("referenceFormat"), "qualified", StringComparison.OrdinalIgnoreCase))
             content = content with { References = [.. schema.References.Select(Qualified)] };
         content.WriteTo(json);

@@ -27,8 +27,8 @@ internal static class SettingsApi
     public static async Task<JsonNode?> DeleteConfigAsync(RegistryCall call)
     {
         string scope = ScopeToChange(call);
-        RegistryConfig old = await call.ChangeAsync(image => ConfigRules.Delete(image, scope), _ => $"deleted the config of {NameOf(scope)}")
-            .ConfigureAwait(false);
+        RegistryConfig old = await call.ChangeAsync(
+            image => ConfigRules.Delete(image, scope), _ => $"deleted the config of {NameOf(scope)}").ConfigureAwait(false);
         return old.ToJson();
     }
 
@@ -66,7 +66,8 @@ internal static class SettingsApi
     {
         call.Permissions.DemandOnCluster();
         string context = RegistryUrl.ContextOf(call.Url.Value("context")!);
-        await call.ChangeAsync(image => Deletion.DeleteContext(image, context), _ => $"deleted the context {context}").ConfigureAwait(false);
+        await call.ChangeAsync(image => Deletion.DeleteContext(image, context), _ => $"deleted the context {context}")
+            .ConfigureAwait(false);
         return null;
     }
 

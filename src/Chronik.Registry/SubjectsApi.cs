@@ -33,7 +33,8 @@ internal static class SubjectsApi
 
     public static Task<JsonNode?> ReferrersAsync(RegistryCall call) => call.ReadAsync(image =>
     {
-        IEnumerable<StoredSchema> referrers = image.Referrers(VersionOf(call, image, includesDeleted: true)).Where(call.Url.DeletedFilter());
+        StoredSchema target = VersionOf(call, image, includesDeleted: true);
+        IEnumerable<StoredSchema> referrers = image.Referrers(target).Where(call.Url.DeletedFilter());
         return call.Url.Page(referrers.Where(call.Permissions.MayRead).Select(one => one.Id).Distinct().Order(), id => id);
     });
 
@@ -56,7 +57,8 @@ internal static class SubjectsApi
 
         // Most producers register what exists. They need not queue behind changes.
         JsonNode? answer = null;
-        if (await call.FindAsync(image => Decide(image).Records.Count == 0 ? answer : null).ConfigureAwait(false) is not null) return answer;
+        JsonNode? existing = await call.FindAsync(image => Decide(image).Records.Count == 0 ? answer : null).ConfigureAwait(false);
+        if (existing is not null) return existing;
         await call.ChangeAsync(Decide, added => $"registered version {added.Version} of the subject {added.Subject} with the id {added.Id}")
             .ConfigureAwait(false);
         return answer;

@@ -22,8 +22,12 @@ internal sealed record ListenerSecurity(IPAddress Address, ListenerInfo Info, Tl
 }
 
 /// <summary>Decides whether a Kafka listener would serve the caller of an HTTP port, and under which name.</summary>
-internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<ListenerSecurity> kafkaListeners)
+/// <param name="key">The key that configures the HTTP port.</param>
+internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<ListenerSecurity> kafkaListeners, string key = "chronik.http")
 {
+    /// <summary>The setting that gives the port TLS.</summary>
+    public string TlsSetting => $"{key} = https://HOST:PORT";
+
     /// <summary>True if a Kafka listener takes the passwords of users.</summary>
     public bool TakesPasswords { get; } = kafkaListeners.Any(HasPasswords);
 
@@ -58,13 +62,13 @@ internal sealed class HttpAccessPolicy(ListenerSecurity http, IReadOnlyList<List
         // A firewall may guard an open port beside a secured one. So callers without an identity are served only where all ports are open.
         bool isOpen = !kafkaListeners.Any(kafka => kafka.NeedsProof);
         if (!IsPrivate(caller) && (!isOpen || reachable.All(kafka => kafka.IsEncrypted)))
-            return "passwords and records could be read on their way: set chronik.http = https://HOST:PORT";
+            return $"passwords and records could be read on their way: set {TlsSetting}";
         if (isOpen || reachable.Any(kafka => Admits(kafka, caller))) return null;
         if (TakesPasswords && !caller.HasPassword) return "Kafka clients log in here: log in with a user and a password";
         if (caller is { Certificate: { } name, HasPassword: false } && reachable.Any(kafka => NameAt(kafka, caller) is null))
             return $"no rule in ssl.principal.mapping.rules has a name for the certificate {name}";
         return kafkaListeners.Any(kafka => kafka.Tls?.Clients == ClientCertificates.Required)
-            ? "Kafka clients need a certificate here: use one of the same ssl.truststore.location, with chronik.http = https://HOST:PORT"
+            ? $"Kafka clients need a certificate here: use one of the same ssl.truststore.location, with {TlsSetting}"
             : "Kafka clients log in here in a way that the HTTP port does not know: it takes passwords and certificates";
     }
 

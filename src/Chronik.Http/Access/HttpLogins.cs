@@ -19,7 +19,6 @@ namespace Chronik.Http;
 internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 {
     private const string LogIn = "log in with a user and a password";
-    private const string NeedsTls = "a password could be read on its way: set chronik.http = https://HOST:PORT";
     private const string Unnamed = "no Kafka port admits this user, so it needs a rule on the cluster that has its name";
 
     private const int CacheMax = 1000;
@@ -34,6 +33,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
     private readonly ConcurrentDictionary<string, CachedLogin> _cache = new();
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
     private volatile GatewayServices? _services;
+
+    private string NeedsTls => $"a password could be read on its way: set {policy.TlsSetting}";
 
     /// <summary>The node is ready: it knows users and ACLs.</summary>
     public void Begin(GatewayServices services) => _services = services;

@@ -59,11 +59,14 @@ internal sealed class Candidate
     public SchemaContent ContentAt(int version)
     {
         bool namesVersion = Request.Version != 0 || DataContract.Property(Content.Metadata, VersionProperty) is not null;
-        return namesVersion ? Content with { Metadata = DataContract.WithProperty(Content.Metadata, VersionProperty, $"{version}") } : Content;
+        return namesVersion ? Content with { Metadata = WithVersion(Content, $"{version}") } : Content;
     }
 
-    private static bool HasContract(SchemaContent stored, SchemaContent wanted) => stored.RuleSet == wanted.RuleSet
-        && DataContract.WithProperty(stored.Metadata, VersionProperty, null) == DataContract.WithProperty(wanted.Metadata, VersionProperty, null);
+    private static bool HasContract(SchemaContent stored, SchemaContent wanted) =>
+        stored.RuleSet == wanted.RuleSet && WithVersion(stored, null) == WithVersion(wanted, null);
+
+    private static string? WithVersion(SchemaContent content, string? version) =>
+        DataContract.WithProperty(content.Metadata, VersionProperty, version);
 
     private bool HasNumbers(StoredSchema stored) => (Request.Id ?? stored.Id) == stored.Id && Request.Version switch
     {
@@ -86,7 +89,8 @@ internal sealed class Candidate
     {
         try
         {
-            return stored.Text == Content.Text || (Cache.MayEqual(Image, stored, hash) && TextOf(Cache.Parse(Image, stored)) == Content.Text);
+            if (stored.Text == Content.Text) return true;
+            return Cache.MayEqual(Image, stored, hash) && TextOf(Cache.Parse(Image, stored)) == Content.Text;
         }
         catch (SchemaException)
         {

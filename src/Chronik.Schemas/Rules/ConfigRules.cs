@@ -23,7 +23,7 @@ internal static class ConfigRules
     {
         if (inherits || scope is "") return InEffect(image, scope);
         return image.Configs.GetValueOrDefault(scope)
-            ?? throw new RegistryException(RegistryErrors.NoConfig, $"Subject '{scope}' has no config of its own. Try defaultToGlobal=true.");
+            ?? throw new RegistryException(RegistryErrors.NoConfig, $"Subject '{scope}' has no config. Try defaultToGlobal=true.");
     }
 
     public static RegistryConfig ReadRequest(JsonElement json)

@@ -29,7 +29,8 @@ internal static class Deletion
         bool isLive = image.Latest(subject) is not null;
         if (!isLive && !isPermanent) throw new RegistryException(RegistryErrors.SubjectSoftDeleted, $"Subject '{subject}' {AlreadySoft}");
         StoredSchema[] targets = [.. isPermanent ? image.Versions(subject) : image.LiveVersions(subject)];
-        foreach (StoredSchema target in targets) CheckUnused(target, image.Referrers(target).Where(one => one.Subject != subject), isPermanent);
+        foreach (StoredSchema target in targets)
+            CheckUnused(target, image.Referrers(target).Where(one => one.Subject != subject), isPermanent);
         if (isLive && isPermanent) throw new RegistryException(RegistryErrors.SubjectNotSoftDeleted, $"Subject '{subject}' {SoftFirst}");
         int[] versions = [.. targets.Select(one => one.Version).Order()];
         if (isPermanent) return Remove(image, targets).Answer(versions);
@@ -44,7 +45,7 @@ internal static class Deletion
         if (context == SubjectName.DefaultContext)
             throw new RegistryException(RegistryErrors.NotPermitted, "The default context cannot be deleted.");
         if (image.InContext(context).Any())
-            throw new RegistryException(RegistryErrors.ContextNotEmpty, $"The context {context} has subjects. Delete them permanently first.");
+            throw new RegistryException(RegistryErrors.ContextNotEmpty, $"Context {context} has subjects. Delete them permanently first.");
         ChangeWriter change = new(image);
         if (image.IsDeclared(context)) change.Remove(new RecordKey(RecordKey.Context, context));
         return change.Answer(context);

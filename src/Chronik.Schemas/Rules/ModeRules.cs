@@ -25,7 +25,7 @@ internal static class ModeRules
 
     public static string Get(RegistryImage image, string scope, bool inherits) => inherits || scope is "" || image.Modes.ContainsKey(scope)
         ? InEffect(image, scope)
-        : throw new RegistryException(RegistryErrors.NoMode, $"Subject '{scope}' has no mode of its own. Try defaultToGlobal=true.");
+        : throw new RegistryException(RegistryErrors.NoMode, $"Subject '{scope}' has no mode. Try defaultToGlobal=true.");
 
     public static string Parse(string? text) => Array.Find(Modes, mode => mode.Equals(text, StringComparison.OrdinalIgnoreCase))
         ?? throw new RegistryException(RegistryErrors.InvalidMode, $"Invalid mode '{text}'. Use one of {string.Join(", ", Modes)}.");

@@ -77,7 +77,7 @@ internal static class Registration
             throw NotPermitted($"Version {version} of '{subject}' already has the id {taken.Id}. Delete it permanently first.");
         if (image.Uses(new SchemaId(id), SubjectName.Parse(subject).Context).FirstOrDefault() is { } same)
         {
-            if (!candidate.Matches(same)) throw NotPermitted($"The id {id} already belongs to another schema. Import into another context.");
+            if (!candidate.Matches(same)) throw NotPermitted($"The id {id} belongs to another schema. Import into another context.");
             return same with { Subject = subject, Version = version, IsDeleted = false };
         }
 

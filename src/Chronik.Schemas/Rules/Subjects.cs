@@ -49,7 +49,7 @@ internal static class Subjects
         return image.InContext(name.Context, name.Name);
     }
 
-    /// <summary>The version with an id under a subject. A consumer may name no context, so the subject is also sought in the others.</summary>
+    /// <summary>The version with an id under a subject. A consumer may name no context, so the others are searched, too.</summary>
     public static StoredSchema? WithId(RegistryImage image, string subject, int id)
     {
         SubjectName name = SubjectName.Parse(subject);
@@ -60,8 +60,8 @@ internal static class Subjects
 
         StoredSchema? In(string context)
         {
-            string qualified = new SubjectName(context, name.Name).ToString();
-            return image.FindIn(qualified, new SchemaId(id), isDeleted: false) ?? image.FindIn(qualified, new SchemaId(id), isDeleted: true);
+            string there = new SubjectName(context, name.Name).ToString();
+            return image.FindIn(there, new SchemaId(id), isDeleted: false) ?? image.FindIn(there, new SchemaId(id), isDeleted: true);
         }
     }
 

@@ -71,8 +71,9 @@ internal sealed class RegistryImage
     /// <summary>The undeleted version with an id or a GUID. Follows an alias.</summary>
     public StoredSchema? FindLive(string subject, SchemaId id) => FindIn(Resolve(subject), id, isDeleted: false);
 
-    public StoredSchema? FindIn(string subject, SchemaId id, bool isDeleted) =>
-        id.Guid is { } guid ? _byGuid.Newest("", guid, subject, isDeleted) : _byId.Newest(ContextOf(subject), id.Number, subject, isDeleted);
+    public StoredSchema? FindIn(string subject, SchemaId id, bool isDeleted) => id.Guid is { } guid
+        ? _byGuid.Newest("", guid, subject, isDeleted)
+        : _byId.Newest(ContextOf(subject), id.Number, subject, isDeleted);
 
     /// <summary>A version with a GUID, or with an id of the default context. It may be soft-deleted.</summary>
     public StoredSchema? Find(SchemaId id) => Uses(id).FirstOrDefault();
@@ -115,7 +116,7 @@ internal sealed class RegistryImage
 
     public bool IsDeclared(string context) => _declaredContexts.Contains(context);
 
-    /// <summary>The bytes that a key may have in the topic, the latest last. Compaction compares bytes, so each needs a tombstone.</summary>
+    /// <summary>The bytes that a key has in the topic, the latest last. Compaction compares bytes, so each needs a tombstone.</summary>
     public byte[][] SpellingsOf(RecordKey key) => _spellings.GetValueOrDefault(key) ?? [key.ToBytes()];
 
     private static string ContextOf(string subject) => SubjectName.Parse(subject).Context;

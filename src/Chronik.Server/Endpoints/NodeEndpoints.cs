@@ -58,7 +58,8 @@ internal sealed class NodeEndpoints
     /// <summary>Decides from the same table whether a Kafka listener would serve a caller of the HTTP port.</summary>
     public HttpAccessPolicy HttpPolicy => PolicyOf(Http);
 
-    public HttpAccessPolicy PolicyOf(NodeEndpoint http) => new(SecurityOf(http), [.. Kafka.Select(SecurityOf)]);
+    public HttpAccessPolicy PolicyOf(NodeEndpoint http) =>
+        new(SecurityOf(http), [.. Kafka.Select(SecurityOf)], ReferenceEquals(http, Registry) ? "chronik.registry" : "chronik.http");
 
     private static ListenerSecurity SecurityOf(NodeEndpoint endpoint) =>
         new(endpoint.Port.Endpoint.Address, endpoint.Port.Info, endpoint.Port.Tls, endpoint.NeedsProof);

@@ -41,7 +41,7 @@ internal sealed class HostHttp
         (_registry is null || ReferenceEquals(HostPorts.PortOf(context), _consolePort) ? _console : _registry).RespondAsync(context);
 
     private static RouteTable RegistryRoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services) =>
-        new(guard, [], NotFound, services);
+        new(guard, [new RegistryRoutes(() => host.Schemas, () => $"{host.Node!.ClusterId}", audit)], NotFound, services);
 
     /// <summary>All families of routes. A new one needs a line here.</summary>
     private static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)
