@@ -54,14 +54,16 @@ internal sealed class ProtoComparison(Comparison comparison)
 
         string advice = comparison.IsReaderNew ? "Make it optional." : "Keep the field.";
         foreach (ProtoField field in reader.Required.Where(field => !writer.ByNumber.ContainsKey(field.Number)))
-            Report("REQUIRED_FIELD_ADDED", field, $"The field is required in {comparison.Reader}, but {comparison.Writer} lacks it.", advice);
+            Report("REQUIRED_FIELD_ADDED", field,
+                $"The field is required in {comparison.Reader}, but {comparison.Writer} lacks it.", advice);
     }
 
     private void Field(ProtoField reader, ProtoField writer, ProtoField place)
     {
         if (reader.IsMap && writer.IsMap)
         {
-            foreach ((ProtoField read, ProtoField written) in reader.Message!.Fields.Zip(writer.Message!.Fields)) Field(read, written, place);
+            foreach ((ProtoField read, ProtoField written) in reader.Message!.Fields.Zip(writer.Message!.Fields))
+                Field(read, written, place);
         }
         else if (TypeRule(reader, writer) is { } rule)
         {
@@ -101,11 +103,14 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private void JoinedFields(ProtoOneof oneof, ProtoMessage writer)
     {
-        IEnumerable<ProtoField> written = oneof.Fields.Select(field => writer.ByNumber.GetValueOrDefault(field.Number)).OfType<ProtoField>();
+        IEnumerable<ProtoField> written =
+            oneof.Fields.Select(field => writer.ByNumber.GetValueOrDefault(field.Number)).OfType<ProtoField>();
         ProtoField[] independent = [.. written.DistinctBy(field => (ProtoNode?)field.Oneof ?? field)];
         if (independent is not [ProtoField one, ProtoField other, ..]) return;
-        string rule = independent.Count(field => field.Oneof is null) > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
-        string problem = $"Data of {comparison.Writer} can have both '{one.Name}' and '{other.Name}', but {comparison.Reader} keeps only one.";
+        string rule =
+            independent.Count(field => field.Oneof is null) > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
+        string problem =
+            $"Data of {comparison.Writer} can have both '{one.Name}' and '{other.Name}', but {comparison.Reader} keeps only one.";
         Report(rule, oneof, problem, "Leave the fields where they were.");
     }
 
@@ -125,6 +130,7 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private void Report(string rule, ProtoNode node, string problem, string advice)
     {
-        if (_problems.Count < SchemaLimits.Problems) _problems.Add(new(rule, node is ProtoFile ? "package" : node.LocalName, problem, advice));
+        if (_problems.Count < SchemaLimits.Problems)
+            _problems.Add(new(rule, node is ProtoFile ? "package" : node.LocalName, problem, advice));
     }
 }

@@ -8,7 +8,8 @@ internal readonly record struct ProtoValue(ulong Bits, ReadOnlyMemory<byte> Byte
 {
     public bool IsDefault => Bits == 0 && Bytes.IsEmpty;
 
-    public string Text => Utf8.IsValid(Bytes.Span) ? Encoding.UTF8.GetString(Bytes.Span) : throw new SchemaException("A string is no UTF-8.");
+    public string Text =>
+        Utf8.IsValid(Bytes.Span) ? Encoding.UTF8.GetString(Bytes.Span) : throw new SchemaException("A string is not valid UTF-8.");
 }
 
 /// <summary>One level of a message in the binary format, by field number.</summary>

@@ -43,7 +43,8 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         return message;
     }
 
-    private static ProtoRange FieldRange(ProtoData data) => new((int)data[1].Bits, (int)data[2].Bits - 1) { EncodedOptions = data[3].Bytes };
+    private static ProtoRange FieldRange(ProtoData data) =>
+        new((int)data[1].Bits, (int)data[2].Bits - 1) { EncodedOptions = data[3].Bytes };
 
     private ProtoField Extension(ProtoData data)
     {
@@ -71,7 +72,8 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
     private static ProtoEnum Enum(ProtoData data)
     {
         ProtoEnum type = Named(new ProtoEnum(), data, options: 3);
-        type.Values.AddRange(data.Messages(2).Select(value => Named(new ProtoEnumValue { Number = (int)value[2].Bits }, value, options: 3)));
+        type.Values.AddRange(data.Messages(2)
+            .Select(value => Named(new ProtoEnumValue { Number = (int)value[2].Bits }, value, options: 3)));
         type.Reserved.Ranges.AddRange(data.Messages(4).Select(range => new ProtoRange((int)range[1].Bits, (int)range[2].Bits)));
         type.Reserved.Names.AddRange(data.All(5).Select(name => name.Text));
         return type;

@@ -27,7 +27,8 @@ internal static class ProtoDescriptorWriter
             .ToArray();
     }
 
-    private static ProtoWriter Named(ProtoNode node, int options) => new ProtoWriter().Text(1, node.Name).Bytes(options, node.EncodedOptions);
+    private static ProtoWriter Named(ProtoNode node, int options) =>
+        new ProtoWriter().Text(1, node.Name).Bytes(options, node.EncodedOptions);
 
     private static string? Qualified(ProtoNode? type) => type is null ? null : $".{type.FullName}";
 
@@ -45,7 +46,8 @@ internal static class ProtoDescriptorWriter
             oneofs.Add(new ProtoOneof { Name = name, Fields = { field } });
         }
 
-        Dictionary<ProtoField, int?> indexes = oneofs.SelectMany((oneof, i) => oneof.Fields.Select(field => (field, (int?)i))).ToDictionary();
+        Dictionary<ProtoField, int?> indexes =
+            oneofs.SelectMany((oneof, i) => oneof.Fields.Select(field => (field, (int?)i))).ToDictionary();
         ProtoWriter writer = Named(message, options: 7)
             .Messages(2, message.Fields.Select(field => Field(field).Number(9, indexes.GetValueOrDefault(field))))
             .Messages(3, message.Messages.Select(Message))

@@ -30,7 +30,8 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
         {
             (ProtoJsonForm.Wrapper, _) => Field(new ProtoWriter(), type.Fields[0], value),
             (ProtoJsonForm.Value, _) => Field(new ProtoWriter(), type.ByNumber[ValueField(value)], value),
-            (ProtoJsonForm.Any, JsonValueKind.Object) when value.TryGetProperty("@type", out JsonElement url) => Any(type, Text(url), value),
+            (ProtoJsonForm.Any, JsonValueKind.Object) when value.TryGetProperty("@type", out JsonElement url) =>
+                Any(type, Text(url), value),
             (_, JsonValueKind.Object) => Properties(type, value.EnumerateObject()),
             (_, JsonValueKind.String) when ProtoJsonForms.Parse(type.JsonForm, Text(value)) is { } parsed => parsed,
             (ProtoJsonForm.Timestamp, _) => throw Expected("a time such as \"2026-01-31T12:00:00Z\"", value),
@@ -70,7 +71,8 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
         foreach (JsonProperty property in properties)
         {
             _path.Push($".{ProtoLimits.Excerpt(property.Name)}");
-            ProtoField field = type.ByJsonName.GetValueOrDefault(property.Name) ?? throw new SchemaException($"{type.Name} has no such field.");
+            ProtoField field = type.ByJsonName.GetValueOrDefault(property.Name)
+                ?? throw new SchemaException($"{type.Name} has no such field.");
             bool holdsNull = !field.IsRepeated && field is { Message.JsonForm: ProtoJsonForm.Value } or { Enum.IsNullValue: true };
             if (holdsNull || property.Value.ValueKind != JsonValueKind.Null)
             {

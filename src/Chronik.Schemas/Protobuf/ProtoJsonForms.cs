@@ -44,7 +44,8 @@ internal static class ProtoJsonForms
     {
         (ProtoJsonForm.Timestamp, >= MinTimestamp and <= MaxTimestamp and long seconds, >= 0 and < Second and int nanos) =>
             $"{DateTimeOffset.FromUnixTimeSeconds(seconds):s}{Fraction(nanos)}Z",
-        (ProtoJsonForm.Duration, >= 0 and <= MaxDuration and long seconds, >= 0 and < Second and int nanos) => $"{seconds}{Fraction(nanos)}s",
+        (ProtoJsonForm.Duration, >= 0 and <= MaxDuration and long seconds, >= 0 and < Second and int nanos) =>
+            $"{seconds}{Fraction(nanos)}s",
         (ProtoJsonForm.Duration, <= 0 and >= -MaxDuration and long seconds, <= 0 and > -Second and int nanos) =>
             $"-{-seconds}{Fraction(-nanos)}s",
         (ProtoJsonForm.FieldMask, _, _) => FormatPaths([.. data.All(1).Select(path => path.Text)]),
@@ -63,7 +64,8 @@ internal static class ProtoJsonForms
         }
 
         if (form != ProtoJsonForm.Timestamp || Timestamp.Match(text) is not { Success: true } match) return null;
-        bool isValid = DateTimeOffset.TryParseExact(match.Result("$1$3"), "yyyy-MM-ddTHH:mm:ssK", Culture, default, out DateTimeOffset time);
+        bool isValid =
+            DateTimeOffset.TryParseExact(match.Result("$1$3"), "yyyy-MM-ddTHH:mm:ssK", Culture, default, out DateTimeOffset time);
         return isValid ? Time(time.ToUnixTimeSeconds(), Nanos(match)) : null;
     }
 

@@ -130,8 +130,10 @@ internal static class ProtoLinker
     private static void CheckReserved(ProtoNode type, IEnumerable<ProtoNumbered> members, ProtoReserved reserved)
     {
         if (reserved.Ranges.Exists(range => range.First > range.Last)) throw type.Invalid("A range ends before it starts.");
-        if (members.IntersectBy(reserved.Names, each => each.Name).FirstOrDefault() is { } named) throw named.Invalid("The name is reserved.");
-        if (Within(reserved.Ranges, members).FirstOrDefault() is { } member) throw member.Invalid($"The number {member.Number} is reserved.");
+        if (members.IntersectBy(reserved.Names, each => each.Name).FirstOrDefault() is { } named)
+            throw named.Invalid("The name is reserved.");
+        if (Within(reserved.Ranges, members).FirstOrDefault() is { } member)
+            throw member.Invalid($"The number {member.Number} is reserved.");
     }
 
     private static void CheckExtensions(IGrouping<ProtoMessage, ProtoField> fields)

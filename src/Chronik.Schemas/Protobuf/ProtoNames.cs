@@ -55,7 +55,8 @@ internal sealed class ProtoNames
         return Finds(target.FullName) ? target.FullName : $".{target.FullName}";
 
         bool Finds(string name) =>
-            !Keywords.Contains(name) && ProtoScalars.TypeOf(name) == ProtoType.Unresolved && Find(name, user, target is ProtoField) == target;
+            !Keywords.Contains(name) && ProtoScalars.TypeOf(name) == ProtoType.Unresolved
+                && Find(name, user, target is ProtoField) == target;
     }
 
     private static ProtoNode? Member(ProtoNode? scope, string name) => (scope as ProtoScope)?.Members.GetValueOrDefault(name);

@@ -52,7 +52,8 @@ internal sealed class ProtoOptions(ProtoNames names)
         ProtoWriter writer = new();
         foreach (ProtoOption option in options)
         {
-            ProtoField field = Field(node, type, option) ?? throw node.Invalid($"The option type {type.Name} has no field '{option.Name}'.");
+            ProtoField field = Field(node, type, option)
+                ?? throw node.Invalid($"The option type {type.Name} has no field '{option.Name}'.");
             if (field.Extendee is not null && Extension(type, field.Number) != field)
                 throw node.Invalid($"The option {option.Name} shares its number {field.Number} with another one.");
             writer.Field(field, option switch

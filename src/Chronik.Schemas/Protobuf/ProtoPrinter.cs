@@ -122,7 +122,8 @@ internal sealed class ProtoPrinter(ProtoNames names, bool normalize)
     {
         List<ProtoOption> options = [.. field.Options];
         if (field.Default is not null) options.Add(field.Default);
-        if (field.JsonName != ProtoField.CamelCase(field.Name)) options.Add(new("json_name", Bytes: Encoding.UTF8.GetBytes(field.JsonName!)));
+        if (field.JsonName != ProtoField.CamelCase(field.Name))
+            options.Add(new("json_name", Bytes: Encoding.UTF8.GetBytes(field.JsonName!)));
         string label = field.Label == ProtoLabel.None ? "" : $"{ProtoScalars.Keyword(field.Label)} ";
         if (field is { Type: ProtoType.Group, Message: { } group })
         {

@@ -22,7 +22,8 @@ internal sealed class ProtoWriter
         text is null ? this : Field(number, ProtoWire.Bytes, new(0, Encoding.UTF8.GetBytes(text)));
 
     /// <summary>Writes nothing for no bytes.</summary>
-    public ProtoWriter Bytes(int number, ReadOnlyMemory<byte> bytes) => bytes.IsEmpty ? this : Field(number, ProtoWire.Bytes, new(0, bytes));
+    public ProtoWriter Bytes(int number, ReadOnlyMemory<byte> bytes) =>
+        bytes.IsEmpty ? this : Field(number, ProtoWire.Bytes, new(0, bytes));
 
     public ProtoWriter Messages(int number, IEnumerable<ProtoWriter> messages)
     {

@@ -113,12 +113,14 @@ internal sealed class ProtobufSchema : ParsedSchema
         }
     }
 
-    private static string NoMessage(ReadOnlySpan<int> path) => $"The schema has no message at the path [{string.Join(", ", path.ToArray())}].";
+    private static string NoMessage(ReadOnlySpan<int> path) =>
+        $"The schema has no message at the path [{string.Join(", ", path.ToArray())}].";
 
     private ProtoMessage? Pick(ReadOnlySpan<int> path)
     {
+        if (path.IsEmpty) return SkippingMapEntries(_records, 0);
         ProtoScope? scope = _records;
-        foreach (int index in path.IsEmpty ? [0] : path)
+        foreach (int index in path)
         {
             if (scope is null || (uint)index >= scope.Messages.Count) return null;
 
