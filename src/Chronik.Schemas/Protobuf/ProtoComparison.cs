@@ -116,10 +116,14 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private void LostChoices(ProtoMessage reader, ProtoOneof oneof)
     {
-        List<ProtoField> lost = oneof.Fields.FindAll(field => !reader.ByNumber.ContainsKey(field.Number));
-        bool isGone = lost.Count == oneof.Fields.Count && reader.Members.GetValueOrDefault(oneof.Name) is not ProtoOneof;
-        if (isGone) return;
-        foreach (ProtoField field in lost) Missing("ONEOF_FIELD_REMOVED", field, "oneof's field", "Add it outside the oneof.");
+        ProtoOneof? match = reader.Members.GetValueOrDefault(oneof.Name) as ProtoOneof;
+        if (match is null && !oneof.Fields.Exists(field => reader.ByNumber.ContainsKey(field.Number))) return;
+        string advice = comparison.IsReaderNew ? "Keep it in the oneof." : "Put it outside the oneof.";
+        foreach (ProtoField field in oneof.Fields)
+        {
+            bool stays = reader.ByNumber.TryGetValue(field.Number, out ProtoField? read) && (match is null || read.Oneof == match);
+            if (!stays) Report("ONEOF_FIELD_REMOVED", field, $"In {comparison.Reader}, '{oneof.Name}' lacks this field.", advice);
+        }
     }
 
     private string Differs(string what, string reader, string writer) =>

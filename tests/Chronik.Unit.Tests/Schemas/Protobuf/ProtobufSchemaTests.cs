@@ -126,6 +126,7 @@ public sealed class ProtobufSchemaTests
     [InlineData("message B {}", "", "MESSAGE_REMOVED")]
     [InlineData("A a = 1; A b = 2;", "oneof o { A a = 1; A b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF")]
     [InlineData("oneof o { A a = 1; A b = 2; }", "oneof o { A a = 1; }", "ONEOF_FIELD_REMOVED")]
+    [InlineData("oneof o { A a = 1; A b = 2; }", "oneof o { A a = 1; } A b = 2;", "ONEOF_FIELD_REMOVED")]
     public void Changes_are_judged(string before, string after, string? rule) => Assert.Equal(
         rule, Proto3($"message A {{ {after} }}").ProblemsReading(Proto3($"message A {{ {before} }}"), new(true)).SingleOrDefault()?.Rule);
 
