@@ -54,14 +54,16 @@ internal sealed class ProtoComparison(Comparison comparison)
 
         string advice = comparison.IsReaderNew ? "Make it optional." : "Keep the field.";
         foreach (ProtoField field in reader.Required.Where(field => !writer.ByNumber.ContainsKey(field.Number)))
-            Report("REQUIRED_FIELD_ADDED", field, $"The field is required in {comparison.Reader}, but {comparison.Writer} lacks it.", advice);
+            Report("REQUIRED_FIELD_ADDED", field,
+                $"The field is required in {comparison.Reader}, but {comparison.Writer} lacks it.", advice);
     }
 
     private void Field(ProtoField reader, ProtoField writer, ProtoField place)
     {
         if (reader.IsMap && writer.IsMap)
         {
-            foreach ((ProtoField read, ProtoField written) in reader.Message!.Fields.Zip(writer.Message!.Fields)) Field(read, written, place);
+            foreach ((ProtoField read, ProtoField written) in reader.Message!.Fields.Zip(writer.Message!.Fields))
+                Field(read, written, place);
         }
         else if (TypeRule(reader, writer) is { } rule)
         {
@@ -101,20 +103,27 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private void JoinedFields(ProtoOneof oneof, ProtoMessage writer)
     {
-        IEnumerable<ProtoField> written = oneof.Fields.Select(field => writer.ByNumber.GetValueOrDefault(field.Number)).OfType<ProtoField>();
+        IEnumerable<ProtoField> written =
+            oneof.Fields.Select(field => writer.ByNumber.GetValueOrDefault(field.Number)).OfType<ProtoField>();
         ProtoField[] independent = [.. written.DistinctBy(field => (ProtoNode?)field.Oneof ?? field)];
         if (independent is not [ProtoField one, ProtoField other, ..]) return;
-        string rule = independent.Count(field => field.Oneof is null) > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
-        string problem = $"Data of {comparison.Writer} can have both '{one.Name}' and '{other.Name}', but {comparison.Reader} keeps only one.";
+        string rule =
+            independent.Count(field => field.Oneof is null) > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
+        string problem =
+            $"Data of {comparison.Writer} can have both '{one.Name}' and '{other.Name}', but {comparison.Reader} keeps only one.";
         Report(rule, oneof, problem, "Leave the fields where they were.");
     }
 
     private void LostChoices(ProtoMessage reader, ProtoOneof oneof)
     {
-        List<ProtoField> lost = oneof.Fields.FindAll(field => !reader.ByNumber.ContainsKey(field.Number));
-        bool isGone = lost.Count == oneof.Fields.Count && reader.Members.GetValueOrDefault(oneof.Name) is not ProtoOneof;
-        if (isGone) return;
-        foreach (ProtoField field in lost) Missing("ONEOF_FIELD_REMOVED", field, "oneof's field", "Add it outside the oneof.");
+        ProtoOneof? match = reader.Members.GetValueOrDefault(oneof.Name) as ProtoOneof;
+        if (match is null && !oneof.Fields.Exists(field => reader.ByNumber.ContainsKey(field.Number))) return;
+        string advice = comparison.IsReaderNew ? "Keep it in the oneof." : "Put it outside the oneof.";
+        foreach (ProtoField field in oneof.Fields)
+        {
+            bool stays = reader.ByNumber.TryGetValue(field.Number, out ProtoField? read) && (match is null || read.Oneof == match);
+            if (!stays) Report("ONEOF_FIELD_REMOVED", field, $"In {comparison.Reader}, '{oneof.Name}' lacks this field.", advice);
+        }
     }
 
     private string Differs(string what, string reader, string writer) =>
@@ -125,6 +134,7 @@ internal sealed class ProtoComparison(Comparison comparison)
 
     private void Report(string rule, ProtoNode node, string problem, string advice)
     {
-        if (_problems.Count < SchemaLimits.Problems) _problems.Add(new(rule, node is ProtoFile ? "package" : node.LocalName, problem, advice));
+        if (_problems.Count < SchemaLimits.Problems)
+            _problems.Add(new(rule, node is ProtoFile ? "package" : node.LocalName, problem, advice));
     }
 }
