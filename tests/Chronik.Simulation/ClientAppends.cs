@@ -78,6 +78,22 @@ internal static class ClientAppends
         host.AppendBatch(builder.Build(), key, answered, make);
     }
 
+    /// <summary>Adds a record with a key of the caller's choice to the simulation's builder. Returns the record's number.</summary>
+    public static long AddKeyedRecord(
+        this ReplicaHost host, byte[] key, byte[]? value, params ReadOnlySpan<KeyValuePair<string, byte[]?>> headers)
+    {
+        long number = host.NewKey();
+        host.Check.Records.WithOwnKey.Add(number);
+        byte[] bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        host.Sim.Builder.Add(host.Sim.Now / 1000, key, value, [new("", bytes), .. headers]);
+        return number;
+    }
+
+    public static void AppendBuilt(
+        this ReplicaHost host, Action<AppendResult> answered, Func<BufferSlice, IAppendSink, BatchAppend> make) =>
+        host.AppendBatch(host.Sim.Builder.Build(), key: -1, answered, make);
+
     public static void AppendMarker(
         this ReplicaHost host, byte[] marker, Action<AppendResult> answered, Func<BufferSlice, IAppendSink, BatchAppend> make) =>
         host.AppendBatch(marker, key: -1, answered, make);

@@ -159,7 +159,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         NodeSpace space = random.Pick(sim.Nodes).Disk.Space;
         long micros = random.Between(100_000, sim.Parameters.FullDiskMax);
         space.Fill(refusesCheckpoints: random.Chance(0.5), isKnown: random.Chance(0.3));
-        if (!sim.Parameters.HasCoordinator && random.Chance(0.7)) sim.After(random.Between(0, micros), sim.Clients.DeleteAll);
+        if (!sim.Parameters.KeepsRecords && random.Chance(0.7)) sim.After(random.Between(0, micros), sim.Clients.DeleteAll);
         sim.After(micros, space.Free);
     }
 

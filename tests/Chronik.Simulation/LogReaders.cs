@@ -132,7 +132,7 @@ internal static class LogReaders
                 Batches.Read(rest, records);
                 foreach ((long id, long offset) in records)
                 {
-                    if (offset < start.Value) continue;
+                    if (offset < start.Value || host.Check.Records.WithOwnKey.Contains(id)) continue;
                     int key = Batches.KeyOf(id, host.Sim.Parameters.Keys);
                     bool isAborted = host.Check.Records.IsAborted(offset);
                     if (offset < cleanedTo.Value && (isAborted || last.ContainsKey(key)))

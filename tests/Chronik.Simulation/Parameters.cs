@@ -126,8 +126,14 @@ internal sealed record Parameters
 
     public bool HasCoordinator => HasTransactions || HasMembers;
 
+    /// <summary>True if a log holds state, so that no operator may delete its records.</summary>
+    public bool KeepsRecords => HasCoordinator || HasSchemas;
+
     /// <summary>True when ACLs, users and quotas change.</summary>
     public bool HasAcls { get; init; }
+
+    /// <summary>True if clients register and delete schemas.</summary>
+    public bool HasSchemas { get; init; }
 
     /// <summary>Null without an object store.</summary>
     public StoreParameters? Store { get; init; }
@@ -286,6 +292,22 @@ internal sealed record Parameters
     /// <summary>Adds groups with members. Their coordinator takes the place of that of transactions.</summary>
     public Parameters WithMembers() =>
         this with { HasMembers = true, HasShares = true, HasTransactions = false, DeleteEvery = 0, RetentionEvery = 0 };
+
+    /// <summary>Adds a schema registry. Its log is compacted, never deleted, and has few records of other clients.</summary>
+    public Parameters WithSchemas() => this with
+    {
+        HasSchemas = true,
+        HasTransactions = false,
+        Partitions = 1,
+        ProduceEvery = 1_000_000,
+        IdempotentEvery = 0,
+        WorkDuringSyncs = 0,
+        DeleteEvery = 0,
+        RetentionEvery = 0,
+        CompactEvery = 100_000,
+        CheckpointEvery = 200_000,
+        SegmentBytes = Math.Min(SegmentBytes, 2 << 10),
+    };
 
     /// <summary>Adds a standby, which must continue alone at the end.</summary>
     public Parameters WithStandby() =>

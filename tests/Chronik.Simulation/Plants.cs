@@ -35,6 +35,9 @@ internal enum ShellFault
 
     /// <summary>A node remembers what a client may do, also when the rules change.</summary>
     RememberDecisions,
+
+    /// <summary>A node of the registry reads on, although compaction has removed tombstones that it has not seen.</summary>
+    MissTombstones,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -69,6 +72,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Storage == StorageFault.RemoveEmptySegment ? RunKind.Full
         : Storage != StorageFault.None ? RunKind.Direct
         : Shell == ShellFault.RememberDecisions ? RunKind.Acls
+        : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas
         : RunKind.Usual;
 
     public static Plant? Find(string name) => All.FirstOrDefault(plant => plant.Name.Equals(name, StringComparison.OrdinalIgnoreCase));

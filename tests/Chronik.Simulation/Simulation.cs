@@ -92,6 +92,7 @@ internal sealed class Simulation
         if (parameters.HasStandby) Standby = new Standby(this, new SimRandom(parameters.Seed ^ 0x5B));
         if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
         if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
+        if (parameters.HasSchemas) Schemas = new SchemaClients(this, new SimRandom(parameters.Seed ^ 0x5F));
         if (parameters.HasAcls) Acls = new AclClient(this, new SimRandom(parameters.Seed ^ 0x5D));
         if (parameters.HasTransactions) Transactions = new TransactionClient(this, new SimRandom(parameters.Seed ^ 0x7A));
     }
@@ -159,6 +160,9 @@ internal sealed class Simulation
     /// <summary>Those who change ACLs, users and quotas, or null.</summary>
     public AclClient? Acls { get; }
 
+    /// <summary>The nodes of a schema registry, or null.</summary>
+    public SchemaClients? Schemas { get; }
+
     public RecordBatchBuilder Builder { get; } = new();
 
     public BufferPool Buffers { get; } = _threadBuffers ??= new BufferPool(256 << 20);
@@ -204,6 +208,7 @@ internal sealed class Simulation
         Shares?.Begin();
         Members?.Begin();
         Acls?.Begin();
+        Schemas?.Begin();
         Standby?.Begin();
         RunFor(Parameters.Duration);
         if (Parameters.Store is { LosesAllAtOnce: true } store)
@@ -221,6 +226,7 @@ internal sealed class Simulation
         Shares?.Stop();
         Members?.Stop();
         Acls?.Stop();
+        Schemas?.Stop();
         Heal();
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");

@@ -26,15 +26,11 @@ internal sealed record SchemaPage(IReadOnlyList<SchemaRecord> Records, long Next
     /// <exception cref="StorageException">The log is damaged, or records were deleted during the read.</exception>
     public static SchemaPage Read(PartitionView view, long from, int bytes = UsualBytes)
     {
-        const int OffsetsAtOnce = 256;
         List<SchemaRecord> records = [];
         KafkaOffset end = view.LastStableOffset;
         KafkaOffset next = new(Math.Max(from, view.LogStartOffset.Value));
-        while (bytes > 0 && next < end)
-        {
-            KafkaOffset limit = new(Math.Min(end.Value, next.Value + OffsetsAtOnce));
-            if (view.Log.Walk(next, limit, UsualBytes, Add) < limit) throw new StorageException("records were deleted during the read");
-        }
+        view.Log.WalkWhile(() => bytes > 0, next, end, UsualBytes, Add);
+        if (bytes > 0 && next < end) throw new StorageException("records were deleted during the read");
 
         // Last, because compaction may have replaced a segment during the read.
         long tombstonesTo = Math.Max(view.Log.Cleaning.TombstonesTo.Value, view.LogStartOffset.Value);

@@ -22,7 +22,7 @@ internal static class Misuse
         string? unmatched = parsed.UnmatchedTokens is [var first, ..] ? first : null;
         bool lacksCommand = at.Command.Subcommands.Count > 0;
         if (lacksCommand && unmatched is not (null or ['-', ..])) return NoCommand(at, unmatched);
-        if (words.SkipLast(names).FirstOrDefault(word => word.StartsWith('-')) is { } given) return NoOption(at, given.Split('=')[0]);
+        if (words.SkipLast(names).FirstOrDefault(word => word is ['-', _, ..]) is { } given) return NoOption(at, given.Split('=')[0]);
         if (unmatched is not null) return TooMuch(at, unmatched);
         ParseError? error = parsed.Errors.FirstOrDefault(one => !lacksCommand || one.SymbolResult is not CommandResult);
         if (error is null) return null;

@@ -35,6 +35,7 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(session.Stop);
         limit.CancelAfter(session.Timeout);
         using HttpRequestMessage request = new(method, path);
+        request.Headers.Add("Confluent-Accept-Unknown-Properties", "true"); // Answers then name versions and GUIDs.
         if (body is not null) request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, MediaType);
         try
         {

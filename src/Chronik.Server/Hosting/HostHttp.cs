@@ -56,7 +56,7 @@ internal sealed class HostHttp
     }
 
     /// <summary>The hosts of all listeners, the advertised hosts, and chronik.http-hosts.</summary>
-    private static HostNames NamesOf(ChronikOptions options, ILogger log)
+    public static HostNames NamesOf(ChronikOptions options, ILogger log)
     {
         List<Listener> listeners = [.. options.Kafka, .. options.HttpPorts];
         if (options.Cluster is { } cluster) listeners.Add(cluster.Listener);

@@ -61,16 +61,21 @@ public static class LogReading
 
     /// <summary>Passes each batch to a reader, after checking its checksum and that it follows the batch before it.</summary>
     /// <param name="from">The first batch is the one that contains this offset.</param>
-    /// <param name="limit">The last batch is the one that contains the offset before this one.</param>
+    /// <param name="limit">The end of the last batch.</param>
     /// <param name="maxBytes">Bytes to read at a time.</param>
     /// <returns>
     /// The offset after the last batch. It is below <paramref name="limit"/> if the following batches were deleted or do not exist yet.
     /// </returns>
     /// <exception cref="StorageException">A batch is damaged. The reader has received all batches before it.</exception>
-    public static KafkaOffset Walk(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes, BatchReader reader)
+    public static KafkaOffset Walk(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes, BatchReader reader) =>
+        log.WalkWhile(static () => true, from, limit, maxBytes, reader);
+
+    /// <summary>As <see cref="Walk"/>, but asks before each read whether more batches are wanted.</summary>
+    internal static KafkaOffset WalkWhile(
+        this PartitionLog log, Func<bool> wantsMore, KafkaOffset from, KafkaOffset limit, int maxBytes, BatchReader reader)
     {
         KafkaOffset next = from;
-        for (bool isFirst = true; next < limit; isFirst = false)
+        for (bool isFirst = true; next < limit && wantsMore(); isFirst = false)
         {
             BufferSlice batches = log.ReadBatches(next, limit, maxBytes);
             if (batches.Length == 0) break;

@@ -19,7 +19,7 @@ public sealed class AppHostTests
             new DistributedApplicationOptions { DisableDashboard = true, AssemblyName = typeof(AppHostTests).Assembly.GetName().Name });
         builder.Configuration["DcpPublisher:CliPath"] = PathOf("dcp");
         builder.Configuration["DcpPublisher:DashboardPath"] = "none"; // The setting is required, even without a dashboard.
-        IResourceBuilder<ChronikResource> kafka = builder.AddChronik("events").WithCommand(PathOf("chronik"));
+        IResourceBuilder<ChronikResource> kafka = builder.AddChronik("events").WithCommand(PathOf("chronik")).WithSchemaRegistry();
         builder.AddChronik("others").WithCommand("no-chronik");
         builder.Services.AddLogging(logging => logging.AddProvider(log));
         await using DistributedApplication app = builder.Build();
@@ -32,6 +32,9 @@ public sealed class AppHostTests
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
         DeliveryResult<Null, string> written = await producer.ProduceAsync("orders", new() { Value = "tea" }, timeout.Token);
         Assert.Equal(0, written.Offset.Value);
+        using HttpClient http = new();
+        ReferenceExpression registry = ((IResourceWithConnectionString)kafka.Resource).GetConnectionProperty("SchemaRegistryUrl");
+        Assert.Equal("[]", await http.GetStringAsync($"{await registry.GetValueAsync(timeout.Token)}/subjects", timeout.Token));
         await log.WaitForAsync("others cannot start: the tool no-chronik is not on the PATH. Install it");
     }
 

@@ -10,7 +10,7 @@ public sealed class BrokerFixture : IAsyncLifetime
 
     internal ChronikBroker Broker => _broker!;
 
-    public async Task InitializeAsync() => _broker = await ChronikBroker.StartAsync();
+    public async Task InitializeAsync() => _broker = await ChronikBroker.StartAsync(options => options.SchemaRegistry = true);
 
     public async Task DisposeAsync() => await _broker!.DisposeAsync();
 

@@ -80,7 +80,7 @@ public sealed class ConsoleBroker : IAsyncLifetime, ICollectionFixture<ConsoleBr
     {
         _cluster = await TestCluster.StartAsync(
             1, ("chronik.console.search-bytes", "1 MiB"), ("chronik.console.search-time", "2 m"),
-            ("chronik.groups.initial-rebalance-delay", "0"),
+            ("chronik.groups.initial-rebalance-delay", "0"), ("chronik.registry", "127.0.0.1:0"),
             ("chronik.broker.transaction.state.log.num.partitions", "1"), ("chronik.broker.group.streams.initial.rebalance.delay.ms", "0"));
         Api = new ApiClient(Host);
     }

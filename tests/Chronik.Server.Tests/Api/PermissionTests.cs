@@ -42,7 +42,7 @@ public sealed class PermissionTests(ConsoleBroker shared)
         foreach (ApiRoute route in ApiV1.Routes)
         {
             await nobody.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
-            if (route.Path is "openapi.json" or "session" || route is { Method: "GET", Path: "topics" or "groups" }) continue;
+            if (route.Path is "openapi.json" or "session" || route is { Method: "GET", Path: "topics" or "groups" or "subjects" }) continue;
             await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, PathOf(route), BodyOf(route));
             if (!route.IsChange) continue;
             await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, $"{PathOf(route)}?dry-run=true", BodyOf(route));
@@ -148,7 +148,7 @@ public sealed class PermissionTests(ConsoleBroker shared)
         await using (Page.Tab tab = await shared.Browser.OpenAsync(host.HttpAddress, "#/topics/seen", login: ("alice", "hers")))
         {
             await tab.ShowsAsync("User:alice needs the permission Read on this topic");
-            Assert.Equal(["Overview", "Topics", "Groups"], await tab.Page.Locator("header nav a").AllTextContentsAsync());
+            Assert.Equal(["Overview", "Topics", "Groups", "Schemas"], await tab.Page.Locator("header nav a").AllTextContentsAsync());
             Assert.Equal(0, await tab.Page.Locator("main button").CountAsync());
         }
 
@@ -159,7 +159,8 @@ public sealed class PermissionTests(ConsoleBroker shared)
     private static AclRule Rule(AclResourceType type, string name, AclOperation operation) =>
         new(type, name, AclPatternType.Literal, "User:alice", AclRule.AnyName, operation, AclPermission.Allow);
 
-    private static string PathOf(ApiRoute route) => route.Placeholders.Aggregate(route.Path, (path, name) =>
+    private static string PathOf(ApiRoute route) => route.Placeholders.Aggregate(
+        route.Path == "schema" ? "schema?subject=secret-value" : route.Path, (path, name) =>
         path.Replace($"{{{name}}}", name switch { "topic" or "group" => "secret", "part" => "value", "node" => "1", _ => "0" }));
 
     private static object? BodyOf(ApiRoute route) => route.Body?.Type.Name switch

@@ -4,7 +4,7 @@ namespace Chronik.Simulation.Checks;
 
 /// <summary>
 /// Reads batches for the checks, independently of the code under test. Every record has a number that is unique in its group: its key, or
-/// in compacted logs its only header.
+/// else its first header.
 /// </summary>
 internal static class Batches
 {
@@ -68,12 +68,12 @@ internal static class Batches
             long offset = BaseOffset(batch) + Varint(batch, ref at);
             int keyBytes = (int)Varint(batch, ref at);
             long record = keyBytes == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(batch[at..]) : -1;
-            at += keyBytes;
-            if (keyBytes == 1)
+            at += Math.Max(0, keyBytes);
+            if (keyBytes != sizeof(long))
             {
                 int valueBytes = (int)Varint(batch, ref at);
                 at += Math.Max(0, valueBytes);
-                bool hasNumber = Varint(batch, ref at) == 1 && Varint(batch, ref at) == 0 && Varint(batch, ref at) == sizeof(long);
+                bool hasNumber = Varint(batch, ref at) >= 1 && Varint(batch, ref at) == 0 && Varint(batch, ref at) == sizeof(long);
                 if (hasNumber) record = BinaryPrimitives.ReadInt64BigEndian(batch[at..]);
             }
 

@@ -35,6 +35,9 @@ internal sealed class RecordChecker
         return _nextKey++;
     }
 
+    /// <summary>The records whose client has chosen the key. That client checks their last values.</summary>
+    public HashSet<long> WithOwnKey { get; } = [];
+
     /// <summary>A producer was told that its records were refused: they must never appear.</summary>
     public void Refused(long firstKey, int count)
     {
@@ -87,7 +90,7 @@ internal sealed class RecordChecker
         {
             long offset = _offsetOf[record];
             int key = Batches.KeyOf(record, keys);
-            if (offset < start || offset >= end || IsAborted(offset)) continue;
+            if (offset < start || offset >= end || IsAborted(offset) || WithOwnKey.Contains(record)) continue;
             if (!expected.TryGetValue(key, out long other) || _offsetOf[(int)other] < offset) expected[key] = record;
         }
 

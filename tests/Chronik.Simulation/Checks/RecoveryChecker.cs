@@ -75,6 +75,7 @@ internal sealed class RecoveryChecker(Simulation sim)
         sim.Transactions?.Check();
         sim.Members?.Check();
         sim.Shares?.Check();
+        sim.Schemas?.Check();
         sim.Acls?.Checker.Finish();
         byte[]? image = null;
         for (int group = 0; group < sim.Groups.Count; group++)

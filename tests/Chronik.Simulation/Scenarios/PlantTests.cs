@@ -70,6 +70,8 @@ public sealed class PlantTests
         { "CutReferenced", 3, 100 },
         { "CopyReferenced", 4, 100 },
         { "RemoveEmptySegment", 14, 1_000 },
+        { "AppendAnywhere", 1, 100 },
+        { "MissTombstones", 1, 100 },
     };
 
     [Theory]

@@ -60,7 +60,7 @@ internal static class SchemasApi
     {
         string topic = SubjectAccess.TopicOf(schema.Subject);
         return new SubjectRow(
-            schema.Subject, schema.Version, schema.Id, schema.Content.TypeName, (image.Configs.GetValueOrDefault(schema.Subject)?.Level ?? "BACKWARD"),
+            schema.Subject, schema.Version, schema.Id, schema.Content.TypeName, ConfigRules.InEffect(image, schema.Subject).Level!,
             topic != schema.Subject && call.Metadata.Topics.ContainsKey(topic) ? topic : null);
     }
 }

@@ -1,0 +1,73 @@
+using System.Text;
+using Chronik.Cli.Tests;
+
+namespace Chronik.Registry.Tests;
+
+public sealed class SchemaCommandTests(BrokerFixture chronik) : IClassFixture<BrokerFixture>
+{
+    private const string Avro = """{"type":"record","name":"Order","fields":[{"name":"total","type":"long"}]}""";
+    private const string Proto = "syntax = \"proto3\";\r\nmessage Order {\r\n  int64 total = 1;\r\n}\r\n";
+    private const string Json = """{"type":"object","properties":{"total":{"type":"integer"}}}""";
+
+    [Theory]
+    [InlineData("avro", Avro)]
+    [InlineData("protobuf", Proto)]
+    [InlineData("json", Json)]
+    public async Task JSON_is_sent_with_a_schema_and_found_again(string type, string schema)
+    {
+        MemoryStream asPowerShellSaves = new([.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(schema)]);
+        Assert.Equal("", (await chronik.RunAsync($"schema register {type}-value - --type {type}", asPowerShellSaves)).Errors);
+        await chronik.OutputAsync($"schema register {type}-key - --type avro", "\uFEFF\"string\"");
+        const string Lines = "a={\"total\":9}\n7={\"total\":100}\nc={\"total\":\"much\"}";
+        Answer sent = await chronik.RunAsync($"produce {type} -K = --value-schema latest --key-schema 1", Lines);
+        Assert.Matches("record 3: the value does not fit schema .*total.*Records written: 2", sent.Errors);
+
+        Assert.Matches("^7={\"total\": ?\"?100\"?}\n$", await chronik.OutputAsync($"consume {type} -K = --filter total>10", isPerson: true));
+        Assert.StartsWith("\0", await chronik.OutputAsync($"consume {type} --filter key=a"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Versions_are_checked_compared_and_deleted()
+    {
+        string wider = Avro.Replace("long", "double", StringComparison.Ordinal);
+        await chronik.OutputAsync("schema check a/b - --type avro", Avro);
+        Assert.Matches(@"^a/b: version 1, id \d+\n$", await chronik.OutputAsync("schema register a/b - --type avro", Avro));
+        await chronik.OutputAsync("schema register a/b - --type avro", wider);
+        Answer narrower = await chronik.RunAsync("schema check a/b - --type avro", Avro.Replace("long", "int", StringComparison.Ordinal));
+        Assert.Equal(1, narrower.Code);
+        Assert.Contains("Order.total", narrower.Output, StringComparison.Ordinal);
+        Assert.Matches("\n- +\"type\": \"long\"\n\\+ +\"type\": \"double\"\n", await chronik.OutputAsync("schema diff a/b 1"));
+        Assert.Equal("FULL\n", await chronik.OutputAsync("schema compatibility a/b full"));
+
+        await chronik.OutputAsync("schema delete a/b 2");
+        await chronik.OutputAsync("schema delete a/b 2 --permanent");
+        Assert.Equal("1\n", await chronik.OutputAsync("schema list a/b"));
+        Assert.Contains("\"type\": \"long\"", await chronik.OutputAsync("schema get a/b"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_later_message_with_an_import_is_sent_and_shown()
+    {
+        const string Parcel = """syntax = "proto3"; import "order.proto"; message Other {} message Parcel { Order order = 1; }""";
+        await chronik.OutputAsync("schema register shared - --type protobuf", Proto);
+        await chronik.OutputAsync("schema register parcels-value - --type protobuf -r order.proto=shared", Parcel);
+        await chronik.OutputAsync("produce parcels --value-schema 1 --value-message Parcel", """{"order":{"total":3}}""");
+        Assert.Equal("{\"order\": {\"total\": \"3\"}}\n", await chronik.OutputAsync("consume parcels --value-format auto"));
+    }
+
+    [Theory]
+    [InlineData("topic delete _schemas", "first take chronik.registry out")]
+    [InlineData("topic config _schemas cleanup.policy=delete", "with cleanup.policy=compact")]
+    [InlineData("topic config _schemas --reset cleanup.policy", "with cleanup.policy=compact")]
+    [InlineData("topic partitions _schemas 2", "with 1 partition")]
+    [InlineData("topic empty _schemas", "_schemas")]
+    [InlineData("schema get missing", "Subject 'missing' not found")]
+    [InlineData("schema register any order.txt", "add --type")]
+    public async Task A_wrong_command_is_refused_with_its_cause(string command, string cause)
+    {
+        await chronik.OutputAsync("schema register kept - --type avro", Avro);
+        Answer answer = await chronik.RunAsync(command);
+        Assert.Contains(cause, answer.Errors, StringComparison.Ordinal);
+        Assert.NotEqual(0, answer.Code);
+    }
+}

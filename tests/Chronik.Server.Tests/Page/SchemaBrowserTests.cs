@@ -1,0 +1,62 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
+using Chronik.Server.Tests.Api;
+
+namespace Chronik.Server.Tests.Page;
+
+[Collection(nameof(ConsoleBroker))]
+public sealed class SchemaBrowserTests(ConsoleBroker broker)
+{
+    private const string Item = """{"name":"item","type":"string"}""";
+
+    [Fact]
+    public async Task Records_are_searched_as_JSON_and_exported_with_their_bytes()
+    {
+        const string Send = "topics/decoded/records?value-schema=latest";
+        await broker.CreateAsync("decoded");
+        await RegisterAsync("decoded-value", Item);
+        foreach (string item in (string[])["tea", "rye"]) await broker.Api.CallAsync("POST", Send, new { value = new { item } });
+        Assert.Contains("item", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", Send, new { value = new { item = 1 } }));
+
+        JsonElement found = Assert.Single((await broker.Api.SearchAsync("decoded", "filter=item%3Drye")).Records);
+        Assert.Equal("{\"item\": \"rye\"} 9 decoded-value", found.Texts("value.text", "value.bytes", "value.schema.subject"));
+        Assert.Equal("hex", (await broker.Api.GetAsync("topics/decoded/records/0/1?value=hex")).Text("value.format"));
+        JsonElement exported = await broker.Api.GetAsync("topics/decoded/export?filter=item%3Drye");
+        Assert.DoesNotContain("item", exported.GetRawText());
+    }
+
+    [ChromiumFact(needsAxe: true)]
+    [Trait("Tier", "2")]
+    public async Task JSON_is_sent_as_Avro_and_leads_to_the_differences_of_its_schema()
+    {
+        await broker.CreateAsync("typed");
+        await RegisterAsync("typed-value", Item);
+        await RegisterAsync("typed-value", Item + """,{"name":"amount","type":"int","default":1}""");
+        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/typed");
+        await tab.Page.Locator(".heading button").ClickAsync();
+        await tab.ShowsAsync("Write the value as Avro: typed-value, version 2");
+        await tab.Page.Locator("textarea[name=value]").FillAsync("""{"item": "tea"}""");
+        List<string> findings = [.. await tab.FindingsAsync()];
+        await tab.ReviewAsync("--value-schema 2");
+        await tab.ClickAsync("Send");
+        await tab.ShowsAsync("""{"item": "tea", "amount": 1}""");
+
+        await tab.Page.Locator("td.time a").ClickAsync();
+        await tab.ClickAsync("typed-value, version 2");
+        await tab.UntilAsync("() => [...document.querySelectorAll('ins')].some(line => line.textContent.includes('amount'))");
+        findings.AddRange(await tab.FindingsAsync());
+        await tab.GoAsync("#/schemas");
+        await tab.ShowsAsync("Latest version", "typed-value", "BACKWARD");
+        findings.AddRange(await tab.FindingsAsync());
+        Assert.True(findings.Count == 0, string.Join('\n', findings));
+    }
+
+    private async Task RegisterAsync(string subject, string fields)
+    {
+        string schema = $$"""{"type":"record","name":"Order","fields":[{{fields}}]}""";
+        using HttpClient http = new() { BaseAddress = broker.Host.RegistryAddress };
+        using HttpResponseMessage answer = await http.PostAsJsonAsync($"subjects/{subject}/versions", new { schema });
+        answer.EnsureSuccessStatusCode();
+    }
+}
