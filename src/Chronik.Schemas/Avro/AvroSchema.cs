@@ -21,6 +21,8 @@ internal sealed class AvroSchema : ParsedSchema
 
     public override string Canonical { get; }
 
+    public override IEnumerable<string> TopLevelFields => _root is AvroRecord record ? record.Fields.Keys : [];
+
     public override string Normalized => field ??= Print(isSorted: true);
 
     /// <exception cref="SchemaException">The schema is invalid, or exceeds a limit.</exception>

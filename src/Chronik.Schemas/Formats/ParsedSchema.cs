@@ -28,6 +28,9 @@ internal abstract class ParsedSchema
     /// <summary>As <see cref="Canonical"/>, and sorted wherever the order has no meaning.</summary>
     public abstract string Normalized { get; }
 
+    /// <summary>The names of the fields that are not nested.</summary>
+    public abstract IEnumerable<string> TopLevelFields { get; }
+
     /// <summary>The schema in a format of the REST API, such as serialized; null if this type has no such format.</summary>
     public virtual string? InFormat(string format) => null;
 

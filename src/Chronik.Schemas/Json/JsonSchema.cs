@@ -13,6 +13,11 @@ internal sealed class JsonSchema : ParsedSchema
 
     public override string Canonical { get; }
 
+    public override IEnumerable<string> TopLevelFields =>
+        JsonElement.Parse(Canonical, new JsonDocumentOptions { MaxDepth = int.MaxValue }) is { ValueKind: JsonValueKind.Object } root
+            ? root.ObjectField("properties").Select(one => one.Name)
+            : [];
+
     public override string Normalized => field ??= Reprint(Canonical, isSorted: true);
 
     public JsonSchemaDocument Document { get; }

@@ -28,6 +28,8 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override string Canonical { get; }
 
+    public override IEnumerable<string> TopLevelFields => _records.Messages.SelectMany(one => one.ByNumber.Values).Select(one => one.Name);
+
     public override string Normalized => field ??= Normalize();
 
     /// <param name="text">The text of a .proto file, or a FileDescriptorProto in base64.</param>

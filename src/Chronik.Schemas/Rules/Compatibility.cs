@@ -32,6 +32,8 @@ internal static class Compatibility
     /// <summary>The problems with the newest version that has some.</summary>
     private static string[] Problems(Candidate candidate, IEnumerable<StoredSchema> versions)
     {
+        string[] reserved = [.. ReservedFields.Problems(candidate, versions.FirstOrDefault())];
+        if (reserved.Length > 0) return reserved;
         string level = candidate.Config.Level!;
         if (level == "NONE") return [];
         if (candidate.Config.Group is { } group)

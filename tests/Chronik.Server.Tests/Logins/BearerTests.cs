@@ -42,7 +42,7 @@ public sealed class BearerTests : IDisposable
     [Fact]
     public async Task A_dotnet_client_logs_in_with_a_token()
     {
-        (string, string)[] settings = Settings($"{_address}");
+        (string, string)[] settings = [.. Settings($"{_address}"), ("chronik.registry", "127.0.0.1:0")];
         await using LoginHost broker = await LoginHost.StartAsync(settings);
         string token = Token(new() { ["sub"] = "dave" });
         ClientConfig config = new()
@@ -55,7 +55,19 @@ public sealed class BearerTests : IDisposable
             client.OAuthBearerSetToken(token, DateTimeOffset.UtcNow.AddMinutes(5).ToUnixTimeMilliseconds(), "dave")).Build();
         Assert.NotEmpty(admin.GetMetadata(Eventually.Timeout).Brokers);
         Assert.Contains("User:dave logged in from 127.0.0.1 with OAUTHBEARER", broker.Log, StringComparison.Ordinal);
+
+        Uri subjects = new(broker.Host.RegistryAddress!, "/subjects");
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(subjects, token));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(subjects, token[..^4]));
+        Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(subjects, null));
         Assert.DoesNotContain(token[..20], broker.Log, StringComparison.Ordinal);
+
+        static async Task<HttpStatusCode> StatusAsync(Uri address, string? bearer)
+        {
+            using HttpClient http = new() { DefaultRequestHeaders = { Authorization = new("Bearer", bearer) } };
+            using HttpResponseMessage answer = await http.GetAsync(address);
+            return answer.StatusCode;
+        }
     }
 
     [Theory]
