@@ -48,7 +48,7 @@ public sealed class PermissionTests
             for (int i = 0; i < Samples; i++)
             {
                 // Permissions that are asked for only after others were granted show when some are granted.
-                access.Grants = (_, _) => random.Next(2) == 0;
+                access.Granted = (_, _) => random.Next(2) == 0;
                 await AskAsync(host, api, random);
             }
 
@@ -126,7 +126,7 @@ public sealed class PermissionTests
     {
         public HashSet<(AclOperation, AclResourceType)> Asked { get; } = [];
 
-        public Func<AclOperation, AclResourceType, bool> Grants { get; set; } = (_, _) => false;
+        public Func<AclOperation, AclResourceType, bool> Granted { get; set; } = (_, _) => false;
 
         protected override AclDecision Decide(Client client, AclOperation operation, AclResourceType type, string name) =>
             new(Ask(operation, type), AclReason.NoRule);
@@ -136,7 +136,7 @@ public sealed class PermissionTests
         private bool Ask(AclOperation operation, AclResourceType type)
         {
             lock (Asked) Asked.Add((operation, type));
-            return Grants(operation, type);
+            return Granted(operation, type);
         }
     }
 }

@@ -114,7 +114,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             throw new RegistryException(
-                RegistryErrors.Timeout, $"The topic {TopicNames.Schemas} did not answer within {Timeout.TotalSeconds} s: {attempts.Cause}.");
+                RegistryErrors.Timeout, $"The topic {TopicNames.Schemas} gave no answer in {Timeout.TotalSeconds} s: {attempts.Cause}.");
         }
     }
 

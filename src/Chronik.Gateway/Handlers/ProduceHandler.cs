@@ -42,7 +42,7 @@ internal sealed class ProduceHandler(GatewayServices services)
         // A request that waits for its coordinator or for schemas also holds up the later ones, so that batches stay in order.
         OrderedWork waiting = request.Connection.WaitingProduces;
         Task confirmed = operation.ConfirmAsync();
-        if (waiting.IsEmpty && confirmed.IsCompleted) operation.Start();
+        if (waiting.IsFree && confirmed.IsCompleted) operation.Start();
         else waiting.Add(operation, confirmed);
     }
 

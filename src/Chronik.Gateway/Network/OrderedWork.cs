@@ -7,8 +7,13 @@ namespace Chronik.Gateway.Network;
 internal sealed class OrderedWork(KafkaConnection connection) : IConnectionWork, IDeadLetterSuppression
 {
     private readonly Queue<(IConnectionWork Work, Task Ready)> _waiting = new();
+    private bool _isStopped;
 
-    public bool IsEmpty => _waiting.Count == 0;
+    /// <summary>True if new work need not wait for earlier work.</summary>
+    public bool IsFree => _waiting.Count == 0 && !_isStopped;
+
+    /// <summary>Runs no more work, because the connection is about to close.</summary>
+    public void Stop() => _isStopped = true;
 
     /// <summary>Runs <paramref name="work"/> after all earlier work, once <paramref name="ready"/> has completed.</summary>
     public void Add(IConnectionWork work, Task ready)
@@ -20,7 +25,7 @@ internal sealed class OrderedWork(KafkaConnection connection) : IConnectionWork,
 
     public void Run()
     {
-        while (_waiting.TryPeek(out (IConnectionWork Work, Task Ready) next) && next.Ready.IsCompleted)
+        while (!_isStopped && _waiting.TryPeek(out (IConnectionWork Work, Task Ready) next) && next.Ready.IsCompleted)
         {
             _waiting.Dequeue();
             next.Work.Run();

@@ -65,13 +65,19 @@ internal sealed class ProduceOperation(
     public void Dispose()
     {
         _isDropped = true;
+        _schemas?.Cancel();
         CompletePending();
     }
 
     public void Start()
     {
         request.Operation = null;
-        if (_isDropped) return;
+        if (_isDropped)
+        {
+            request.Connection.WaitingProduces.Stop();
+            return;
+        }
+
         KafkaError refused = CheckRequest();
         int slot = 0;
         foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
@@ -105,17 +111,23 @@ internal sealed class ProduceOperation(
 
     public void Expire()
     {
-        IDisposable? unstarted = request.Operation;
-        request.Operation = null;
+        if (request.Operation is not null)
+        {
+            request.Operation = null;
+            Dispose();
+            return;
+        }
+
         DetachedMemory detached = request.Detach();
         _detached = detached;
         if (Interlocked.Exchange(ref _answered, 1) == 0) request.Complete(this);
         else detached.ReturnMemory(); // The last partition has answered just now.
-        unstarted?.Dispose();
     }
 
     public (IResponseMessage? Response, string? CloseReason) MakeResponse()
     {
+        // Later batches must not overtake these. On a new connection, the client sends all of them again, in order.
+        if (_isDropped) return (null, "a produce request timed out before its turn");
         if (body.Acks == (short)RequiredAcks.None)
         {
             // With acks=0 the client reads no answer, so only a closed connection can report a lost batch.
@@ -217,13 +229,6 @@ internal sealed class ProduceOperation(
             return;
         }
 
-        SchemaVerdict verdict = CheckSchemas(slot, config);
-        if (verdict.Error is not (KafkaError.None or KafkaError.NotEnoughReplicas))
-        {
-            state.Refuse(verdict.Error, verdict.Message, verdict.BadRecord < 0 ? [] : [verdict.BadRecord]);
-            return;
-        }
-
         PooledBuffer? compressed = null;
         if (RecordBatchCompressor.CodecOf(config.CompressionType) is { } codec && codec != header.Compression)
         {
@@ -232,11 +237,13 @@ internal sealed class ProduceOperation(
             batch = compressed.Slice(0, compressed.Length);
         }
 
+        SchemaVerdict verdict = _schemas?.VerdictOf(slot) ?? SchemaVerdict.Unchecked(config);
         AppendRequest append = new(batch, (RequiredAcks)body.Acks, this, slot)
         {
             IsForwarded = _isForwarded,
             ConfirmedAt = _transaction?.ConfirmedAt(slot),
-            Unconfirmed = refusal ?? verdict.Message,
+            Unconfirmed = refusal ?? verdict.Delay,
+            Invalid = verdict.Refusal,
         };
         Interlocked.Increment(ref _pending);
         partition.Append(append);
@@ -250,9 +257,6 @@ internal sealed class ProduceOperation(
         if (!IsTransactional) return (KafkaError.InvalidTxnState, "the request of a transaction needs a transactional id");
         return _transaction?.Check(slot) ?? default;
     }
-
-    private SchemaVerdict CheckSchemas(int slot, TopicConfig config) => _schemas?.VerdictOf(slot)
-        ?? (config.SchemaChecks == SchemaChecks.None ? default : SchemaVerdict.Retry("the topic has just changed"));
 
     private void CompletePending()
     {

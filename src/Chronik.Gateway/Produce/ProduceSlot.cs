@@ -26,6 +26,7 @@ internal sealed class ProduceSlot
     /// <summary>Call once, from any thread.</summary>
     public void Answer(in AppendResult result)
     {
+        if (result.BadRecord is { } record) BadRecords = [record];
         _result = result;
         Volatile.Write(ref _isAnswered, true);
     }

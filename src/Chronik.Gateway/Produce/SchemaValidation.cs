@@ -6,15 +6,19 @@ using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
 using Chronik.Schemas;
 
 namespace Chronik.Gateway.Produce;
 
-/// <param name="BadRecord">The index of the first invalid record in its batch; -1 for none.</param>
-internal readonly record struct SchemaVerdict(KafkaError Error, string? Message, int BadRecord = -1)
+/// <param name="Refusal">Why the batch is invalid.</param>
+/// <param name="Delay">Why the batch could not be checked. The client then sends it again.</param>
+internal readonly record struct SchemaVerdict(BatchRefusal? Refusal, string? Delay = null)
 {
-    /// <summary>Every client retries this error.</summary>
-    public static SchemaVerdict Retry(string reason) => new(KafkaError.NotEnoughReplicas, $"the schemas are not checked yet: {reason}");
+    public static SchemaVerdict Retry(string reason) => new(null, $"the schemas are not checked yet: {reason}");
+
+    public static SchemaVerdict Unchecked(TopicConfig config) =>
+        config.SchemaChecks == SchemaChecks.None ? default : Retry("the topic has just changed");
 }
 
 /// <summary>Checks the batches of one request for topics that demand schemas, before the request starts.</summary>
@@ -26,6 +30,7 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
     private static readonly SemaphoreSlim Decoders = new(Math.Max(1, Environment.ProcessorCount / 2));
 
     private readonly Dictionary<int, Task<SchemaVerdict>> _verdicts = [];
+    private readonly CancellationTokenSource _ended = new();
 
     public static bool IsNeeded(GatewayServices services, ProduceRequest body, Request request)
     {
@@ -52,6 +57,9 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
         return Task.WhenAll(_verdicts.Values);
     }
 
+    /// <summary>The request has ended. Its checks must not keep its memory, or delay those of other requests.</summary>
+    public void Cancel() => _ended.Cancel();
+
     /// <summary>Null if the batch was not checked. Call it after <see cref="RunAsync"/> has completed.</summary>
     public SchemaVerdict? VerdictOf(int slot) => _verdicts.GetValueOrDefault(slot)?.GetAwaiter().GetResult();
 
@@ -67,28 +75,28 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
     // ProducedBatch refuses a batch that is too large or damaged, and names the cause. Such a verdict only must not let it pass.
     private async Task<SchemaVerdict> JudgeAsync(TopicImage topic, BufferSlice batch, int maxBytes)
     {
-        if (batch.Length > maxBytes) return new SchemaVerdict(KafkaError.MessageTooLarge, null);
+        if (batch.Length > maxBytes) return SchemaVerdict.Retry("the batch is too large");
         batch.Retain(); // The request ends early if its client disconnects.
         try
         {
             NodeSchemas schemas = services.Schemas!.Value;
-            RegistryImage recent = await schemas.RecentAsync(CancellationToken.None).ConfigureAwait(false);
+            RegistryImage recent = await schemas.RecentAsync(_ended.Token).ConfigureAwait(false);
             (SchemaVerdict verdict, bool lacksSchema) = await CheckAsync(recent, topic, batch).ConfigureAwait(false);
             if (!lacksSchema) return verdict;
-            RegistryImage current = await schemas.ReadAsync(image => image, CancellationToken.None).ConfigureAwait(false);
+            RegistryImage current = await schemas.ReadAsync(image => image, _ended.Token).ConfigureAwait(false);
             return current == recent ? verdict : (await CheckAsync(current, topic, batch).ConfigureAwait(false)).Verdict;
         }
-        catch (RegistryException e)
+        catch (Exception e) when (e is RegistryException or OperationCanceledException)
         {
             return SchemaVerdict.Retry(e.Message);
         }
         catch (SchemaException e)
         {
-            return new SchemaVerdict(KafkaError.InvalidRecord, $"a record names a schema that is invalid: {e.Message}");
+            return new SchemaVerdict(new(KafkaError.InvalidRecord, $"a record names a schema that is invalid: {e.Message}"));
         }
-        catch (ProtocolException e)
+        catch (Exception e) when (e is ProtocolException or InvalidDataException)
         {
-            return new SchemaVerdict(KafkaError.CorruptMessage, e.Message);
+            return new SchemaVerdict(new(KafkaError.CorruptMessage, e.Message));
         }
         finally
         {
@@ -104,7 +112,7 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
         if (checks.HasFlag(SchemaChecks.Keys)) parts.Add(new SubjectCheck(image, parser, topic.Name, isKey: true));
         if (checks.HasFlag(SchemaChecks.Values)) parts.Add(new SubjectCheck(image, parser, topic.Name, isKey: false));
         if (parser is null) return Check(parts, batch);
-        await Decoders.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await Decoders.WaitAsync(_ended.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             return Check(parts, batch);
@@ -130,6 +138,6 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
 
         return default;
 
-        SchemaVerdict Invalid(string reason) => new(KafkaError.InvalidRecord, $"record {index} of the batch is refused: {reason}", index);
+        SchemaVerdict Invalid(string reason) => new(BatchRefusal.Of(index, reason));
     }
 }

@@ -48,7 +48,8 @@ internal sealed class AppendValidator(
             }
         }
 
-        AssignOffset(request, proposal, batch.RecordCount, producer);
+        if (request.Invalid is { } invalid) Refuse(request, invalid.Error, invalid.Message, invalid.BadRecord);
+        else AssignOffset(request, proposal, batch.RecordCount, producer);
     }
 
     private SequenceVerdict ValidateProducer(BatchAppend request, in ProducerBatch producer, out OriginalBatch original)
@@ -170,9 +171,9 @@ internal sealed class AppendValidator(
         purgatory.AnswerCommitted();
     }
 
-    private void Refuse(BatchAppend request, KafkaError error, string message)
+    private void Refuse(BatchAppend request, KafkaError error, string message, int? badRecord = null)
     {
         group.Node.Meters.Refused(error);
-        request.Refuse(error, message);
+        request.Refuse(error, message, badRecord);
     }
 }

@@ -49,14 +49,27 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>The batch is appended only if it gets this offset; otherwise the answer is OFFSET_OUT_OF_RANGE. Null for any.</summary>
     internal KafkaOffset? ExpectedOffset { get; init; }
 
+    /// <summary>Why the sender's checks refuse the batch. The repetition of an appended batch still gets its first answer.</summary>
+    internal BatchRefusal? Invalid { get; init; }
+
     internal void Answer(in AppendResult result) => sink?.Appended(slot, result);
 
     /// <summary>Answers with an error, and releases the batch.</summary>
-    internal void Refuse(KafkaError error, string? message = null)
+    internal void Refuse(KafkaError error, string? message = null, int? badRecord = null)
     {
         Batch.Release();
-        Answer(new AppendResult(error, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, message));
+        Answer(new AppendResult(error, KafkaOffset.Unknown, AppendResult.NoAppendTime, KafkaOffset.Unknown, message)
+        {
+            BadRecord = badRecord,
+        });
     }
+}
+
+/// <param name="BadRecord">The index of the record that is the cause, in its batch; null if there is none.</param>
+internal sealed record BatchRefusal(KafkaError Error, string Message, int? BadRecord = null)
+{
+    public static BatchRefusal Of(int record, string reason, KafkaError error = KafkaError.InvalidRecord) =>
+        new(error, $"record {record} of the batch is refused: {reason}", record);
 }
 
 /// <summary>Receives the results of appends: once per request, on the replica's thread, so it must only hand them over.</summary>
@@ -78,4 +91,7 @@ public readonly record struct AppendResult(
 {
     /// <summary>For a batch that keeps its producer's timestamps.</summary>
     public const long NoAppendTime = -1;
+
+    /// <inheritdoc cref="BatchRefusal.BadRecord"/>
+    internal int? BadRecord { get; init; }
 }

@@ -22,7 +22,8 @@ public sealed class SchemaCommandTests(BrokerFixture chronik) : IClassFixture<Br
         Answer sent = await chronik.RunAsync($"produce {type} -K = --value-schema latest --key-schema 1", Lines);
         Assert.Matches("record 3: the value does not fit schema .*total.*Records written: 2", sent.Errors);
 
-        Assert.Matches("^7={\"total\": ?\"?100\"?}\n$", await chronik.OutputAsync($"consume {type} -K = --filter total>10", isPerson: true));
+        Assert.Matches(
+            "^7={\"total\": ?\"?100\"?}\n$", await chronik.OutputAsync($"consume {type} -K = --filter total>10", isPerson: true));
         Assert.StartsWith("\0", await chronik.OutputAsync($"consume {type} --filter key=a"), StringComparison.Ordinal);
     }
 

@@ -37,7 +37,8 @@ public sealed class SerializerTests(BrokerFixture chronik) : IClassFixture<Broke
     public async Task JSON_is_written_and_read()
     {
         Parcel sent = new() { Town = "Köln", Grams = 250 };
-        Assert.Equal(sent, await RoundTripAsync("json", sent, new JsonSerializer<Parcel>(_writers), new JsonDeserializer<Parcel>(_readers)));
+        Parcel read = await RoundTripAsync("json", sent, new JsonSerializer<Parcel>(_writers), new JsonDeserializer<Parcel>(_readers));
+        Assert.Equal(sent, read);
     }
 
     [Fact]

@@ -1,5 +1,7 @@
 using System.Text.Json;
+using Chronik.Cli;
 using Chronik.Cli.Tests;
+using Chronik.Clients;
 using Chronik.Schemas;
 
 namespace Chronik.Registry.Tests;
@@ -33,6 +35,21 @@ public sealed class ValidationTests(BrokerFixture chronik) : IClassFixture<Broke
         await RegisterAsync("keyed-key", "string");
         await chronik.OutputAsync("produce keyed -k anna --key-schema latest", "any value");
         Assert.Matches("its key names no schema", (await chronik.RunAsync("produce keyed -k anna", "any value")).Errors);
+    }
+
+    [Fact]
+    public async Task The_repetition_of_an_appended_batch_is_not_refused_by_a_new_setting()
+    {
+        await chronik.Broker.CreateTopicAsync("repeated");
+        using SocketDialer dialer = new(chronik.Broker.BootstrapServers, null);
+        using KafkaCluster cluster = new(dialer, Eventually.Timeout, CancellationToken.None);
+        IdempotentProducer producer = new(cluster, new TopicInfo("repeated", 1), new ProducerOptions { RequestTimeoutMs = 60_000 });
+        producer.TryAdd(0, new NewRecord(null, "plain"u8.ToArray(), [], null));
+        chronik.Broker.DropNextAnswer("Produce");
+        Assert.Equal(BatchOutcome.Retrying, Assert.Single(await producer.SendAsync()).Outcome);
+        await chronik.OutputAsync("topic config repeated confluent.value.schema.validation=true");
+        Assert.Equal(BatchOutcome.Written, Assert.Single(await producer.SendAsync()).Outcome);
+        Assert.Equal("plain\n", await chronik.OutputAsync("consume repeated"));
     }
 
     [Fact]

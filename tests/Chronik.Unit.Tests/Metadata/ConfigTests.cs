@@ -214,7 +214,7 @@ public sealed class ConfigTests
         string[] without =
         [
             TopicConfigs.LeaderThrottledReplicas, TopicConfigs.FollowerThrottledReplicas, TopicConfigs.RemoteStorageEnable,
-            TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable,
+            TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable, .. SchemaConfigs.Keys.Select(key => key.Name),
         ];
         Assert.All(
             TopicConfigs.Keys.Where(key => key.Effect == ConfigEffect.Served && !without.Contains(key.Name)),
