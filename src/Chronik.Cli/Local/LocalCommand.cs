@@ -40,7 +40,7 @@ internal sealed class LocalCommand(TextWriter output, TextWriter errors, Profile
         _folder,
         Verb("up", "Starts nodes 1 to N, waits until they serve, and selects the profile local", UpAsync, new Argument<string[]>("OPTIONS")
         {
-            Description = $"N ({DefaultCount}), then -- and options for every node, as in `up 3 -- --set KEY=VALUE`. Later starts use them",
+            Description = $"N ({DefaultCount}), then -- and options for every node, as in `up 3 -- --registry`. Later starts use them",
         }),
         Verb("down", "Stops every node, and selects the former profile again. The data stays.", (cluster, _) => DownAsync(cluster)),
         Verb("status", "Shows which nodes run, and their addresses", (cluster, _) => StatusAsync(cluster)),

@@ -40,6 +40,8 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request, limit.Token);
+            if (response is { IsSuccessStatusCode: false, Content.Headers.ContentLength: 0 })
+                throw new CommandException($"{address} answers with status {(int)response.StatusCode}. Its log may say why.");
             JsonElement answer = JsonElement.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token));
             if (response.IsSuccessStatusCode) return answer;
             if (answer.ValueKind != JsonValueKind.Object || answer.TextField("message") is not { } message) throw new JsonException();

@@ -62,6 +62,7 @@ internal sealed class SchemaFileOptions
             Stream text = (await UnicodeText.OpenAsync(input, session.Stop)).AsStream();
             byte[] bytes = new byte[SchemaLimits.SchemaBytes + 1];
             int length = await text.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, session.Stop);
+            if (length == 0) throw Usage($"{file} is empty");
             if (length == bytes.Length) throw new CommandException($"{file}: a schema may have at most {SchemaLimits.SchemaBytes} bytes");
             return new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true).GetString(bytes, 0, length);
         }

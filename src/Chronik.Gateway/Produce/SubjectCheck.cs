@@ -23,7 +23,7 @@ internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, str
     {
         if (isKey ? record.IsKeyNull : record.IsValueNull) return null;
         if (!RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix))
-            return $"its {Part} names no schema. Write it with a serializer for the schema registry";
+            return $"its {Part} names no schema. Use a serializer for the schema registry, or `chronik produce --{Part}-schema latest`";
         if (!_known.TryGetValue(prefix.Id, out ParsedSchema? schema))
         {
             StoredSchema? stored = image.FindLive(_subject, prefix.Id);

@@ -7,6 +7,7 @@ namespace Chronik.Schemas;
 internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
 {
     private const int MaxAddressLength = 2_000;
+    private const int MaxSubschemas = 25_000;
     private static readonly Uri DefaultAddress = new("schema://registry/");
 
     private readonly Queue<(JsonSchemaNode Node, JsonNode Ref, bool IsDynamic)> _links = [];
@@ -29,6 +30,8 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
     public JsonSchemaNode Read(JsonNode json, JsonSchemaResource resource)
     {
         if (resource.Document.Nodes.TryGetValue(json, out JsonSchemaNode? node) || document.Nodes.TryGetValue(json, out node)) return node;
+        if (document.Nodes.Count == MaxSubschemas)
+            throw new SchemaException($"The schema exceeds the limit of {MaxSubschemas:N0} subschemas.");
         if (json.IsBoolean()) return document.Nodes[json] = new JsonSchemaNode(json, resource) { Verdict = json.AsBoolean() };
         if (json is not JsonObject keywords) throw json.Invalid("A schema must be an object, true or false.");
 

@@ -14,6 +14,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     private const int Capacity = 8 << 20;
 
     private const int EntryBytes = 256;
+    private const int ItemBytes = 32;
 
     private readonly ConcurrentDictionary<SchemaContent, Entry> _entries = new(ReferenceEqualityComparer.Instance);
     private readonly ConditionalWeakTable<SchemaContent, StrongBox<int>> _hashes = [];
@@ -40,6 +41,9 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
         return hash == normalizedHash;
     }
 
+    /// <summary>The bytes of a text, and more for each of its items: three letters, such as {}, can make an object of 600 bytes.</summary>
+    private static int WeightOf(string text) => Encoding.UTF8.GetByteCount(text) + (ItemBytes * text.AsSpan().CountAny(",;{"));
+
     private ParsedSchema ParseStored(SchemaContent content, ResolvedReference[] references)
     {
         // After a hard delete, the same reference may mean another schema.
@@ -61,7 +65,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
                 _bytes = 0;
             }
 
-            _bytes += content.Text.Length + EntryBytes;
+            _bytes += WeightOf(content.Text) + EntryBytes;
             _entries[content] = entry;
         }
 
@@ -110,8 +114,9 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
             if (!_seen.TryAdd(target, default)) return _seen[target];
             if (depth > SchemaLimits.Depth) throw TooDeep();
             if (_seen.Count > SchemaLimits.References) throw TooMany();
-            _bytes += Encoding.UTF8.GetByteCount(target.Text);
-            if (_bytes > ReferencedBytes) throw new SchemaException($"All references exceed the limit of {ReferencedBytes} bytes.");
+            _bytes += WeightOf(target.Text);
+            if (_bytes > ReferencedBytes)
+                throw new SchemaException($"All references exceed the limit of {ReferencedBytes} bytes, with {ItemBytes} for each item.");
             (ResolvedReference[] references, int height) = Resolve(target.Context, target.Content, depth + 1);
             return _seen[target] = (cache.ParseStored(target.Content, references), height);
         }

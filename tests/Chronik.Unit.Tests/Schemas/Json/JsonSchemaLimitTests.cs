@@ -11,6 +11,10 @@ public sealed class JsonSchemaLimitTests
         Assert.Contains("limit of 400", OnSmallStack(() => Backward(Chain(500, link), Chain(500, link))));
 
     [Fact]
+    public void Countless_empty_subschemas_are_refused() => Assert.Contains(
+        "25,000 subschemas", OnSmallStack(() => Parse($"{{'anyOf':[{string.Join(',', Enumerable.Repeat("{}", 25_000))}]}}")));
+
+    [Fact]
     public void A_loop_ends_the_validation() =>
         Assert.Contains("limit of 400", OnSmallStack(() => Check(Parse("{'dependencies':{'id':{'$ref':'#'}}}"), "{'id':1}")));
 
