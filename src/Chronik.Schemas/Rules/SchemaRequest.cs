@@ -29,9 +29,14 @@ internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = fa
 
     public static void CheckSize(SchemaContent content)
     {
-        int bytes = Encoding.UTF8.GetByteCount(content.Text);
-        if (bytes <= SchemaLimits.SchemaBytes) return;
-        throw new RegistryException(
-            RegistryErrors.SchemaTooLarge, $"The schema is too large: it has {bytes} bytes, and the limit is {SchemaLimits.SchemaBytes}.");
+        Check(Encoding.UTF8.GetByteCount(content.Text), SchemaLimits.SchemaBytes, "bytes");
+        Check(SchemaLimits.ItemsOf(content.Text), SchemaLimits.SchemaItems, "commas, semicolons and opening brackets");
+
+        static void Check(int count, int limit, string unit)
+        {
+            if (count <= limit) return;
+            throw new RegistryException(
+                RegistryErrors.SchemaTooLarge, $"The schema is too large: it has {count} {unit}, and the limit is {limit}.");
+        }
     }
 }

@@ -11,7 +11,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     public const int ReferencedBytes = 4 << 20;
 
     /// <summary>Bytes of text at which the cache is emptied. A parsed schema takes several times as much.</summary>
-    private const int Capacity = 8 << 20;
+    private const int Capacity = 5 << 20;
 
     private const int EntryBytes = 256;
     private const int ItemBytes = 32;
@@ -41,8 +41,7 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
         return hash == normalizedHash;
     }
 
-    /// <summary>The bytes of a text, and more for each of its items: three letters, such as {}, can make an object of 600 bytes.</summary>
-    private static int WeightOf(string text) => Encoding.UTF8.GetByteCount(text) + (ItemBytes * text.AsSpan().CountAny(",;{"));
+    private static int WeightOf(string text) => Encoding.UTF8.GetByteCount(text) + (ItemBytes * SchemaLimits.ItemsOf(text));
 
     private ParsedSchema ParseStored(SchemaContent content, ResolvedReference[] references)
     {
