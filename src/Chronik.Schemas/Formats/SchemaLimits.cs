@@ -7,7 +7,7 @@ internal static class SchemaLimits
     public const int SchemaBytes = 1 << 20;
 
     /// <summary>Items of a schema, see <see cref="ItemsOf"/>.</summary>
-    public const int SchemaItems = 32_000;
+    public const int SchemaItems = 64_000;
 
     /// <summary>Levels of nesting in a schema, in data, and in a chain of references.</summary>
     public const int Depth = 100;
@@ -25,5 +25,5 @@ internal static class SchemaLimits
     public const int DecodedBytes = 16 << 20;
 
     /// <summary>Estimates the objects that parsing a text makes. Its length does not tell: two letters, {}, can take 600 bytes.</summary>
-    public static int ItemsOf(string text) => text.AsSpan().CountAny(",;{[");
+    public static int ItemsOf(string text) => text.AsSpan().CountAny(",;[") + (4 * text.AsSpan().Count('{'));
 }

@@ -3,6 +3,11 @@ namespace Chronik.Schemas;
 /// <summary>Reads a FileDescriptorProto. The field numbers are those of google/protobuf/descriptor.proto.</summary>
 internal sealed class ProtoDescriptorReader(bool isProto3)
 {
+    /// <summary>The items of base64 cannot be counted before it is read.</summary>
+    private const int MaxNames = SchemaLimits.SchemaItems / 4;
+
+    private int _names;
+
     public static ProtoFile Read(ReadOnlyMemory<byte> bytes)
     {
         ProtoData data = new(new ProtoValue(0, bytes));
@@ -15,14 +20,15 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         foreach (ProtoValue index in data.Items(11, ProtoWire.Varint)) modifiers[(int)index.Bits] = "weak";
         file.Imports.AddRange(data.All(3).Select((path, index) => new ProtoImport(path.Text, modifiers.GetValueOrDefault(index))));
         file.Messages.AddRange(data.Messages(4).Select(message => reader.Message(message, 1)));
-        file.Enums.AddRange(data.Messages(5).Select(Enum));
-        file.Services.AddRange(data.Messages(6).Select(Service));
+        file.Enums.AddRange(data.Messages(5).Select(reader.Enum));
+        file.Services.AddRange(data.Messages(6).Select(reader.Service));
         file.Extensions.AddRange(data.Messages(7).Select(reader.Extension));
         return file;
     }
 
-    private static T Named<T>(T node, ProtoData data, int options) where T : ProtoNode
+    private T Named<T>(T node, ProtoData data, int options) where T : ProtoNode
     {
+        if (++_names > MaxNames) throw new SchemaException($"It has more names than the limit of {MaxNames}.");
         node.Name = data[1].IsDefault ? throw new SchemaException("A declaration has no name.") : data[1].Text;
         node.EncodedOptions = data[options].Bytes;
         return node;
@@ -69,7 +75,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         return field;
     }
 
-    private static ProtoEnum Enum(ProtoData data)
+    private ProtoEnum Enum(ProtoData data)
     {
         ProtoEnum type = Named(new ProtoEnum(), data, options: 3);
         type.Values.AddRange(data.Messages(2)
@@ -79,7 +85,7 @@ internal sealed class ProtoDescriptorReader(bool isProto3)
         return type;
     }
 
-    private static ProtoService Service(ProtoData data)
+    private ProtoService Service(ProtoData data)
     {
         ProtoService service = Named(new ProtoService(), data, options: 3);
         foreach (ProtoData rpc in data.Messages(2))

@@ -30,7 +30,7 @@ internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = fa
     public static void CheckSize(SchemaContent content)
     {
         Check(Encoding.UTF8.GetByteCount(content.Text), SchemaLimits.SchemaBytes, "bytes");
-        Check(SchemaLimits.ItemsOf(content.Text), SchemaLimits.SchemaItems, "commas, semicolons and opening brackets");
+        Check(SchemaLimits.ItemsOf(content.Text), SchemaLimits.SchemaItems, "items (each , ; [ counts 1, and each { counts 4)");
 
         static void Check(int count, int limit, string unit)
         {
