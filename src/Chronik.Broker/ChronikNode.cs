@@ -151,6 +151,8 @@ public sealed class ChronikNode : IBrokerNode
 
     public CompactionReport Compaction => _parts.Node.Compaction.Report;
 
+    internal KeyMemory KeyMemory => _parts.Node.Replicas.KeyMemory;
+
     public Partition? Find(TopicPartition name) =>
         Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic) ? Find(topic.Id, name.Partition) : null;
 

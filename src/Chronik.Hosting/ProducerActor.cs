@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Hosting;
 

@@ -34,7 +34,7 @@ public static class FeatureLevel
     /// </summary>
     public const int Secured = 4;
 
-    /// <summary>Level 5: brokers look into records. They serve the schema registry, and check records against it.</summary>
+    /// <summary>Level 5: brokers look into records. They serve the schema registry, check schemas, and index keys.</summary>
     public const int RecordAware = 5;
 
     public const int Newest = RecordAware;

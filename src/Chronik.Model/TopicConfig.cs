@@ -92,4 +92,9 @@ public sealed record TopicConfig
     public long DeleteRetentionMs { get; init; } = 24L * 60 * 60 * 1000;
 
     internal SchemaChecks SchemaChecks { get; init; }
+
+    internal KeyIndexMode KeyIndex { get; init; }
+
+    /// <summary>With key.index=versions: the number of partitions, which then never changes.</summary>
+    internal int VersionedPartitions { get; init; }
 }

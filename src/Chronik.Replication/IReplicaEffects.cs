@@ -17,6 +17,7 @@ internal enum ReplicaTask
     ProposeShares,
     ExpireShares, // Take records back from members of share groups whose time is over.
     RenewLease, // A request has found the leader asleep without a lease.
+    IndexKeys,
 }
 
 /// <summary>

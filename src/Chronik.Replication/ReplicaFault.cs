@@ -27,4 +27,10 @@ internal enum ReplicaFault
     ArchiveAtOnce, // A record that a share group's member gives back is never delivered again.
     BeginAgain, // A share group that is told to begin again forgets its progress.
     AppendAnywhere, // A change of the schema registry is appended after changes that its decision has not seen.
+    IgnoreProposedVersions, // A leader judges versions by the committed records alone.
+    KeepProposedVersions, // A leader counts versions that it has proposed in an earlier term.
+    JudgeBeforeIndexed, // A leader judges versions before its index has the whole log.
+    ReadBeforeIndexed, // A read by key is answered before the index has the committed records.
+    KeepStaleKeys, // An index reads on, although compaction has removed tombstones that it has not seen.
+    IndexAborted, // The index has the records of aborted transactions.
 }

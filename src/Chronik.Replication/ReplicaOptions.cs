@@ -25,6 +25,11 @@ internal sealed record ReplicaServices(
     /// <summary>Bytes of batches in one message of a snapshot, unless a single batch is larger.</summary>
     public int SnapshotChunkBytes { get; init; } = 256 << 10;
 
+    /// <summary>Bytes of its own log that a replica reads in one step, unless a single batch is larger.</summary>
+    public int ScanBytes { get; init; } = 1 << 20;
+
+    public KeyMemory KeyMemory { get; } = new(Limits.KeyIndexMemory);
+
     /// <summary>In milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

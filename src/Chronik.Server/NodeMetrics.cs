@@ -70,6 +70,7 @@ internal sealed class NodeMetrics : IDisposable
             new("answers", () => gateway.AnswerBytesInUse, () => gateway.Limits.MaxAnswerMemory),
             new("wal-queue", () => storage.Wal.QueueBytes, () => options.Storage.WalQueueBytes),
             new("groups", () => options.Groups.Memory.Bytes, () => options.Groups.Memory.MaxBytes),
+            new("key-index", () => node.KeyMemory.Used, () => node.KeyMemory.Limit),
         ]);
         _dispatcherDelay = _meter.CreateDurationHistogram(
             "chronik.dispatcher.delay", "Seconds that work waits for a thread of the actors' dispatcher, measured once a second.");
@@ -137,7 +138,7 @@ internal sealed class NodeMetrics : IDisposable
     {
         _meter.CreateObservableGauge(
             "chronik.memory.used", () => accounts.Select(account => account.Measure(account.Used())), "By",
-            "Memory in use, in bytes, by account: requests, answers, wal-queue, groups.");
+            "Memory in use, in bytes, by account: requests, answers, wal-queue, groups, key-index.");
         _meter.CreateObservableGauge(
             "chronik.memory.limit", () => accounts.Select(account => account.Measure(account.Limit())), "By",
             "Most memory that each account may use, in bytes.");

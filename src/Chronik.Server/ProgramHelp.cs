@@ -15,6 +15,7 @@ internal static class ProgramHelp
           topic           Lists, describes and changes topics
           produce         Writes records
           consume         Reads and searches records
+          get             Reads the records of one key
           group           Shows and moves consumer groups
           schema          Lists, checks and registers schemas
           user            Manages users and their passwords

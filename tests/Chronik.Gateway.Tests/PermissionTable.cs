@@ -65,6 +65,7 @@ internal static class PermissionTable
         [ApiKey.UpdateFeatures] = [(Alter, Cluster)],
         [ApiKey.DescribeCluster] = [(Describe, Cluster)],
         [ApiKey.DescribeProducers] = [(Read, Topic)],
+        [ApiKey.ReadKey] = [(Read, Topic)],
         [ApiKey.UnregisterBroker] = [(Alter, Cluster)],
         [ApiKey.DescribeTransactions] = [(Describe, TransactionalId), (Describe, Topic)],
         [ApiKey.ListTransactions] = [(Describe, TransactionalId)],

@@ -14,8 +14,7 @@ internal static class HttpFinder
     {
         using KafkaCluster cluster = new(dialer, Timeout, stop);
         ClientConnection broker = await cluster.AnyAsync();
-        if (!await ClusterLevel.IsChronikAsync(broker))
-            throw new CommandException($"this command needs Chronik, but {broker.Address} is another kind of Kafka broker");
+        await RequireChronikAsync(broker);
         Uri listener = await HttpPortQuestion.AskAsync(broker)
             ?? throw new CommandException($"{broker.Address} is too old to tell its HTTP port; name it with --http HOST:PORT");
         string? id = (await cluster.MetadataAsync([])).ClusterId;
@@ -53,6 +52,12 @@ internal static class HttpFinder
             await notes.WriteLineAsync($"chronik: note: asking {other}, not {CommonOptions.BrokersVariable}: {e.Message}");
             return new ClusterClient(other, security);
         }
+    }
+
+    public static async Task RequireChronikAsync(ClientConnection broker)
+    {
+        if (!await ClusterLevel.IsChronikAsync(broker))
+            throw new CommandException($"this command needs Chronik, but {broker.Address} is another kind of Kafka broker");
     }
 
     /// <summary>The host is the one that the user has named, never one from an answer: the request carries the password.</summary>

@@ -61,7 +61,7 @@ internal static class CommandTree
         Command[] others =
         [
             TopicCommands.Create(run), ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
-            new SchemaCommands(run).Create(),
+            new GetCommand(run).Create(), new SchemaCommands(run).Create(),
             .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal),
         ];
         foreach (Command command in others)

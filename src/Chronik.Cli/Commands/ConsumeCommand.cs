@@ -49,12 +49,10 @@ internal sealed class ConsumeCommand(Runner run)
     {
         string[] topics = [.. session.Get(_topics).Distinct()];
         Position? position = session.Get(_from) is { } text ? Position.Parse(text, DateTimeOffset.Now) : null;
-        RecordPrinter printer = new(session.Terminal.Output, _print.FormatOf(session, hasTopics: topics.Length > 1));
         using Progress progress = new(session.Terminal, isWanted: !session.Terminal.IsOutputRead);
         long most = session.Get(_count) ?? long.MaxValue;
         using SchemaLookup schemas = new(session, _registry);
-        SchemaDecoder decoder = _print.DecoderOf(session, schemas);
-        RecordOutput output = new(printer, decoder, _print.FilterOf(session), progress, most, session.Terminal.Errors);
+        RecordOutput output = _print.OutputOf(session, schemas, progress, hasTopics: topics.Length > 1, most);
         Reading reading = new(output, position, session.Get(_follow) || position == Position.End, session.Get(_group));
 
         // A mistake in the last topic must not show only after the first one is printed and committed.

@@ -53,12 +53,19 @@ internal sealed class PrintOptions
 
     public IEnumerable<Option> All => [_filter, _layout, _keyFormat, _valueFormat, _separator, _headers, _timestamps, _offsets];
 
+    /// <param name="most">How many records to print.</param>
+    public RecordOutput OutputOf(Session session, SchemaLookup schemas, Progress progress, bool hasTopics, long most)
+    {
+        RecordPrinter printer = new(session.Terminal.Output, FormatOf(session, hasTopics));
+        return new RecordOutput(printer, DecoderOf(session, schemas), FilterOf(session), progress, most, session.Terminal.Errors);
+    }
+
     /// <exception cref="ClientException">The filter or a format is not understood.</exception>
-    public ExplainedFilter FilterOf(Session session) => new(
+    private ExplainedFilter FilterOf(Session session) => new(
         session.Get(_filter) ?? "", Chosen(session, _keyFormat) ?? ValueFormats.Auto, Chosen(session, _valueFormat) ?? ValueFormats.Auto);
 
     /// <summary>Decodes the parts that a person, a filter or a chosen format needs as JSON.</summary>
-    public SchemaDecoder DecoderOf(Session session, SchemaLookup schemas)
+    private SchemaDecoder DecoderOf(Session session, SchemaLookup schemas)
     {
         bool isForPeople = session.Terminal.IsOutputRead && !session.IsJson;
         string? unchosen = isForPeople || session.Get(_filter) is not null ? ValueFormats.Auto : null;
@@ -66,7 +73,7 @@ internal sealed class PrintOptions
     }
 
     /// <exception cref="CommandException">A format is not understood, or options contradict each other.</exception>
-    public RecordFormat FormatOf(Session session, bool hasTopics)
+    private RecordFormat FormatOf(Session session, bool hasTopics)
     {
         RecordFormat format = new()
         {

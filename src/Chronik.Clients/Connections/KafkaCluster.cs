@@ -121,7 +121,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
     /// <param name="subject">The topic, partition or group, for error messages.</param>
     /// <param name="attempt">Returns an answer and its error.</param>
     /// <exception cref="ClientException">The error is permanent, or lasts too long.</exception>
-    public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt)
+    public async Task<T> RetryAsync<T>(string subject, Func<Task<(T Answer, KafkaError Error)>> attempt, Func<T, string?>? messageOf = null)
     {
         RetryTimeout retries = NewRetryTimeout();
         while (true)
@@ -131,7 +131,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 (T answer, KafkaError error) = await attempt();
                 _hasAnswered = true;
                 if (error == KafkaError.None) return answer;
-                ClientException refusal = Refusal.Of(subject, error);
+                ClientException refusal = Refusal.Of(subject, error, messageOf?.Invoke(answer));
                 if (!error.IsRetriable()) throw refusal;
                 retries.Fail(refusal.Message);
             }

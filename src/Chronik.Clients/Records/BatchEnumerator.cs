@@ -10,6 +10,12 @@ internal ref struct BatchEnumerator(FetchResponse.PartitionData answer)
     private readonly AbortedTransactions _aborted = new(answer);
     private ReadOnlySpan<byte> _rest = BytesOf(answer).Span;
 
+    /// <summary>For batches of which none is aborted.</summary>
+    public BatchEnumerator(ReadOnlyMemory<byte> batches)
+        : this(new FetchResponse.PartitionData { Records = new MemoryRecords(batches) })
+    {
+    }
+
     public RecordBatchView Batch { get; private set; }
 
     /// <summary>True for a marker, and for a batch of an aborted transaction.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using Chronik.Model;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Clients;
 

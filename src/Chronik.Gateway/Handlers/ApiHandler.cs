@@ -24,6 +24,9 @@ internal abstract class ApiHandler(GatewayServices services, ApiKey key)
 
     public virtual short MinAdvertisedVersion => MinVersion;
 
+    /// <summary>False for an API of Chronik's own: Kafka's clients have no use for it.</summary>
+    public virtual bool IsAdvertised => true;
+
     protected GatewayServices Services { get; } = services;
 
     public bool Serves(short version) => version >= MinVersion && version <= MaxVersion;

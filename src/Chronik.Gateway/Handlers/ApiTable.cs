@@ -2,7 +2,7 @@ using Chronik.Gateway.Telemetry;
 
 namespace Chronik.Gateway.Handlers;
 
-/// <summary>The list of all served APIs. ApiVersions advertises exactly these.</summary>
+/// <summary>The list of all served APIs. ApiVersions advertises those that Kafka has.</summary>
 internal sealed class ApiTable
 {
     private readonly ApiHandler?[] _byKey;
@@ -80,6 +80,7 @@ internal sealed class ApiTable
             new DescribeShareGroupOffsetsHandler(services),
             new AlterShareGroupOffsetsHandler(services),
             new DeleteShareGroupOffsetsHandler(services),
+            new ReadKeyHandler(services),
         ];
         _byKey = new ApiHandler?[All.Max(handler => (int)handler.Key) + 1];
         foreach (ApiHandler handler in All) _byKey[(int)handler.Key] = handler;

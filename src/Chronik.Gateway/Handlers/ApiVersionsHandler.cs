@@ -63,7 +63,7 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
     private ApiVersionsResponse Describe(short version)
     {
         ApiVersionsResponse response = new() { ApiKeys = new List<ApiVersionsResponse.ApiVersion>(table.All.Count) };
-        foreach (ApiHandler handler in table.All) response.ApiKeys.Add(Describe(handler));
+        foreach (ApiHandler handler in table.All.Where(one => one.IsAdvertised)) response.ApiKeys.Add(Describe(handler));
         MetadataImage metadata = Services.Node.Metadata;
         ProtocolVersions supported =
             metadata.Brokers.TryGetValue(Services.Node.Id, out BrokerImage? self) ? self.Protocol : ProtocolVersions.Current;

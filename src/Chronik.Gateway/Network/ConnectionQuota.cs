@@ -2,6 +2,7 @@ using Chronik.Gateway.Access;
 using Chronik.Gateway.Forwarding;
 using Chronik.Metadata;
 using Chronik.Protocol;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Gateway.Network;
 
@@ -55,6 +56,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         long pause = Math.Max(request.PauseMs, Count(request, QuotaKeys.RequestPercentage, 100 * _work.TotalSeconds));
         _work = TimeSpan.Zero;
         if (request.Api == ApiKey.Produce) pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, request.Size));
+        if (request.Response is ReadKeyResponse read)
+            pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));
         if (pause == 0) return;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));

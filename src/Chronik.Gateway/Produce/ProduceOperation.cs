@@ -244,6 +244,7 @@ internal sealed class ProduceOperation(
             ConfirmedAt = _transaction?.ConfirmedAt(slot),
             Unconfirmed = refusal ?? verdict.Delay,
             Invalid = verdict.Refusal,
+            MayRead = config.KeyIndex == KeyIndexMode.Versions && MayRead(partition.Name.Topic),
         };
         Interlocked.Increment(ref _pending);
         partition.Append(append);
@@ -257,6 +258,10 @@ internal sealed class ProduceOperation(
         if (!IsTransactional) return (KafkaError.InvalidTxnState, "the request of a transaction needs a transactional id");
         return _transaction?.Check(slot) ?? default;
     }
+
+    /// <summary>A forwarded request has the permissions of a node, not those of its client.</summary>
+    private bool MayRead(string topic) =>
+        access is null || (!_isForwarded && access.Allows(AclOperation.Read, AclResource.Topic(topic), isAudited: false));
 
     private void CompletePending()
     {

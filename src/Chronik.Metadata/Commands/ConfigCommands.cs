@@ -49,23 +49,23 @@ internal static class ConfigCommands
     }
 
     /// <summary>Why a topic's configs contradict each other. Uses the broker's values for configs that the topic does not set.</summary>
-    public static string? Conflict(Draft draft, ImmutableSortedDictionary<string, string> configs)
-    {
-        DecisionContext context = draft.Context;
-        return TopicConfigs.Conflict(Value) ?? SchemaConfigs.Conflict(configs) ?? (IsRemote(configs) ? RefuseObjectStore(draft) : null);
+    public static string? Conflict(Draft draft, ImmutableSortedDictionary<string, string> configs) =>
+        TopicConfigs.Conflict(key => configs.GetValueOrDefault(key) ?? DefaultOf(draft, key))
+        ?? SchemaConfigs.Conflict(configs)
+        ?? (IsRemote(configs) ? RefuseObjectStore(draft) : null);
 
-        string Value(string key)
-        {
-            ConfigKey known = TopicConfigs.Find(key)!;
-            if (configs.TryGetValue(key, out string? value)) return value;
-            return known.BrokerKey is { } inherited
-                ? BrokerConfigs.Value(draft.Image, context.Self, context.Settings, inherited) : known.Default;
-        }
+    /// <summary>The value of a config for a topic that does not set it.</summary>
+    public static string DefaultOf(Draft draft, string key)
+    {
+        ConfigKey known = TopicConfigs.Find(key)!;
+        return known.BrokerKey is { } inherited
+            ? BrokerConfigs.Value(draft.Image, draft.Context.Self, draft.Context.Settings, inherited) : known.Default;
     }
 
     private static string? RefuseChange(Draft draft, TopicImage topic, ImmutableSortedDictionary<string, string> after) =>
         Conflict(draft, after)
         ?? RefuseDisabling(topic.Configs, after)
+        ?? KeyIndexConfigs.RefuseChange(topic.Configs, after)
         ?? (SchemasTopic.IsGuarded(draft, topic) ? SchemasTopic.Flaw(topic.Partitions.Length, after) : null);
 
     private static string? RefuseObjectStore(Draft draft) => draft.Context.Settings.HasObjectStore

@@ -68,6 +68,9 @@ internal static class TopicCommands
             configs[key] = ConfigValues.Canonical(TopicConfigs.Find(key)!, value!);
         }
 
+        // A later change of the brokers' default must not compact a topic with versions.
+        if (KeyIndexConfigs.ModeOf(configs) == KeyIndexMode.Versions)
+            configs.TryAdd(TopicConfigs.CleanupPolicy, ConfigCommands.DefaultOf(draft, TopicConfigs.CleanupPolicy));
         if (ConfigCommands.Conflict(draft, configs.ToImmutable()) is { } conflict)
             return Refused(topic.Name, KafkaError.InvalidConfig, conflict);
 
@@ -143,6 +146,8 @@ internal static class TopicCommands
 
         if (SchemasTopic.IsGuarded(draft, topic))
             return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.Flaw(more.TotalCount, topic.Configs), topic.Id);
+        if (KeyIndexConfigs.ModeOf(topic.Configs) == KeyIndexMode.Versions)
+            return Refused(topic.Name, KafkaError.InvalidPartitions, KeyIndexConfigs.FixedPartitions, topic.Id);
         int count = more.TotalCount - current;
         ImmutableArray<PartitionImage> partitions = [];
         Refusal? refusal = more.Assignments is null

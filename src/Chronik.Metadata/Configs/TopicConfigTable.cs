@@ -235,6 +235,7 @@ internal static class TopicConfigTable
             "false",
             OneOf("false"),
             "A replica without every committed record never leads; only 'false' is accepted."),
+        KeyIndexConfigs.Key,
     }.Concat(SchemaConfigs.Keys).OrderBy(key => key.Name, StringComparer.Ordinal)];
 
     private static ConfigKey Throttled(string name, string doc) =>

@@ -54,6 +54,9 @@ public static class TopicConfigs
     /// <summary>Not a config of Kafka.</summary>
     public const string LeaderDataCenter = "leader.datacenter";
 
+    /// <summary>Not a config of Kafka.</summary>
+    public const string KeyIndex = "key.index";
+
     private const long AsRetention = -2; // In local.retention.*: use the value of retention.*.
 
     private static readonly ConfigKey[] Table = TopicConfigTable.Keys;
@@ -79,6 +82,8 @@ public static class TopicConfigs
     {
         string Value(string key) => TopicConfigs.Value(image, topic, node, settings, key);
         string[] policies = ConfigValues.List(Value(CleanupPolicy));
+        KeyIndexMode keys = KeyIndexConfigs.ModeOf(topic.Configs);
+        bool staysLocal = NeedOfLocalRecords(Value) is not null; // Also if the brokers' defaults are shortened later.
         return new TopicConfig
         {
             IsCompacted = policies.Contains("compact"),
@@ -101,12 +106,14 @@ public static class TopicConfigs
             // Committed offsets belong to the records. Without them, consumers of a restored cluster would start from the beginning.
             IsRemote = settings.HasObjectStore
                 && (topic.Name == TopicNames.ConsumerOffsets || ConfigValues.Boolean(Value(RemoteStorageEnable))),
-            LocalRetentionMs = LocalRetention(Value, LocalRetentionMs, RetentionMs),
-            LocalRetentionBytes = LocalRetention(Value, LocalRetentionBytes, RetentionBytes),
+            LocalRetentionMs = staysLocal ? -1 : LocalRetention(Value, LocalRetentionMs, RetentionMs),
+            LocalRetentionBytes = staysLocal ? -1 : LocalRetention(Value, LocalRetentionBytes, RetentionBytes),
             IsCopyDisabled = ConfigValues.Boolean(Value(RemoteCopyDisable)),
             RestoredEpoch = topic.RestoredEpoch,
             RestoredPartitions = topic.RestoredPartitions,
             SchemaChecks = SchemaConfigs.ChecksOf(topic.Configs),
+            KeyIndex = keys,
+            VersionedPartitions = keys == KeyIndexMode.Versions ? topic.Partitions.Length : 0,
         };
     }
 
@@ -145,9 +152,16 @@ public static class TopicConfigs
         if (!ConfigValues.Boolean(value(RemoteStorageEnable))) return null;
         if (Compacts(CleanupPolicy, value(CleanupPolicy)))
             return "A compacted topic (cleanup.policy) cannot have remote.storage.enable=true.";
+        bool isShortened = LocalRetention(value, LocalRetentionMs, RetentionMs) != ConfigValues.Long(value(RetentionMs))
+            || LocalRetention(value, LocalRetentionBytes, RetentionBytes) != ConfigValues.Long(value(RetentionBytes));
+        if (isShortened && NeedOfLocalRecords(value) is { } need)
+            return $"A topic with {need} needs all its records on the brokers: set {LocalRetentionMs} and {LocalRetentionBytes} to -2.";
         return RefuseLocalRetention(value, LocalRetentionMs, RetentionMs)
             ?? RefuseLocalRetention(value, LocalRetentionBytes, RetentionBytes);
     }
+
+    /// <summary>The config for which replicas read their own log; null if there is none.</summary>
+    private static string? NeedOfLocalRecords(Func<string, string> value) => value(KeyIndex) == "off" ? null : KeyIndex;
 
     private static long LocalRetention(Func<string, string> value, string local, string all) =>
         ConfigValues.Long(value(local)) is var set && set == AsRetention ? ConfigValues.Long(value(all)) : set;

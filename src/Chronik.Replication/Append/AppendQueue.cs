@@ -51,7 +51,7 @@ internal sealed class AppendQueue(
             return;
         }
 
-        machine.Producers.RollBack(end);
+        validator.RollBack(end);
         purgatory.Refuse(KafkaError.NotLeaderOrFollower, "this node is transferring the partition's leadership", core.LastIndex);
     }
 

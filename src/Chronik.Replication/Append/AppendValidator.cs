@@ -12,6 +12,16 @@ internal sealed class AppendValidator(
     private readonly RaftCore _core = group.Core;
     private readonly DeferredProducers _deferred = new();
 
+    /// <summary>Null unless the topic has key.index=versions.</summary>
+    private KeyVersions? Versions => group.Config.KeyIndex == KeyIndexMode.Versions ? field ??= new(group, machine, lease) : null;
+
+    /// <summary>Forgets the batches from an offset on, which the Raft core has not taken.</summary>
+    public void RollBack(KafkaOffset from)
+    {
+        machine.Producers.RollBack(from);
+        Versions?.RollBack(from);
+    }
+
     public void ValidateAndAssignOffset(BatchAppend request, Proposal proposal)
     {
         RecordBatchView batch = new(request.Batch.Span);
@@ -48,8 +58,14 @@ internal sealed class AppendValidator(
             }
         }
 
-        if (request.Invalid is { } invalid) Refuse(request, invalid.Error, invalid.Message, invalid.BadRecord);
-        else AssignOffset(request, proposal, batch.RecordCount, producer);
+        if ((request.Invalid ?? Versions?.Take(request, proposal.NextOffset)) is { } invalid)
+        {
+            if (invalid.Error == KafkaError.NotEnoughReplicas && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
+            Refuse(request, invalid.Error, invalid.Message, invalid.BadRecord);
+            return;
+        }
+
+        AssignOffset(request, proposal, batch.RecordCount, producer);
     }
 
     private SequenceVerdict ValidateProducer(BatchAppend request, in ProducerBatch producer, out OriginalBatch original)
@@ -102,6 +118,7 @@ internal sealed class AppendValidator(
         if (request.ExpectedOffset is { } expected && expected != proposal.NextOffset && !group.Has(ReplicaFault.AppendAnywhere))
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
+        if (Versions?.Delay(proposal.NextOffset) is { } delay) return (KafkaError.NotEnoughReplicas, delay);
         if (request.Acks == RequiredAcks.All && !followers.HasEnoughInSync)
             return (KafkaError.NotEnoughReplicas,
                 $"{followers.InSync.Length} replicas are in sync, {group.Config.MinInsyncReplicas} are needed (min.insync.replicas)");

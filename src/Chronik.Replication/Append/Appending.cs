@@ -52,6 +52,9 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>Why the sender's checks refuse the batch. The repetition of an appended batch still gets its first answer.</summary>
     internal BatchRefusal? Invalid { get; init; }
 
+    /// <summary>True if the producer may read the topic, so that a refusal may name a key's version.</summary>
+    internal bool MayRead { get; init; }
+
     internal void Answer(in AppendResult result) => sink?.Appended(slot, result);
 
     /// <summary>Answers with an error, and releases the batch.</summary>

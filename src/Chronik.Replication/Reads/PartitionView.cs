@@ -32,6 +32,9 @@ public sealed record PartitionView
     /// <summary>What the share groups have finished, as far as it is committed.</summary>
     public ShareStates Shares { get; init; } = ShareStates.Empty;
 
+    /// <summary>Null for a topic without key.index. Unlike the view, it changes.</summary>
+    internal KeyIndex? Keys { get; init; }
+
     /// <summary>True while the partition is being restored from the object store. It serves no clients until that is complete.</summary>
     public bool IsRestoring { get; init; }
 

@@ -63,4 +63,5 @@ internal sealed record SessionAnswer(
 [JsonSerializable(typeof(IReadOnlyList<EntranceRow>))]
 [JsonSerializable(typeof(SubjectPage))]
 [JsonSerializable(typeof(SubjectAnswer))]
+[JsonSerializable(typeof(KeyAnswer))]
 internal sealed partial class ApiJson : JsonSerializerContext;

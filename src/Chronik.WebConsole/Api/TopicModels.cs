@@ -28,7 +28,11 @@ internal sealed record TopicPage(int Total, int Offset, IReadOnlyList<TopicSumma
 internal sealed record TopicDefaults(int Partitions, int Replicas, long? RetentionMs, long? RetentionBytes);
 
 /// <param name="May">The caller's permissions on the topic.</param>
-internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May);
+internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May)
+{
+    /// <summary>The setting key.index: off, on or versions.</summary>
+    public required string KeyIndex { get; init; }
+}
 
 /// <param name="Partitions">Null for the broker's default.</param>
 /// <param name="Replicas">Null for the broker's default.</param>

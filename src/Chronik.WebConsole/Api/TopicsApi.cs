@@ -43,7 +43,10 @@ internal static class TopicsApi
     public static async Task<TopicAnswer> DescribeAsync(ApiCall call)
     {
         TopicImage topic = call.Topic(AclOperation.Describe);
-        return new TopicAnswer(await SummarizeAsync(call, topic), call.OperationsOn(AclResource.Topic(topic.Name)));
+        return new TopicAnswer(await SummarizeAsync(call, topic), call.OperationsOn(AclResource.Topic(topic.Name)))
+        {
+            KeyIndex = topic.Configs.GetValueOrDefault(TopicConfigs.KeyIndex, "off"),
+        };
     }
 
     public static async Task<TopicSummary> SummarizeAsync(ApiCall call, TopicImage topic) =>

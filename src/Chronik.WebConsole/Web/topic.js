@@ -6,6 +6,7 @@ import { topicPath, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
 import { bytes, known, number, plural } from './format.js';
 import { GroupTable } from './groups.js';
+import { Keys } from './keys.js';
 import { TopicPartitions } from './partitions.js';
 import { Heading, Loaded, Pager, say } from './parts.js';
 import { Records } from './records.js';
@@ -41,7 +42,10 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
   const topic = answer.data?.topic;
   const may = right => answer.data.may.includes(right);
   const send = topic && may('Write') && !topic.isInternal ? setDraft : null;
-  const tabs = () => [['', 'Records'], ['partitions', 'Partitions'], ['groups', 'Groups'], ['settings', 'Settings']].map(([part, title]) =>
+  const tabs = () => [
+    ['', 'Records'], answer.data.keyIndex !== 'off' && ['keys', 'Keys'],
+    ['partitions', 'Partitions'], ['groups', 'Groups'], ['settings', 'Settings'],
+  ].filter(Boolean).map(([part, title]) =>
     html`<a href=${link(['topics', name, part].filter(Boolean))} aria-current=${tab === part ? 'page' : null}>${title}</a>`);
   const done = ({ record }) => {
     say(record ? `The record is in partition ${record.partition}, at offset ${record.offset}.` : 'The record is written.');
@@ -49,6 +53,7 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
     setSent(sent + 1);
   };
   const content = () => {
+    if (tab === 'keys') return html`<${Keys} topic=${name} hasVersions=${answer.data.keyIndex === 'versions'} params=${params} />`;
     if (tab === 'groups') return html`<${Readers} name=${name} params=${params} />`;
     if (tab === 'settings') return html`<${Settings} topic=${topic} may=${may} params=${params} />`;
     if (tab === 'partitions') {

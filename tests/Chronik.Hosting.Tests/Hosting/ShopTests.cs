@@ -236,5 +236,5 @@ public sealed class ShopTests(ITestOutputHelper output) : IDisposable
     [InlineData("a-little-bit-long-string", -985981536)]
     [InlineData("abc", 479470107)]
     public void Keys_are_hashed_as_Kafka_does(string key, int hash) =>
-        Assert.Equal(hash, (int)Clients.Partitioner.Murmur2(System.Text.Encoding.UTF8.GetBytes(key)));
+        Assert.Equal(hash, (int)Protocol.RecordBatches.Partitioner.Murmur2(System.Text.Encoding.UTF8.GetBytes(key)));
 }

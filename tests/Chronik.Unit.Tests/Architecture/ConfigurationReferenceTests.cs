@@ -6,7 +6,7 @@ namespace Chronik.Architecture.Tests;
 /// <summary>hocon/reference.conf is the only place that explains the keys; docs/configuration.md is generated from it.</summary>
 public sealed partial class ConfigurationReferenceTests
 {
-    private const int KeysMax = 61;
+    private const int KeysMax = 62;
 
     // Kafka documents these keys. The page shows them where their defaults matter (docs/decisions).
     private const string KafkasOwn = "chronik.broker";

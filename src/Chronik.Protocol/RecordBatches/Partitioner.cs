@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace Chronik.Clients;
+namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>
 /// Chooses the partition of a key like Kafka's Java clients: murmur2 of the key, without its sign, modulo the number of partitions.

@@ -1,0 +1,85 @@
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Replication;
+
+/// <summary>Stands for a key: its hash of 128 bits, with a secret that clients cannot know.</summary>
+internal readonly record struct KeyId(ulong Low, ulong High)
+{
+    public override int GetHashCode() => (int)Low;
+}
+
+/// <summary>A record in the index: its offset and two flags, in 8 bytes.</summary>
+internal readonly record struct IndexedRecord(long Bits)
+{
+    public long Offset => Bits >> 2;
+
+    public bool HasVersion => (Bits & 1) != 0;
+
+    public bool IsTombstone => (Bits & 2) != 0;
+
+    public static IndexedRecord Of(in RecordView record, bool hasVersion) =>
+        new((record.Offset.Value << 2) | (record.IsValueNull ? 2L : 0L) | (hasVersion ? 1L : 0L));
+}
+
+/// <summary>The records of one key, oldest first. A key with one record, which is the usual kind, needs no array.</summary>
+internal struct KeyEntry(IndexedRecord first)
+{
+    private const int ArrayOverhead = 24;
+
+    private long _countOrOnly = first.Bits;
+    private IndexedRecord[]? _records;
+
+    /// <summary>That of the last record with a version; 0 after a tombstone.</summary>
+    public long Version { get; set; }
+
+    public readonly int Count => _records is null ? 1 : (int)_countOrOnly;
+
+    public readonly long ArrayBytes => _records is null ? 0 : ArrayOverhead + ((long)sizeof(long) * _records.Length);
+
+    public readonly IndexedRecord this[int index] => _records is null ? new IndexedRecord(_countOrOnly) : _records[index];
+
+    public void Add(IndexedRecord record)
+    {
+        int count = Count;
+        _records ??= [this[0], default];
+        if (count == _records.Length) Array.Resize(ref _records, count + Math.Max(2, count / 2));
+        _records[count] = record;
+        _countOrOnly = count + 1;
+    }
+
+    /// <summary>Forgets the first records, but not all.</summary>
+    public void Skip(int records)
+    {
+        if (records == 0) return;
+        int left = Count - records;
+        if (left == 1) (_countOrOnly, _records) = (this[records].Bits, null);
+        else (_countOrOnly, _records) = (left, _records![records..Count]);
+    }
+
+    /// <summary>How many records lie before an offset.</summary>
+    public readonly int CountBefore(long offset)
+    {
+        (int low, int high) = (0, Count);
+        while (low < high)
+        {
+            int middle = low + ((high - low) / 2);
+            if (this[middle].Offset < offset) low = middle + 1;
+            else high = middle;
+        }
+
+        return low;
+    }
+
+    /// <summary>The index of the record with a version: -1 if that was deleted, and <see cref="Count"/> if it is yet to come.</summary>
+    public readonly int IndexOf(long version)
+    {
+        int index = Count;
+        for (long next = Version; next >= version && --index >= 0;)
+            if (this[index].HasVersion) next--;
+        return index;
+    }
+
+    /// <summary>A key whose last version lies before the log's start is new again. All replicas agree on that start.</summary>
+    public readonly long VersionFrom(long logStart) =>
+        Version > 0 && IndexOf(Version) is >= 0 and int index && this[index].Offset >= logStart ? Version : 0;
+}

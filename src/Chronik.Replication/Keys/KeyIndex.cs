@@ -1,0 +1,145 @@
+using System.Runtime.InteropServices;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <param name="FromOffset">Where the history begins; negative for only the last record.</param>
+/// <param name="FromVersion">If above 0, the history begins no earlier than this version.</param>
+internal readonly record struct KeyQuery(ReadOnlyMemory<byte> Key, long FromOffset, long FromVersion, int MaxRecords)
+{
+    public bool IsForLast => FromOffset < 0;
+}
+
+/// <param name="End">The index has all records before this offset.</param>
+internal readonly record struct KeyLookup(KafkaOffset End, long Version, IndexedRecord[] Records, bool HasMore);
+
+/// <summary>
+/// The offsets and the version of each key in a partition's log. Only the replica changes it (<see cref="KeyIndexer"/>); any thread reads.
+/// </summary>
+internal sealed class KeyIndex(KeyMemory memory)
+{
+    /// <summary>Growing or sweeping a small table holds the replica up for milliseconds; one large table would for a second.</summary>
+    public const int Tables = 64;
+
+    private const int SlotBytes = 52; // An entry of a table, with its bucket.
+
+    private readonly KeyHash _hash = KeyHash.New();
+    private readonly Dictionary<KeyId, KeyEntry>?[] _tables = new Dictionary<KeyId, KeyEntry>?[Tables];
+    private readonly Lock _lock = new();
+    private long _bytes;
+
+    /// <summary>The offset of the next batch to add. Other threads get it from <see cref="Find"/>.</summary>
+    public KafkaOffset End { get; private set; }
+
+    /// <summary>Why the index does not follow its log at the moment; null if it does.</summary>
+    public string? Problem { get; set; }
+
+    public KeyId IdOf(ReadOnlySpan<byte> key)
+    {
+        (ulong low, ulong high) = _hash.Compute(key);
+        return new KeyId(low, high);
+    }
+
+    /// <summary>Null for a key without records. Only for the replica's thread.</summary>
+    public KeyEntry? EntryOf(KeyId key) =>
+        _tables[key.High % Tables] is { } table && table.TryGetValue(key, out KeyEntry entry) ? entry : null;
+
+    public KeyLookup Find(in KeyQuery query, KafkaOffset logStart)
+    {
+        KeyId key = IdOf(query.Key.Span);
+        lock (_lock)
+        {
+            if (EntryOf(key) is not { } entry) return new KeyLookup(End, 0, [], HasMore: false);
+            int first = entry.CountBefore(Math.Max(logStart.Value, query.FromOffset));
+            if (query.IsForLast) first = Math.Max(first, entry.Count - 1);
+            else if (query.FromVersion > 0) first = Math.Max(first, entry.IndexOf(query.FromVersion));
+            IndexedRecord[] records = new IndexedRecord[Math.Min(query.MaxRecords, entry.Count - first)];
+            for (int i = 0; i < records.Length; i++) records[i] = entry[first + i];
+            return new KeyLookup(End, entry.VersionFrom(logStart.Value), records, first + records.Length < entry.Count);
+        }
+    }
+
+    public void Add(in RecordBatchView batch, bool hasVersions)
+    {
+        lock (_lock)
+        {
+            foreach (RecordView record in batch.Records())
+            {
+                if (record.IsKeyNull || record.Offset < End) continue;
+                Add(record, hasVersions ? VersionHeader.Read(record) : VersionHeader.Missing);
+            }
+
+            End = batch.NextOffset;
+        }
+    }
+
+    /// <summary>Passes records that readers never get.</summary>
+    public void SkipTo(KafkaOffset offset)
+    {
+        lock (_lock) End = offset;
+    }
+
+    /// <summary>Frees the memory of the records in one table that retention or compaction has removed. Returns its size.</summary>
+    public int Sweep(int number, KafkaOffset logStart, CleaningState cleaning)
+    {
+        if (_tables[number] is not { } table) return 0;
+        lock (_lock)
+        {
+            int capacity = table.Capacity;
+            long bytes = 0;
+            foreach (KeyId key in table.Keys)
+            {
+                ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrNullRef(table, key);
+                int gone = Math.Max(entry.CountBefore(logStart.Value), entry.CountBefore(cleaning.CleanedTo.Value) - 1);
+                bytes -= entry.ArrayBytes;
+                if (gone == entry.Count || (entry[^1].IsTombstone && entry[^1].Offset < cleaning.TombstonesTo.Value))
+                {
+                    table.Remove(key);
+                    continue;
+                }
+
+                entry.Skip(gone);
+                bytes += entry.ArrayBytes;
+            }
+
+            if (table.Count < capacity / 2 || memory.IsShort) table.TrimExcess();
+            Count(bytes + ((long)SlotBytes * (table.Capacity - capacity)));
+            return capacity;
+        }
+    }
+
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            Array.Clear(_tables);
+            End = KafkaOffset.Zero;
+            Count(-_bytes);
+        }
+    }
+
+    private void Add(in RecordView record, long version)
+    {
+        KeyId key = IdOf(record.Key);
+        Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables] ??= [];
+        int capacity = table.Capacity;
+
+        // By itself, a table would double.
+        if (table.Count == capacity) Count((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
+        ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(table, key, out bool isKnown);
+        IndexedRecord indexed = IndexedRecord.Of(record, hasVersion: version > 0);
+        long bytes = entry.ArrayBytes;
+        if (isKnown) entry.Add(indexed);
+        else entry = new KeyEntry(indexed);
+        if (version > 0) entry.Version = record.IsValueNull ? 0 : version;
+        if (entry.ArrayBytes != bytes) Count(entry.ArrayBytes - bytes);
+    }
+
+    private void Count(long bytes)
+    {
+        _bytes += bytes;
+        memory.Add(bytes);
+    }
+}
