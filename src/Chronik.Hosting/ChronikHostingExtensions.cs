@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Chronik.Hosting;
 
-/// <summary>Runs a Kafka-compatible broker in the process of an Akka.NET application.</summary>
+/// <summary>Runs a Kafka-compatible broker in the process of an Akka.NET application, or connects to a remote cluster.</summary>
 public static class ChronikHostingExtensions
 {
     /// <summary>
@@ -32,6 +32,27 @@ public static class ChronikHostingExtensions
     }
 
     /// <summary>
+    /// Lets producers and subscriptions use a cluster that runs elsewhere, and starts no broker. The health check "chronik" reports whether
+    /// a broker answers. Call this method before you add actors that use the cluster.
+    /// </summary>
+    /// <param name="akka">The application's actor system.</param>
+    /// <param name="bootstrapServers">Some brokers of the cluster: HOST:PORT, separated by commas.</param>
+    /// <param name="configure">Sets the login, TLS and topics.</param>
+    /// <exception cref="ChronikStartException">An address or an option is not understood.</exception>
+    public static AkkaConfigurationBuilder WithRemoteChronik(
+        this AkkaConfigurationBuilder akka, string bootstrapServers, Action<RemoteChronikOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(bootstrapServers);
+        RemoteChronikOptions options = new();
+        configure?.Invoke(options);
+        options.Check(bootstrapServers);
+        RemoteCluster cluster = new(bootstrapServers, options);
+        return akka
+            .WithActors(async (system, _) => await cluster.StartAsync(system).ConfigureAwait(false))
+            .WithHealthCheck("chronik", (_, _, stop) => cluster.CheckHealthAsync(stop), tags: ["ready"]);
+    }
+
+    /// <summary>
     /// Adds an actor that writes to a topic. Your actors get it as <c>IRequiredActor&lt;ChronikProducer&lt;T&gt;&gt;</c>, or from the
     /// registry, and send <see cref="Produce{T}"/> to it.
     /// </summary>
@@ -42,11 +63,11 @@ public static class ChronikHostingExtensions
         where T : class =>
         akka.WithActors((system, registry) =>
         {
-            HostedBroker.Of(system);
+            IActorCluster.Of(system);
             registry.Register<ChronikProducer<T>>(system.ActorOf(ChronikProducer<T>.Props(topic), $"chronik-producer-{topic}"));
         });
 
-    /// <summary>The address of the broker in this process for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>
+    /// <summary>The address of the hosted broker or the remote cluster for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>
     /// <param name="system">The application's actor system. It must have started.</param>
-    public static string ChronikBootstrapServers(this ActorSystem system) => HostedBroker.Of(system).BootstrapServers;
+    public static string ChronikBootstrapServers(this ActorSystem system) => IActorCluster.Of(system).BootstrapServers;
 }

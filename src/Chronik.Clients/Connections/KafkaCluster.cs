@@ -25,6 +25,12 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
 
     public CancellationToken Stop => stop;
 
+    /// <summary>A shorter time to wait for an answer, which leaves time to retry when a broker is silent.</summary>
+    public TimeSpan? AnswerTimeout { get; init; }
+
+    /// <summary>Whether failures are retried before any broker has answered: an application may start before its cluster.</summary>
+    public bool RetriesFromStart { get; init; }
+
     /// <summary>The time limit that requests name.</summary>
     public int TimeoutMs => (int)timeout.TotalMilliseconds;
 
@@ -41,7 +47,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         {
             try
             {
-                return _any = await dialer.OpenAsync(address, timeout, stop);
+                return _any = await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
             }
             catch (ConnectionLostException e)
             {
@@ -135,7 +141,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
                 if (!error.IsRetriable()) throw refusal;
                 retries.Fail(refusal.Message);
             }
-            catch (ConnectionLostException lost) when (_hasAnswered)
+            catch (ConnectionLostException lost) when (_hasAnswered || RetriesFromStart)
             {
                 Forget(lost);
                 retries.Fail(lost.Message);
@@ -174,7 +180,7 @@ internal sealed class KafkaCluster(IDialer dialer, TimeSpan timeout, Cancellatio
         if (_connections.TryGetValue((address, isForFetches), out ClientConnection? open)) return open;
         try
         {
-            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, timeout, stop);
+            return _connections[(address, isForFetches)] = await dialer.OpenAsync(address, AnswerTimeout ?? timeout, stop);
         }
         catch (ConnectionLostException e)
         {

@@ -94,7 +94,7 @@ internal sealed class Producer
         ChooseKeyless();
     }
 
-    private static async Task<int?> MaxMessageBytesAsync(KafkaCluster cluster, string topic)
+    public static async Task<int?> MaxMessageBytesAsync(KafkaCluster cluster, string topic)
     {
         DescribeConfigsResponse configs = await cluster.AskAnyAsync(new DescribeConfigsRequest
         {

@@ -28,6 +28,8 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private readonly string _topic;
     private readonly Queue<WaitingRecord> _arrived = new(); // These have no partition yet.
     private readonly Dictionary<int, PartitionQueue> _partitions = [];
+    private readonly CancellationTokenSource _stop = new();
+    private long? _foundAt; // When the topic was looked up. Null after a failure, because the leaders may have changed.
     private KafkaCluster? _connections;
     private IdempotentProducer? _producer;
     private bool _isSending; // Nothing may touch the producer meanwhile.
@@ -42,14 +44,22 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         {
             _isSending = false;
             foreach (BatchResult result in sent.Results) Answer(result);
+            if (sent.Results.Any(result => result.Outcome != BatchOutcome.Written)) _foundAt = null;
             if (_cluster.IsStopping && sent.Results.Any(result => result.IsConnectionLost))
                 FailAll(new IOException($"{_topic}: the broker has stopped; the record may be written or not"));
             Send();
         });
-        Receive<SendFailed>(failed => failed.Producer == _producer, failed =>
+        Receive<TopicFound>(found => found.Connections == _connections, found =>
         {
             _isSending = false;
-            FailAll(new IOException($"{_topic}: {failed.Reason.Message}; the record may be written or not", failed.Reason));
+            _foundAt = Stopwatch.GetTimestamp();
+            SendTo(found.Topic);
+        });
+        Receive<SendFailed>(failed => failed.Connections == _connections, failed =>
+        {
+            _isSending = false;
+            string doubt = _partitions.Count > 0 ? "; the record may be written or not" : "";
+            FailAll(new IOException($"{_topic}: {failed.Reason.Message}{doubt}", failed.Reason));
         });
         Receive<ISendResult>(_ => { });
         Receive<BackoffOver>(_ => Send());
@@ -63,7 +73,12 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     // Code outside of actors does not wait for an answer, which would become a dead letter.
     private IActorRef Asker => Sender.Equals(Context.System.DeadLetters) ? ActorRefs.Nobody : Sender;
 
-    protected override void PostStop() => _connections?.Dispose();
+    protected override void PostStop()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+        FailAll(new IOException($"{_topic}: the producer has stopped; the record may be written or not"));
+    }
 
     private void Serialize(Produce<T> record)
     {
@@ -94,15 +109,36 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private void Send()
     {
         if (_isSending || _arrived.Count + _partitions.Count == 0) return;
-        if (_cluster.FindTopic(_topic) is not { } topic)
+        if (_producer is not null && _foundAt is { } foundAt && Stopwatch.GetElapsedTime(foundAt) < _cluster.MetadataMaxAge)
         {
-            FailAll(new InvalidOperationException(
-                $"There is no topic {_topic}: add it to {nameof(ChronikHostingOptions)}.{nameof(ChronikHostingOptions.Topics)}."));
+            SendTo(_producer.Topic);
             return;
         }
 
-        _connections ??= new KafkaCluster(_cluster.Dialer, DeliveryTimeout, CancellationToken.None);
-        IdempotentProducer producer = _producer ??= new IdempotentProducer(_connections, topic, Options);
+        KafkaCluster connections = _connections ??=
+            new(_cluster.Dialer, DeliveryTimeout, _stop.Token) { AnswerTimeout = IActorCluster.AnswerTimeout, RetriesFromStart = true };
+        _isSending = true;
+        FindTopicAsync(connections).PipeTo(
+            Self, success: topic => new TopicFound(connections, topic), failure: reason => new SendFailed(connections, reason));
+    }
+
+    private async Task<TopicInfo?> FindTopicAsync(KafkaCluster connections)
+    {
+        TopicInfo? topic = await _cluster.FindTopicAsync(connections, _topic).ConfigureAwait(false);
+        if (topic is not { MaxMessageBytes: null }) return topic;
+        return topic with { MaxMessageBytes = await Producer.MaxMessageBytesAsync(connections, _topic).ConfigureAwait(false) };
+    }
+
+    private void SendTo(TopicInfo? topic)
+    {
+        if (topic is null)
+        {
+            FailAll(new InvalidOperationException($"There is no topic {_topic}: add it to the option Topics."));
+            return;
+        }
+
+        KafkaCluster connections = _connections!;
+        IdempotentProducer producer = _producer ??= new IdempotentProducer(connections, topic, Options);
         producer.Update(topic);
         AssignPartitions(topic.PartitionCount);
         foreach ((int number, PartitionQueue partition) in _partitions)
@@ -120,7 +156,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         _isSending = true;
         _turn++;
         producer.SendAsync().PipeTo(
-            Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(producer, reason));
+            Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(connections, reason));
     }
 
     private void AssignPartitions(int count)
@@ -200,7 +236,9 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     private sealed record Sent(IdempotentProducer Producer, IReadOnlyList<BatchResult> Results) : ISendResult;
 
-    private sealed record SendFailed(IdempotentProducer Producer, Exception Reason) : ISendResult;
+    private sealed record TopicFound(KafkaCluster Connections, TopicInfo? Topic) : ISendResult;
+
+    private sealed record SendFailed(KafkaCluster Connections, Exception Reason) : ISendResult;
 
     private sealed class BackoffOver
     {

@@ -6,6 +6,9 @@ namespace Chronik.Hosting;
 /// <summary>A subscription's membership in its consumer group. Handles one call at a time.</summary>
 internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 {
+    // A rebalance takes as long as the slowest member of the group allows. Kafka's clients allow 5 minutes by default.
+    private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromMinutes(6);
+
     private readonly ClientConnection _coordinator;
     private readonly GroupMember _member;
 
@@ -23,11 +26,11 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
     /// <exception cref="GroupException">The coordinator refuses the member.</exception>
     public static async Task<SubscriptionMember> JoinAsync(IActorCluster cluster, string topic, string group, string instance)
     {
-        if (cluster.FindTopic(topic) is null) throw new ClientException($"there is no topic {topic}");
+        IReadOnlyDictionary<string, int> found = await CountPartitionsAsync(cluster, [topic]).ConfigureAwait(false);
+        if (found.Count == 0) throw new ClientException($"there is no topic {topic}");
         string address = await cluster.FindCoordinatorAsync(group).ConfigureAwait(false);
-        // A rebalance takes as long as the slowest member of the group allows.
         ClientConnection coordinator =
-            await cluster.Dialer.OpenAsync(address, Timeout.InfiniteTimeSpan, CancellationToken.None).ConfigureAwait(false);
+            await cluster.Dialer.OpenAsync(address, RebalanceTimeout, CancellationToken.None).ConfigureAwait(false);
         SubscriptionMember member =
             new(coordinator, new GroupMember(coordinator, group, topic, instance, topics => CountPartitionsAsync(cluster, topics)));
         try
@@ -69,7 +72,15 @@ internal sealed class SubscriptionMember : IDeadLetterSuppression, IDisposable
 
     public void Dispose() => _coordinator.Dispose();
 
-    private static Task<IReadOnlyDictionary<string, int>> CountPartitionsAsync(IActorCluster cluster, IReadOnlyList<string> topics) =>
-        Task.FromResult<IReadOnlyDictionary<string, int>>(
-            topics.Select(cluster.FindTopic).OfType<TopicInfo>().ToDictionary(topic => topic.Name, topic => topic.PartitionCount));
+    private static async Task<IReadOnlyDictionary<string, int>> CountPartitionsAsync(IActorCluster cluster, IReadOnlyList<string> topics)
+    {
+        using KafkaCluster connections = new(cluster.Dialer, IActorCluster.AnswerTimeout, CancellationToken.None);
+        Dictionary<string, int> counts = [];
+        foreach (string name in topics)
+        {
+            if (await cluster.FindTopicAsync(connections, name).ConfigureAwait(false) is { } topic) counts[name] = topic.PartitionCount;
+        }
+
+        return counts;
+    }
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Chronik.Clients;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -13,9 +12,7 @@ namespace Chronik.Hosting;
 internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     where T : class
 {
-    private const short Version = 12;
-    private const int AnswerBytes = 1 << 20;
-
+    private const string CannotRead = "{0} cannot be read at the moment, trying again: {1}";
     private const int AckWarningTicks = 60; // In ticks of CommitInterval, which are seconds.
 
     private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(1);
@@ -37,7 +34,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     private Task<SubscriptionMember> _joining = null!;
     private SubscriptionMember? _member;
     private Task _committing = Task.CompletedTask;
-    private Task<ClientConnection>? _connection;
+    private TopicFetcher? _fetcher;
     private bool _isJoining = true;
     private int _assignment; // Changes with each rebalance, so that answers from before it are ignored.
 
@@ -83,16 +80,16 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         });
         Receive<Fetched>(answer => answer.Assignment == _assignment, answer =>
         {
+            if (answer.Leader.Problem is { } problem) _log.Warning(CannotRead, _topic, problem);
             bool isWhole = true;
-            foreach (FetchResponse.PartitionData partition in answer.Response.Responses.SelectMany(topic => topic.Partitions))
-                isWhole &= Take(partition);
+            foreach (FetchResponse.PartitionData partition in answer.Leader.Partitions) isWhole &= Take(partition);
             if (isWhole || _ready.Count > 0) Continue();
             else FetchLater();
         });
         Receive<FetchFailed>(failure => failure.Assignment == _assignment, failure =>
         {
-            _log.Warning("{0} cannot be read at the moment, trying again: {1}", _topic, failure.Reason);
-            CloseConnection();
+            _log.Warning(CannotRead, _topic, failure.Reason);
+            CloseFetcher();
             FetchLater();
         });
         Receive<FetchAgain>(again => again.Assignment == _assignment, _ => Continue());
@@ -124,7 +121,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
-        CloseConnection();
+        CloseFetcher();
         if (_unacknowledged is not null) Failures.Add(_group, _topic, _unacknowledged);
         _cluster.Subscriptions.Remove(Self, LeaveAsync(Uncommitted()));
     }
@@ -153,7 +150,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         _isJoining = false;
         _assignment++;
         _ready.Clear();
-        CloseConnection();
+        CloseFetcher();
         _next = positions.ToDictionary(one => one.Key, one => Math.Max(one.Value, OffsetAfterDelivered(one.Key)));
         foreach (int gone in _done.Keys.Where(partition => !_next.ContainsKey(partition)).ToList()) _done.Remove(gone);
         _committed.Clear();
@@ -227,17 +224,13 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
     private void Fetch()
     {
-        FetchRequest request = CommittedFetch.From(_topic, _next, AnswerBytes, AnswerBytes);
         int assignment = _assignment;
-        _connection ??= _cluster.Dialer.OpenAsync(_cluster.Dialer.First.First(), Timeout.InfiniteTimeSpan, CancellationToken.None);
-        AskAsync(_connection, request).PipeTo(
+        _fetcher ??= new TopicFetcher(_cluster, _topic);
+        _fetcher.FetchAsync(new Dictionary<int, long>(_next)).PipeTo(
             Self,
             success: response => new Fetched(response, assignment),
             failure: reason => new FetchFailed(reason.Message, assignment));
     }
-
-    private static async Task<FetchResponse> AskAsync(Task<ClientConnection> connection, FetchRequest request) =>
-        await (await connection.ConfigureAwait(false)).AskAsync(request, Version).ConfigureAwait(false);
 
     // Returns false if the partition cannot be read.
     private bool Take(FetchResponse.PartitionData partition)
@@ -260,7 +253,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
 
     private Task CommitAndHeartbeatAsync(SubscriptionMember member, KeyValuePair<int, long>[] done)
     {
-        Task<bool> committing = member.CommitAndHeartbeatAsync(done);
+        Task<bool> committing = member.CommitAndHeartbeatAsync(done).WaitAsync(IActorCluster.AnswerTimeout);
         committing.PipeTo(
             Self, success: isMember => new Committed(done, isMember), failure: reason => new CoordinatorLost(reason.Message));
         return committing;
@@ -281,12 +274,10 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
         }
     }
 
-    private void CloseConnection()
+    private void CloseFetcher()
     {
-        _ = _connection?.ContinueWith(
-            opened => opened.Result.Dispose(),
-            CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
-        _connection = null;
+        _fetcher?.Dispose();
+        _fetcher = null;
     }
 
     /// <summary>
@@ -294,7 +285,7 @@ internal sealed class SubscriptionActor<T> : ReceiveActor, IWithTimers
     /// </summary>
     private interface IAssignmentMessage : IDeadLetterSuppression;
 
-    private sealed record Fetched(FetchResponse Response, int Assignment) : IAssignmentMessage;
+    private sealed record Fetched(LeaderAnswer Leader, int Assignment) : IAssignmentMessage;
 
     private sealed record FetchFailed(string Reason, int Assignment) : IAssignmentMessage;
 

@@ -45,6 +45,8 @@ internal sealed class HostedBroker : IExtension, IActorCluster
 
     public bool IsStopping => _isStopping || _host.Ended.IsCompleted;
 
+    public TimeSpan MetadataMaxAge => TimeSpan.Zero;
+
     public Subscriptions Subscriptions { get; } = new();
 
     private IBrokerNode Node => _host.Node!;
@@ -53,6 +55,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
     /// <exception cref="ChronikStartException">The broker cannot start. The message says what to change.</exception>
     public static async Task StartAsync(ActorSystem system, ChronikOptions options, IDictionary<string, int> topics, ILogger log)
     {
+        IActorCluster.RequireNone(system);
         ChronikHost host = await StartAsync(options, log).ConfigureAwait(false);
         try
         {
@@ -74,18 +77,14 @@ internal sealed class HostedBroker : IExtension, IActorCluster
             "Kafka clients connect to {Servers}; health and metrics are at {Http}", broker.BootstrapServers, host.HttpAddress);
     }
 
-    /// <exception cref="InvalidOperationException">This actor system has no broker.</exception>
-    public static HostedBroker Of(ActorSystem system) => Find(system)
-        ?? throw new InvalidOperationException(
-            $"The actor system {system.Name} has no broker: call {nameof(ChronikHostingExtensions.WithChronik)} before you add actors that "
-            + "use it.");
-
     public static HealthCheckResult HealthOf(ActorSystem system)
     {
         if (Find(system) is not { } broker) return HealthCheckResult.Unhealthy("the broker has not started");
         return broker._host.WhyNotReady is { } problem
             ? HealthCheckResult.Unhealthy(problem) : HealthCheckResult.Healthy(broker._host.Remark);
     }
+
+    public Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name) => Task.FromResult(FindTopic(name));
 
     public TopicInfo? FindTopic(string name)
     {
@@ -106,7 +105,7 @@ internal sealed class HostedBroker : IExtension, IActorCluster
             ?? throw new ClientException($"broker {coordinator} coordinates the group {group}, and has no listener for other brokers");
     }
 
-    private static HostedBroker? Find(ActorSystem system) => system.TryGetExtension(out HostedBroker? broker) ? broker : null;
+    public static HostedBroker? Find(ActorSystem system) => system.TryGetExtension(out HostedBroker? broker) ? broker : null;
 
     private static async Task<ChronikHost> StartAsync(ChronikOptions options, ILogger log)
     {

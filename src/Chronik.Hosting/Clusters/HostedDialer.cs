@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Net.Sockets;
 using Chronik.Clients;
 using Chronik.Metadata;
 using Chronik.Server;
@@ -36,30 +34,12 @@ internal sealed class HostedDialer(ChronikHost host) : IDialer
             return new ClientConnection(address, ClientId, requests, answers, timeout, stop);
         }
 
-        Socket socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
+        BrokerSocket socket = new(ClientId)
         {
-            Stream stream = await ConnectAsync(socket, address, stop).ConfigureAwait(false);
-            return new ClientConnection(address, ClientId, stream, stream, timeout, stop);
-        }
-        catch (Exception e)
-        {
-            socket.Dispose();
-            if (e is SocketException or IOException) throw new ConnectionLostException(null, $"{address}: {e.Message}");
-            throw;
-        }
-    }
-
-    private async Task<Stream> ConnectAsync(Socket socket, string address, CancellationToken stop)
-    {
-        int colon = address.LastIndexOf(':');
-        string name = address[..colon];
-        await socket.ConnectAsync(name, int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture), stop).ConfigureAwait(false);
-        Stream stream = host.InterBrokerTls is { } tls
-            ? await tls.SecureAsync(socket, name, stop).ConfigureAwait(false)
-            : new NetworkStream(socket, ownsSocket: true);
-        if (host.InterBrokerLogin is not { } login) return stream;
-        string? refusal = await SaslLogin.LogInAsync(stream, login, ClientId, stop).ConfigureAwait(false);
-        return refusal is null ? stream : throw new ClientException($"{address} refuses the login of {login}: {refusal}");
+            Secure = host.InterBrokerTls is { } tls ? tls.SecureAsync : null,
+            Login = host.InterBrokerLogin,
+        };
+        Stream stream = await socket.OpenAsync(address, IActorCluster.AnswerTimeout, stop).ConfigureAwait(false);
+        return new ClientConnection(address, ClientId, stream, stream, timeout, stop);
     }
 }

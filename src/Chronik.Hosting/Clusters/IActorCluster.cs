@@ -1,0 +1,51 @@
+using Akka.Actor;
+using Chronik.Clients;
+using Chronik.Server.Configuration;
+
+namespace Chronik.Hosting;
+
+/// <summary>The cluster that the producers and subscriptions of an actor system use. Thread-safe.</summary>
+internal interface IActorCluster
+{
+    /// <summary>A broker that is silent for this time counts as lost.</summary>
+    static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>The addresses for Kafka clients, as HOST:PORT.</summary>
+    string BootstrapServers { get; }
+
+    /// <summary>How long a producer may use the result of <see cref="FindTopicAsync"/> while nothing fails.</summary>
+    TimeSpan MetadataMaxAge { get; }
+
+    /// <summary>Reaches every broker.</summary>
+    IDialer Dialer { get; }
+
+    /// <summary>Tells this application's members of a group from those of other applications.</summary>
+    string InstanceName { get; }
+
+    /// <summary>True once a lost connection cannot be opened again.</summary>
+    bool IsStopping { get; }
+
+    Subscriptions Subscriptions { get; }
+
+    /// <exception cref="InvalidOperationException">This actor system has no cluster.</exception>
+    static IActorCluster Of(ActorSystem system) => Find(system) ?? throw new InvalidOperationException(
+        $"The actor system {system.Name} has no broker: call WithChronik before you add actors that use it, or WithRemoteChronik.");
+
+    /// <exception cref="ChronikStartException">This actor system has a cluster.</exception>
+    static void RequireNone(ActorSystem system)
+    {
+        if (Find(system) is not null)
+            throw new ChronikStartException("An actor system uses one cluster: call either WithChronik or WithRemoteChronik, and once.");
+    }
+
+    /// <summary>Returns null if the topic does not exist.</summary>
+    /// <param name="connections">The caller's connections. They learn the addresses of the topic's leaders.</param>
+    Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name);
+
+    /// <summary>The address of a group's coordinator, for <see cref="Dialer"/>.</summary>
+    /// <exception cref="ClientException">The group has no coordinator at the moment.</exception>
+    Task<string> FindCoordinatorAsync(string group);
+
+    private static IActorCluster? Find(ActorSystem system) =>
+        system.TryGetExtension(out RemoteCluster? remote) ? remote : HostedBroker.Find(system);
+}

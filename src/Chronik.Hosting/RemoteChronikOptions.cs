@@ -1,0 +1,61 @@
+using System.Security.Cryptography.X509Certificates;
+using Chronik.Clients;
+using Chronik.Protocol.Clients;
+using Chronik.Server.Configuration;
+
+namespace Chronik.Hosting;
+
+/// <summary>How an application connects to a cluster that runs elsewhere.</summary>
+public sealed class RemoteChronikOptions
+{
+    /// <summary>The user for a SASL login; null for no login.</summary>
+    public string? User { get; set; }
+
+    /// <summary>The user's password.</summary>
+    public string? Password { get; set; }
+
+    /// <summary>SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.</summary>
+    public string SaslMechanism { get; set; } = SaslClient.Sha512;
+
+    /// <summary>Whether connections are encrypted. Each broker's certificate must be trusted, and must name its host.</summary>
+    public bool Tls { get; set; }
+
+    /// <summary>The trusted root certificates, as PEM text; null for those of the operating system.</summary>
+    public string? CaPem { get; set; }
+
+    /// <summary>The application's certificate with its private key, for brokers that ask for one.</summary>
+    public X509Certificate2? ClientCertificate { get; set; }
+
+    /// <summary>The application's name in the brokers' logs and quotas (client.id).</summary>
+    public string ClientId { get; set; } = "akka";
+
+    /// <summary>
+    /// A name that only this process has, and that it keeps after a restart, such as the name of a pod in a StatefulSet. After a crash, its
+    /// subscriptions then get their partitions back at once. Without one, they wait up to 45 seconds.
+    /// </summary>
+    public string? InstanceName { get; set; }
+
+    /// <summary>Topics that the application creates at its start if they do not exist, with their number of partitions.</summary>
+    public IDictionary<string, int> Topics { get; } = new Dictionary<string, int>();
+
+    /// <exception cref="ChronikStartException">An option is not understood, or needs another one.</exception>
+    internal void Check(string bootstrapServers)
+    {
+        if (User is null != Password is null) throw new ChronikStartException($"A login needs both {nameof(User)} and {nameof(Password)}.");
+        if (SaslMechanism is not (SaslClient.Sha512 or SaslClient.Sha256 or SaslClient.Plain))
+            throw new ChronikStartException($"{nameof(SaslMechanism)} = {SaslMechanism}: use SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN.");
+        if (!Tls && (CaPem is not null || ClientCertificate is not null))
+            throw new ChronikStartException($"{nameof(CaPem)} and {nameof(ClientCertificate)} need {nameof(Tls)} = true.");
+        if (ClientCertificate is { HasPrivateKey: false })
+            throw new ChronikStartException($"{nameof(ClientCertificate)} has no private key.");
+        try
+        {
+            if (!BrokerSocket.AreAddresses(bootstrapServers))
+                throw new ChronikStartException($"\"{bootstrapServers}\": write the bootstrap servers as HOST:PORT, separated by commas.");
+        }
+        catch (ClientException e)
+        {
+            throw new ChronikStartException(e.Message, e);
+        }
+    }
+}
