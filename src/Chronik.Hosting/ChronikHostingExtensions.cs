@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Akka.Actor;
 using Akka.Hosting;
 using Chronik.Server.Configuration;
@@ -66,6 +67,26 @@ public static class ChronikHostingExtensions
             IActorCluster.Of(system);
             registry.Register<ChronikProducer<T>>(system.ActorOf(ChronikProducer<T>.Props(topic), $"chronik-producer-{topic}"));
         });
+
+    /// <summary>Sets the serializer for all keys and values of one type, in producers, subscriptions and streams.</summary>
+    /// <typeparam name="T">The type, exactly as the producers and subscriptions name it.</typeparam>
+    /// <param name="akka">The application's actor system.</param>
+    /// <param name="serializer">The serializer.</param>
+    public static AkkaConfigurationBuilder WithChronikSerializer<T>(this AkkaConfigurationBuilder akka, IRecordSerializer<T> serializer)
+    {
+        ArgumentNullException.ThrowIfNull(serializer);
+        return akka.AddSetup(new FormatSetup<IRecordSerializer<T>>(serializer));
+    }
+
+    /// <summary>Sets the options for all keys and values that are JSON. The default is JsonSerializerOptions.Web.</summary>
+    /// <param name="akka">The application's actor system.</param>
+    /// <param name="options">The options. Later changes have no effect.</param>
+    public static AkkaConfigurationBuilder WithChronikJson(this AkkaConfigurationBuilder akka, JsonSerializerOptions options)
+    {
+        JsonSerializerOptions copy = new(options);
+        copy.MakeReadOnly(populateMissingResolver: true);
+        return akka.AddSetup(new FormatSetup<JsonSerializerOptions>(copy));
+    }
 
     /// <summary>The address of the hosted broker or the remote cluster for Kafka clients (bootstrap.servers), as HOST:PORT.</summary>
     /// <param name="system">The application's actor system. It must have started.</param>

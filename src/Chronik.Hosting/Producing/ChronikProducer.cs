@@ -20,15 +20,6 @@ public sealed class ChronikProducer<T>
     public static Props Props(string topic) => Akka.Actor.Props.Create(() => new ProducerActor<T>(topic));
 }
 
-/// <summary>Asks a <see cref="ChronikProducer{T}"/> to write a record.</summary>
-/// <typeparam name="T">The type of the value.</typeparam>
-/// <param name="Key">
-/// Records with the same key go to the same partition, which is also the one that Kafka's Java clients choose. Null means any partition.
-/// </param>
-/// <param name="Value">The record's value. Null deletes the key from a compacted topic.</param>
-public sealed record Produce<T>(string? Key, T? Value)
-    where T : class;
-
 /// <summary>The answer of a <see cref="ChronikProducer{T}"/>: the record is on disk.</summary>
 /// <param name="Partition">The partition of the record.</param>
 /// <param name="Offset">The offset of the record.</param>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Clients;
@@ -25,6 +24,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
+    private readonly RecordFormat _format = new(Context.System);
     private readonly string _topic;
     private readonly Queue<WaitingRecord> _arrived = new(); // These have no partition yet.
     private readonly Dictionary<int, PartitionQueue> _partitions = [];
@@ -38,8 +38,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     public ProducerActor(string topic)
     {
         _topic = topic;
-        Receive<Produce<T>>(Serialize);
-        Receive<FailedRecord>(record => Enqueue(record.Key, record.Value, record.Headers));
+        Receive<IProduce<T>>(Enqueue);
         Receive<Sent>(sent => sent.Producer == _producer, sent =>
         {
             _isSending = false;
@@ -70,9 +69,6 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    // Code outside of actors does not wait for an answer, which would become a dead letter.
-    private IActorRef Asker => Sender.Equals(Context.System.DeadLetters) ? ActorRefs.Nobody : Sender;
-
     protected override void PostStop()
     {
         _stop.Cancel();
@@ -80,25 +76,27 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         FailAll(new IOException($"{_topic}: the producer has stopped; the record may be written or not"));
     }
 
-    private void Serialize(Produce<T> record)
+    private void Enqueue(IProduce<T> record)
     {
-        byte[]? value;
+        // Code outside of actors does not wait for an answer, which would become a dead letter.
+        Asker asker = new(Sender.Equals(Context.System.DeadLetters) ? ActorRefs.Nobody : Sender, Span: null);
         try
         {
-            value = record.Value is null ? null : RecordFormat.Write(record.Value);
+            IReadOnlyList<RecordHeader> headers = record.Headers;
+            if (headers.Any(header => header?.Name is null)) throw new InvalidOperationException($"{_topic}: a header has no name.");
+            long? time = record.Timestamp?.ToUnixTimeMilliseconds();
+            if (time < 0) throw new InvalidOperationException($"{_topic}: the timestamp {record.Timestamp:O} is before 1970.");
+            asker = asker with { Span = Traces.StartSend(_topic, record.TraceContext, ref headers) };
+            (byte[]? key, byte[]? value) = record.Serialize(_format);
+            KeyValuePair<string, byte[]?>[] pairs = [.. headers.Select(header => KeyValuePair.Create(header.Name, header.Value))];
+            _arrived.Enqueue(new WaitingRecord(new NewRecord(MemoryOf(key), MemoryOf(value), pairs, time), asker));
         }
         catch (Exception e)
         {
-            Fail(Asker, e);
+            Fail(asker, e);
             return;
         }
 
-        Enqueue(record.Key is null ? null : Encoding.UTF8.GetBytes(record.Key), value, headers: []);
-    }
-
-    private void Enqueue(byte[]? key, byte[]? value, KeyValuePair<string, byte[]?>[] headers)
-    {
-        _arrived.Enqueue(new WaitingRecord(new NewRecord(MemoryOf(key), MemoryOf(value), headers, Timestamp: null), Asker));
         Send();
 
         // The implicit conversion would turn null into an empty value.
@@ -176,12 +174,12 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         if (result.Outcome == BatchOutcome.Written)
         {
             for (int i = 0; i < result.Count; i++)
-                partition.Askers[i].Tell(new Produced(result.Partition, result.Offset < 0 ? -1 : result.Offset + i));
+                partition.Askers[i].Confirm(new Produced(result.Partition, result.Offset < 0 ? -1 : result.Offset + i));
         }
         else
         {
             Exception reason = FailureOf(result);
-            foreach (IActorRef asker in partition.Askers) Fail(asker, reason);
+            foreach (Asker asker in partition.Askers) Fail(asker, reason);
         }
 
         partition.Askers.Clear();
@@ -201,7 +199,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     {
         foreach (PartitionQueue partition in _partitions.Values)
         {
-            foreach (IActorRef asker in partition.Askers) Fail(asker, reason);
+            foreach (Asker asker in partition.Askers) Fail(asker, reason);
             foreach (WaitingRecord record in partition.Waiting) Fail(record.Asker, reason);
         }
 
@@ -213,14 +211,25 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         _connections = null;
     }
 
-    private void Fail(IActorRef asker, Exception reason)
+    private void Fail(Asker asker, Exception reason)
     {
-        if (asker.IsNobody()) _log.Error(reason, "A record was not written, and its sender does not wait for an answer");
-        else asker.Tell(new Status.Failure(reason));
+        Traces.End(asker.Span, reason.Message);
+        if (asker.Actor.IsNobody()) _log.Error(reason, "A record was not written, and its sender does not wait for an answer");
+        else asker.Actor.Tell(new Status.Failure(reason));
     }
 
-    /// <param name="Asker">The actor that gets the answer; ActorRefs.Nobody if the record did not come from an actor.</param>
-    private sealed record WaitingRecord(NewRecord Record, IActorRef Asker)
+    /// <param name="Actor">The actor that gets the answer; ActorRefs.Nobody if the record did not come from an actor.</param>
+    private readonly record struct Asker(IActorRef Actor, Activity? Span)
+    {
+        public void Confirm(Produced written)
+        {
+            Traces.SetPosition(Span, written.Partition, written.Offset);
+            Traces.End(Span);
+            Actor.Tell(written);
+        }
+    }
+
+    private sealed record WaitingRecord(NewRecord Record, Asker Asker)
     {
         public long ArrivedAt { get; } = Stopwatch.GetTimestamp();
     }
@@ -228,7 +237,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private sealed class PartitionQueue
     {
         /// <summary>The senders of the records in the producer's batch, in order.</summary>
-        public List<IActorRef> Askers { get; } = [];
+        public List<Asker> Askers { get; } = [];
 
         /// <summary>The records for later batches.</summary>
         public Queue<WaitingRecord> Waiting { get; } = new();

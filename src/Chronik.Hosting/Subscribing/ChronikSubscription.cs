@@ -21,7 +21,7 @@ public static class ChronikSubscription
     /// The consumer group. A new group starts with the oldest record. Give subscriptions different groups if each should get all records.
     /// </param>
     public static Props Props<T>(string topic, string group)
-        where T : class => Akka.Actor.Props.Create(() => new SubscriptionActor<T>(topic, group, null, 0));
+        where T : class => Akka.Actor.Props.Create(() => new SubscriptionActor(topic, group, new MessageFactory<T>(), null, 0));
 
     /// <summary>
     /// Creates the actor with a dead-letter topic. A record goes there if the parent has failed with it several times, or if it cannot be
@@ -36,21 +36,14 @@ public static class ChronikSubscription
     /// </param>
     /// <param name="attempts">How many times the parent may fail with a record.</param>
     public static Props Props<T>(string topic, string group, string deadLetterTopic, int attempts = 5)
-        where T : class => Akka.Actor.Props.Create(() => new SubscriptionActor<T>(topic, group, deadLetterTopic, attempts));
-}
+        where T : class =>
+        Akka.Actor.Props.Create(() => new SubscriptionActor(topic, group, new MessageFactory<T>(), deadLetterTopic, attempts));
 
-/// <summary>A record of a subscription. Answer with its <see cref="Ack"/> when you have processed it.</summary>
-/// <typeparam name="T">The type of the value.</typeparam>
-/// <param name="Topic">The topic.</param>
-/// <param name="Partition">The partition.</param>
-/// <param name="Offset">The offset of the record.</param>
-/// <param name="Key">The key as text; null if the record has none.</param>
-/// <param name="Value">The value; null if the record deletes its key.</param>
-public sealed record Received<T>(string Topic, int Partition, long Offset, string? Key, T? Value)
-    where T : class
-{
-    /// <summary>The answer that requests the next record.</summary>
-    public Ack Ack => new(Partition, Offset);
+    /// <summary>Creates an actor that sends <see cref="Received{TKey, T}"/>, which has a typed key.</summary>
+    /// <inheritdoc cref="Props{T}(string, string, string, int)" path="/param"/>
+    public static Props Props<TKey, T>(string topic, string group, string? deadLetterTopic = null, int attempts = 5)
+        where T : class =>
+        Akka.Actor.Props.Create(() => new SubscriptionActor(topic, group, new MessageFactory<TKey, T>(), deadLetterTopic, attempts));
 }
 
 /// <summary>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 
 namespace Chronik.Hosting;
 
@@ -30,18 +30,20 @@ internal sealed class FailedRecords
 }
 
 /// <summary>Asks a producer to write a record that could not be processed, with its original key and value.</summary>
-/// <param name="Headers">Name the record's origin.</param>
-internal sealed record FailedRecord(byte[]? Key, byte[]? Value, KeyValuePair<string, byte[]?>[] Headers)
+/// <param name="Headers">The application's headers, and those that name the record's origin.</param>
+internal sealed record FailedRecord(byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers) : IProduce<byte[]>
 {
-    public static FailedRecord Of(string topic, ReadRecord record)
-    {
-        return new FailedRecord(record.Key, record.Value,
-        [
-            Header("chronik.topic", topic),
-            Header("chronik.partition", record.Partition.ToString(CultureInfo.InvariantCulture)),
-            Header("chronik.offset", record.Offset.ToString(CultureInfo.InvariantCulture)),
-        ]);
+    public DateTimeOffset? Timestamp => null;
 
-        static KeyValuePair<string, byte[]?> Header(string name, string value) => new(name, Encoding.UTF8.GetBytes(value));
-    }
+    public ActivityContext TraceContext => default;
+
+    public static FailedRecord Of(string topic, ReadRecord record) => new(record.Key, record.Value,
+    [
+        RecordHeader.Of("chronik.topic", topic),
+        RecordHeader.Of("chronik.partition", record.Partition.ToString(CultureInfo.InvariantCulture)),
+        RecordHeader.Of("chronik.offset", record.Offset.ToString(CultureInfo.InvariantCulture)),
+        .. record.Headers.Where(header => !header.Name.StartsWith("chronik.", StringComparison.Ordinal)),
+    ]);
+
+    public (byte[]? Key, byte[]? Value) Serialize(RecordFormat format) => (Key, Value);
 }

@@ -6,23 +6,8 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Hosting;
 
 /// <summary>A record that the subscription has read, but not yet sent to its parent.</summary>
-internal sealed record ReadRecord(int Partition, long Offset, byte[]? Key, byte[]? Value)
-{
-    /// <summary>The message for the parent: <see cref="Received{T}"/>, or <see cref="Unreadable"/> if the value cannot be read.</summary>
-    public object ToMessage<T>(string topic)
-        where T : class
-    {
-        try
-        {
-            string? key = Key is null ? null : Encoding.UTF8.GetString(Key);
-            return new Received<T>(topic, Partition, Offset, key, Value is null ? null : RecordFormat.Read<T>(Value));
-        }
-        catch (Exception e)
-        {
-            return new Unreadable(topic, Partition, Offset, Value, e.Message);
-        }
-    }
-}
+internal sealed record ReadRecord(
+    int Partition, long Offset, byte[]? Key, byte[]? Value, RecordHeader[] Headers, DateTimeOffset? Timestamp);
 
 /// <summary>Reads the records of a fetch, without those of aborted transactions.</summary>
 internal static class RecordReader
@@ -47,7 +32,21 @@ internal static class RecordReader
             long offset = record.Offset.Value;
             if (offset < from) continue;
             byte[]? key = record.IsKeyNull ? null : record.Key.ToArray();
-            records.Enqueue(new ReadRecord(partition, offset, key, record.IsValueNull ? null : record.Value.ToArray()));
+            byte[]? value = record.IsValueNull ? null : record.Value.ToArray();
+            records.Enqueue(new ReadRecord(partition, offset, key, value, HeadersOf(record), TimeOf(record.Timestamp)));
         }
+    }
+
+    // Kafka's clients may write any number.
+    private static DateTimeOffset? TimeOf(long ms) =>
+        ms >= 0 && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds(ms) : null;
+
+    private static RecordHeader[] HeadersOf(RecordView record)
+    {
+        if (record.HeaderCount == 0) return [];
+        List<RecordHeader> headers = [];
+        foreach (RecordHeaderView header in record.Headers)
+            headers.Add(new RecordHeader(Encoding.UTF8.GetString(header.Key), header.IsValueNull ? null : header.Value.ToArray()));
+        return [.. headers];
     }
 }

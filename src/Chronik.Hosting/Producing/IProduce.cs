@@ -1,0 +1,15 @@
+using System.Diagnostics;
+
+namespace Chronik.Hosting;
+
+/// <summary>A record for the producer of these values, with any type of key.</summary>
+internal interface IProduce<T>
+{
+    IReadOnlyList<RecordHeader> Headers { get; }
+
+    DateTimeOffset? Timestamp { get; }
+
+    ActivityContext TraceContext { get; }
+
+    (byte[]? Key, byte[]? Value) Serialize(RecordFormat format);
+}

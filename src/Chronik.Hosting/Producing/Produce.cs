@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using System.Runtime.Serialization;
+
+namespace Chronik.Hosting;
+
+/// <summary>Asks a <see cref="ChronikProducer{T}"/> to write a record.</summary>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">
+/// Records with the same key go to the same partition, which is also the one that Kafka's Java clients choose. Null means any partition.
+/// </param>
+/// <param name="Value">The record's value. Null deletes the key from a compacted topic.</param>
+public sealed record Produce<T>(string? Key, T? Value) : IProduce<T>
+    where T : class
+{
+    /// <summary>The record's headers, in order.</summary>
+    public IReadOnlyList<RecordHeader> Headers { get; init => field = value.ToArray(); } = [];
+
+    /// <summary>The record's time, from 1970 on, in whole milliseconds; null for the time of writing.</summary>
+    public DateTimeOffset? Timestamp { get; init; }
+
+    /// <summary>The parent of the producer's span. By default, Activity.Current when this message is created.</summary>
+    [IgnoreDataMember]
+    public ActivityContext TraceContext { get; init; } = Traces.Current;
+
+    /// <summary>Compares all but the trace.</summary>
+    public bool Equals(Produce<T>? other) => other is not null
+        && (Key, Value, Timestamp).Equals((other.Key, other.Value, other.Timestamp)) && Headers.SequenceEqual(other.Headers);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Key, Value);
+
+    (byte[]? Key, byte[]? Value) IProduce<T>.Serialize(RecordFormat format) => (format.Write<string>(Key), format.Write<T>(Value));
+}
+
+/// <summary>A <see cref="Produce{T}"/> with a typed key. The same producer takes both.</summary>
+/// <typeparam name="TKey">The type of the key. It is converted like a value.</typeparam>
+/// <typeparam name="T">The type of the value.</typeparam>
+/// <param name="Key">
+/// Records with the same key go to the same partition, which is also the one that Kafka's Java clients choose. Null means any partition.
+/// </param>
+/// <param name="Value">The record's value. Null deletes the key from a compacted topic.</param>
+public sealed record Produce<TKey, T>(TKey? Key, T? Value) : IProduce<T>
+    where T : class
+{
+    /// <summary>The record's headers, in order.</summary>
+    public IReadOnlyList<RecordHeader> Headers { get; init => field = value.ToArray(); } = [];
+
+    /// <summary>The record's time, from 1970 on, in whole milliseconds; null for the time of writing.</summary>
+    public DateTimeOffset? Timestamp { get; init; }
+
+    /// <summary>The parent of the producer's span. By default, Activity.Current when this message is created.</summary>
+    [IgnoreDataMember]
+    public ActivityContext TraceContext { get; init; } = Traces.Current;
+
+    /// <summary>Compares all but the trace.</summary>
+    public bool Equals(Produce<TKey, T>? other) => other is not null
+        && (Key, Value, Timestamp).Equals((other.Key, other.Value, other.Timestamp)) && Headers.SequenceEqual(other.Headers);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Key, Value);
+
+    (byte[]? Key, byte[]? Value) IProduce<T>.Serialize(RecordFormat format) => (format.Write<TKey>(Key), format.Write<T>(Value));
+}
