@@ -1,3 +1,4 @@
+using Akka;
 using Akka.Streams.Dsl;
 
 namespace Chronik.Hosting.Tests;
@@ -34,7 +35,8 @@ public sealed class StreamTests(RemoteFixture remote)
     {
         await using RemoteApp app = await remote.StartAsync("from", change: o => o.Topics["to"] = 1);
         await FillAsync(app, "from");
-        var copy = ChronikSource.Create<string>("from", "copy").Take(20)
+        Source<(Committable<Received<string>> Element, Produced Written), NotUsed> copy = ChronikSource.Create<string>("from", "copy")
+            .Take(20)
             .Via(ChronikFlow.Create("to", (Committable<Received<string>> one) => new Produce<string>(null, one.Record.Value)));
         for (int run = 0; run < 2; run++)
         {
