@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Clients;
@@ -26,9 +25,12 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
+    private readonly RecordFormat _format = new(Context.System);
     private readonly string _topic;
     private readonly Queue<WaitingRecord> _arrived = new(); // These have no partition yet.
     private readonly Dictionary<int, PartitionQueue> _partitions = [];
+    private readonly CancellationTokenSource _stop = new();
+    private long? _foundAt; // When the topic was looked up. Null after a failure, because the leaders may have changed.
     private KafkaCluster? _connections;
     private IdempotentProducer? _producer;
     private bool _isSending; // Nothing may touch the producer meanwhile.
@@ -37,20 +39,27 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     public ProducerActor(string topic)
     {
         _topic = topic;
-        Receive<Produce<T>>(Serialize);
-        Receive<FailedRecord>(record => Enqueue(record.Key, record.Value, record.Headers));
+        Receive<IProduce<T>>(Enqueue);
         Receive<Sent>(sent => sent.Producer == _producer, sent =>
         {
             _isSending = false;
             foreach (BatchResult result in sent.Results) Answer(result);
+            if (sent.Results.Any(result => result.Outcome != BatchOutcome.Written)) _foundAt = null;
             if (_cluster.IsStopping && sent.Results.Any(result => result.IsConnectionLost))
                 FailAll(new IOException($"{_topic}: the broker has stopped; the record may be written or not"));
             Send();
         });
-        Receive<SendFailed>(failed => failed.Producer == _producer, failed =>
+        Receive<TopicFound>(found => found.Connections == _connections, found =>
         {
             _isSending = false;
-            FailAll(new IOException($"{_topic}: {failed.Reason.Message}; the record may be written or not", failed.Reason));
+            _foundAt = Stopwatch.GetTimestamp();
+            SendTo(found.Topic);
+        });
+        Receive<SendFailed>(failed => failed.Connections == _connections, failed =>
+        {
+            _isSending = false;
+            string doubt = _partitions.Count > 0 ? "; the record may be written or not" : "";
+            FailAll(new IOException($"{_topic}: {failed.Reason.Message}{doubt}", failed.Reason));
         });
         Receive<ISendResult>(_ => { });
         Receive<BackoffOver>(_ => Send());
@@ -61,30 +70,34 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    // Code outside of actors does not wait for an answer, which would become a dead letter.
-    private IActorRef Asker => Sender.Equals(Context.System.DeadLetters) ? ActorRefs.Nobody : Sender;
-
-    protected override void PostStop() => _connections?.Dispose();
-
-    private void Serialize(Produce<T> record)
+    protected override void PostStop()
     {
-        byte[]? value;
+        _stop.Cancel();
+        _stop.Dispose();
+        FailAll(new IOException($"{_topic}: the producer has stopped; the record may be written or not"));
+    }
+
+    private void Enqueue(IProduce<T> record)
+    {
+        // Code outside of actors does not wait for an answer, which would become a dead letter.
+        Asker asker = new(Sender.Equals(Context.System.DeadLetters) ? ActorRefs.Nobody : Sender, Span: null);
         try
         {
-            value = record.Value is null ? null : RecordFormat.Write(record.Value);
+            IReadOnlyList<RecordHeader> headers = record.Headers;
+            if (headers.Any(header => header?.Name is null)) throw new InvalidOperationException($"{_topic}: a header has no name.");
+            long? time = record.Timestamp?.ToUnixTimeMilliseconds();
+            if (time < 0) throw new InvalidOperationException($"{_topic}: the timestamp {record.Timestamp:O} is before 1970.");
+            asker = asker with { Span = Traces.StartSend(_topic, record.TraceContext, ref headers) };
+            (byte[]? key, byte[]? value) = record.Serialize(_format);
+            KeyValuePair<string, byte[]?>[] pairs = [.. headers.Select(header => KeyValuePair.Create(header.Name, header.Value))];
+            _arrived.Enqueue(new WaitingRecord(new NewRecord(MemoryOf(key), MemoryOf(value), pairs, time), asker));
         }
         catch (Exception e)
         {
-            Fail(Asker, e);
+            Fail(asker, e);
             return;
         }
 
-        Enqueue(record.Key is null ? null : Encoding.UTF8.GetBytes(record.Key), value, headers: []);
-    }
-
-    private void Enqueue(byte[]? key, byte[]? value, KeyValuePair<string, byte[]?>[] headers)
-    {
-        _arrived.Enqueue(new WaitingRecord(new NewRecord(MemoryOf(key), MemoryOf(value), headers, Timestamp: null), Asker));
         Send();
 
         // The implicit conversion would turn null into an empty value.
@@ -95,15 +108,36 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private void Send()
     {
         if (_isSending || _arrived.Count + _partitions.Count == 0) return;
-        if (_cluster.FindTopic(_topic) is not { } topic)
+        if (_producer is not null && _foundAt is { } foundAt && Stopwatch.GetElapsedTime(foundAt) < _cluster.MetadataMaxAge)
         {
-            FailAll(new InvalidOperationException(
-                $"There is no topic {_topic}: add it to {nameof(ChronikHostingOptions)}.{nameof(ChronikHostingOptions.Topics)}."));
+            SendTo(_producer.Topic);
             return;
         }
 
-        _connections ??= new KafkaCluster(_cluster.Dialer, DeliveryTimeout, CancellationToken.None);
-        IdempotentProducer producer = _producer ??= new IdempotentProducer(_connections, topic, Options);
+        KafkaCluster connections = _connections ??=
+            new(_cluster.Dialer, DeliveryTimeout, _stop.Token) { AnswerTimeout = IActorCluster.AnswerTimeout, RetriesFromStart = true };
+        _isSending = true;
+        FindTopicAsync(connections).PipeTo(
+            Self, success: topic => new TopicFound(connections, topic), failure: reason => new SendFailed(connections, reason));
+    }
+
+    private async Task<TopicInfo?> FindTopicAsync(KafkaCluster connections)
+    {
+        TopicInfo? topic = await _cluster.FindTopicAsync(connections, _topic).ConfigureAwait(false);
+        if (topic is not { MaxMessageBytes: null }) return topic;
+        return topic with { MaxMessageBytes = await Producer.MaxMessageBytesAsync(connections, _topic).ConfigureAwait(false) };
+    }
+
+    private void SendTo(TopicInfo? topic)
+    {
+        if (topic is null)
+        {
+            FailAll(new InvalidOperationException($"There is no topic {_topic}: add it to the option Topics."));
+            return;
+        }
+
+        KafkaCluster connections = _connections!;
+        IdempotentProducer producer = _producer ??= new IdempotentProducer(connections, topic, Options);
         producer.Update(topic);
         AssignPartitions(topic.PartitionCount);
         foreach ((int number, PartitionQueue partition) in _partitions)
@@ -121,7 +155,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         _isSending = true;
         _turn++;
         producer.SendAsync().PipeTo(
-            Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(producer, reason));
+            Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(connections, reason));
     }
 
     private void AssignPartitions(int count)
@@ -141,12 +175,12 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         if (result.Outcome == BatchOutcome.Written)
         {
             for (int i = 0; i < result.Count; i++)
-                partition.Askers[i].Tell(new Produced(result.Partition, result.Offset < 0 ? -1 : result.Offset + i));
+                partition.Askers[i].Confirm(new Produced(result.Partition, result.Offset < 0 ? -1 : result.Offset + i));
         }
         else
         {
             Exception reason = FailureOf(result);
-            foreach (IActorRef asker in partition.Askers) Fail(asker, reason);
+            foreach (Asker asker in partition.Askers) Fail(asker, reason);
         }
 
         partition.Askers.Clear();
@@ -166,7 +200,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     {
         foreach (PartitionQueue partition in _partitions.Values)
         {
-            foreach (IActorRef asker in partition.Askers) Fail(asker, reason);
+            foreach (Asker asker in partition.Askers) Fail(asker, reason);
             foreach (WaitingRecord record in partition.Waiting) Fail(record.Asker, reason);
         }
 
@@ -178,14 +212,25 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         _connections = null;
     }
 
-    private void Fail(IActorRef asker, Exception reason)
+    private void Fail(Asker asker, Exception reason)
     {
-        if (asker.IsNobody()) _log.Error(reason, "A record was not written, and its sender does not wait for an answer");
-        else asker.Tell(new Status.Failure(reason));
+        Traces.End(asker.Span, reason.Message);
+        if (asker.Actor.IsNobody()) _log.Error(reason, "A record was not written, and its sender does not wait for an answer");
+        else asker.Actor.Tell(new Status.Failure(reason));
     }
 
-    /// <param name="Asker">The actor that gets the answer; ActorRefs.Nobody if the record did not come from an actor.</param>
-    private sealed record WaitingRecord(NewRecord Record, IActorRef Asker)
+    /// <param name="Actor">The actor that gets the answer; ActorRefs.Nobody if the record did not come from an actor.</param>
+    private readonly record struct Asker(IActorRef Actor, Activity? Span)
+    {
+        public void Confirm(Produced written)
+        {
+            Traces.SetPosition(Span, written.Partition, written.Offset);
+            Traces.End(Span);
+            Actor.Tell(written);
+        }
+    }
+
+    private sealed record WaitingRecord(NewRecord Record, Asker Asker)
     {
         public long ArrivedAt { get; } = Stopwatch.GetTimestamp();
     }
@@ -193,7 +238,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     private sealed class PartitionQueue
     {
         /// <summary>The senders of the records in the producer's batch, in order.</summary>
-        public List<IActorRef> Askers { get; } = [];
+        public List<Asker> Askers { get; } = [];
 
         /// <summary>The records for later batches.</summary>
         public Queue<WaitingRecord> Waiting { get; } = new();
@@ -201,7 +246,9 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
 
     private sealed record Sent(IdempotentProducer Producer, IReadOnlyList<BatchResult> Results) : ISendResult;
 
-    private sealed record SendFailed(IdempotentProducer Producer, Exception Reason) : ISendResult;
+    private sealed record TopicFound(KafkaCluster Connections, TopicInfo? Topic) : ISendResult;
+
+    private sealed record SendFailed(KafkaCluster Connections, Exception Reason) : ISendResult;
 
     private sealed class BackoffOver
     {
