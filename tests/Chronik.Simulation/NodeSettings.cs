@@ -27,6 +27,7 @@ internal static class NodeSettings
             Recorded = id => RecordedOf(sim, node, id),
             Snapshots = new SnapshotTransfers(storage.Meters, limits, time),
             SnapshotChunkBytes = parameters.ChunkBytes,
+            ScanBytes = 256,
         };
     }
 

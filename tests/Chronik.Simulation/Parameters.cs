@@ -127,13 +127,15 @@ internal sealed record Parameters
     public bool HasCoordinator => HasTransactions || HasMembers;
 
     /// <summary>True if a log holds state, so that no operator may delete its records.</summary>
-    public bool KeepsRecords => HasCoordinator || HasSchemas;
+    public bool KeepsRecords => HasCoordinator || HasSchemas || KeyIndex == KeyIndexMode.Versions;
 
     /// <summary>True when ACLs, users and quotas change.</summary>
     public bool HasAcls { get; init; }
 
     /// <summary>True if clients register and delete schemas.</summary>
     public bool HasSchemas { get; init; }
+
+    public KeyIndexMode KeyIndex { get; init; }
 
     /// <summary>Null without an object store.</summary>
     public StoreParameters? Store { get; init; }
@@ -293,10 +295,9 @@ internal sealed record Parameters
     public Parameters WithMembers() =>
         this with { HasMembers = true, HasShares = true, HasTransactions = false, DeleteEvery = 0, RetentionEvery = 0 };
 
-    /// <summary>Adds a schema registry. Its log is compacted, never deleted, and has few records of other clients.</summary>
-    public Parameters WithSchemas() => this with
+    /// <summary>One log that holds state: it is compacted, never deleted, and has few records of other clients.</summary>
+    public Parameters WithStateLog() => this with
     {
-        HasSchemas = true,
         HasTransactions = false,
         Partitions = 1,
         ProduceEvery = 1_000_000,

@@ -73,6 +73,8 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Storage != StorageFault.None ? RunKind.Direct
         : Shell == ShellFault.RememberDecisions ? RunKind.Acls
         : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas
+        : Replica is >= ReplicaFault.IgnoreProposedVersions and <= ReplicaFault.KeepStaleKeys ? RunKind.Versions
+        : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
         : RunKind.Usual;
 
     public static Plant? Find(string name) => All.FirstOrDefault(plant => plant.Name.Equals(name, StringComparison.OrdinalIgnoreCase));

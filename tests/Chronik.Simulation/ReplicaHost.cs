@@ -336,7 +336,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     {
         if (delay == TimeSpan.Zero)
         {
-            _node.Plan(0, () => Input(() => _replica.TaskDue(task)));
+            // Reading a large log takes time, in which elections and compactions happen.
+            _node.Plan(task == ReplicaTask.IndexKeys ? _sim.Random.Logarithmic(1, 300_000) : 0, () => Input(() => _replica.TaskDue(task)));
             return;
         }
 

@@ -54,7 +54,7 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random)
     private void CatchUp(SchemaLogReader reader, Action<SchemaLogReader> then)
     {
         (int answered, int deleted) = (_answered.Count, _deleted.Count);
-        AtLeader(leader => leader.Reads.Add(new Confirmation(() =>
+        sim.AtLeader(LogGroup, random, leader => leader.Confirm(() =>
         {
             if (!leader.IsLeading || ReadPage(leader, reader.Next) is not { } page) return;
             if (!reader.Take(page))
@@ -65,7 +65,7 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random)
 
             Verify(reader.Image, answered, deleted);
             then(reader);
-        })));
+        }));
     }
 
     private SchemaPage? ReadPage(ReplicaHost leader, long from)
@@ -117,7 +117,7 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random)
         _answered.Add(schema);
     }
 
-    private void Write<T>(long offset, RegistryChange<T> change, Action<T> answered) => AtLeader(leader =>
+    private void Write<T>(long offset, RegistryChange<T> change, Action<T> answered) => sim.AtLeader(LogGroup, random, leader =>
     {
         if (_stopped) return;
         sim.Builder.Clear();
@@ -129,23 +129,4 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random)
             },
             (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { ExpectedOffset = new KafkaOffset(offset) });
     });
-
-    /// <summary>Reaches a node that leads, or still believes so, after a delay.</summary>
-    private void AtLeader(Action<ReplicaHost> request) => sim.After(random.Logarithmic(100, 50_000), () =>
-    {
-        ReplicaHost[] leaders = [.. sim.Nodes.Select(node => node.Replicas[LogGroup]).OfType<ReplicaHost>().Where(one => one.IsLeading)];
-        if (leaders.Length == 0 || random.Pick(leaders) is not { IsHanging: false } leader) return;
-        leader.Node.Do(() =>
-        {
-            if (!leader.HasEnded) request(leader);
-        });
-    });
-
-    private sealed class Confirmation(Action confirmed) : IReadSink
-    {
-        public void Confirmed(bool isCurrent)
-        {
-            if (isCurrent) confirmed();
-        }
-    }
 }

@@ -71,6 +71,8 @@ internal sealed class Simulation
             IsDeleted = true,
             RetentionBytes = parameters.RetentionBytes,
             DeleteRetentionMs = 100,
+            KeyIndex = parameters.KeyIndex,
+            VersionedPartitions = parameters.Partitions,
             MinInsyncReplicas = parameters.MinInsyncReplicas,
             Durability = parameters.IsRelaxed ? Durability.Relaxed : Durability.Fsync,
             IsRemote = parameters.Store is not null,
@@ -93,6 +95,8 @@ internal sealed class Simulation
         if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
         if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
         if (parameters.HasSchemas) Schemas = new SchemaClients(this, new SimRandom(parameters.Seed ^ 0x5F));
+        if (parameters.KeyIndex != KeyIndexMode.Off) Keys = new KeyChecker(this, new SimRandom(parameters.Seed ^ 0x60));
+        if (parameters.KeyIndex == KeyIndexMode.Versions) Versions = new VersionWriters(this, new SimRandom(parameters.Seed ^ 0x61));
         if (parameters.HasAcls) Acls = new AclClient(this, new SimRandom(parameters.Seed ^ 0x5D));
         if (parameters.HasTransactions) Transactions = new TransactionClient(this, new SimRandom(parameters.Seed ^ 0x7A));
     }
@@ -163,6 +167,10 @@ internal sealed class Simulation
     /// <summary>The nodes of a schema registry, or null.</summary>
     public SchemaClients? Schemas { get; }
 
+    public KeyChecker? Keys { get; }
+
+    public VersionWriters? Versions { get; }
+
     public RecordBatchBuilder Builder { get; } = new();
 
     public BufferPool Buffers { get; } = _threadBuffers ??= new BufferPool(256 << 20);
@@ -171,8 +179,9 @@ internal sealed class Simulation
 
     /// <summary>A group's settings. The log of a coordinator is neither copied nor deleted.</summary>
     public TopicConfig ConfigOf(int group) => Groups[group].IsMetadata ? MetadataConfig
-        : Parameters.HasCoordinator && group == CoordinatorHost.LogGroup ? Config with { IsRemote = false, RetentionBytes = -1 }
-        : Config;
+        : Parameters.HasCoordinator && group == CoordinatorHost.LogGroup
+            ? Config with { IsRemote = false, RetentionBytes = -1, KeyIndex = KeyIndexMode.Off }
+            : Config;
 
     /// <summary>After this silence, a peer counts as lost.</summary>
     public LivenessOptions Liveness => field ??= Parameters.Liveness();
@@ -209,6 +218,8 @@ internal sealed class Simulation
         Members?.Begin();
         Acls?.Begin();
         Schemas?.Begin();
+        Keys?.Begin();
+        Versions?.Begin();
         Standby?.Begin();
         RunFor(Parameters.Duration);
         if (Parameters.Store is { LosesAllAtOnce: true } store)
@@ -227,6 +238,7 @@ internal sealed class Simulation
         Members?.Stop();
         Acls?.Stop();
         Schemas?.Stop();
+        Versions?.Stop();
         Heal();
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");

@@ -76,6 +76,8 @@ internal sealed class RecoveryChecker(Simulation sim)
         sim.Members?.Check();
         sim.Shares?.Check();
         sim.Schemas?.Check();
+        sim.Versions?.Check();
+        sim.Keys?.Finish();
         sim.Acls?.Checker.Finish();
         byte[]? image = null;
         for (int group = 0; group < sim.Groups.Count; group++)

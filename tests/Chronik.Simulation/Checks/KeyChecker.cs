@@ -1,0 +1,88 @@
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Simulation.Checks;
+
+/// <summary>Compares what a key index answers with its log: after each restart, compaction, deletion and snapshot.</summary>
+internal sealed class KeyChecker(Simulation sim, SimRandom random)
+{
+    private const int KeysMax = 24; // For one comparison.
+
+    private readonly Dictionary<ReplicaHost, object> _compared = [];
+
+    public void Begin() => sim.After(random.Exponential(10_000), () =>
+    {
+        Begin();
+        foreach (ReplicaHost host in Hosts())
+        {
+            object state = (host.Log.Cleaning.CleanedTo, host.Log.Cleaning.TombstonesTo, host.Log.LogStartOffset, sim.Transfers);
+            if (!state.Equals(_compared.GetValueOrDefault(host)) && TryCompare(host)) _compared[host] = state;
+        }
+    });
+
+    public void Finish()
+    {
+        if (!sim.RunUntil(() => Hosts().All(IsComplete), sim.Parameters.ProgressWithin) || !Hosts().All(TryCompare))
+            throw new SimulationFailure("a key index does not reach the end of its log");
+    }
+
+    private static bool IsComplete(ReplicaHost host) => host.View.Keys!.End >= host.View.LastStableOffset;
+
+    private static Dictionary<string, KeyHistory> ReadLog(ReplicaHost host)
+    {
+        Dictionary<string, KeyHistory> keys = VersionWriters.Keys.ToDictionary(Convert.ToHexString, _ => new KeyHistory());
+        host.Log.WalkWhile(() => true, host.View.LogStartOffset, host.View.LastStableOffset, 64 << 10, (in batch) =>
+        {
+            if (batch.IsControl || batch.RecordCount == 0) return;
+            foreach (RecordView record in batch.Records())
+            {
+                string key = Convert.ToHexString(record.Key);
+                if (!keys.TryGetValue(key, out KeyHistory? history)) keys[key] = history = new KeyHistory();
+                if (record.Offset < host.View.LogStartOffset || host.Check.Records.IsAborted(record.Offset.Value)) continue;
+                history.Offsets.Add(record.Offset.Value);
+                history.Version = record.IsValueNull ? 0 : VersionHeader.Read(record);
+            }
+        });
+        return keys;
+    }
+
+    private static List<long> OffsetsOf(KeyRead read)
+    {
+        List<long> offsets = [];
+        List<(long Record, long Offset)> records = [];
+        for (ReadOnlySpan<byte> rest = read.Batches.Span; rest.Length > 0; rest = rest[Batches.Size(rest)..])
+        {
+            Batches.Read(rest, records);
+            offsets.AddRange(records.Select(one => one.Offset));
+        }
+
+        return offsets;
+    }
+
+    private IEnumerable<ReplicaHost> Hosts() => sim.Nodes.Where(node => !node.Disk.IsSuspect).SelectMany(node => node.Replicas)
+        .OfType<ReplicaHost>().Where(host => host is { HasEnded: false, IsAhead: false, View.Keys: not null });
+
+    private bool TryCompare(ReplicaHost host)
+    {
+        KeyIndex index = host.View.Keys!;
+        if (KeyRead.From(host.View, index, new KeyQuery(new byte[3], 0, 0, 1), sim.Plant.Replica) is null) return false;
+        foreach ((string key, KeyHistory logged) in ReadLog(host).OrderBy(_ => random.Unit()).Take(KeysMax))
+        {
+            KeyRead? read = KeyRead.From(host.View, index, new KeyQuery(Convert.FromHexString(key), 0, 0, int.MaxValue), sim.Plant.Replica);
+            if (read?.Version == logged.Version && OffsetsOf(read).SequenceEqual(logged.Offsets)) continue;
+            throw new SimulationFailure(
+                $"group {host.Check.Name}: the log of node {host.Node.Id} has key {key} at [{string.Join(' ', logged.Offsets)}], version "
+                + $"{logged.Version}; its index at [{string.Join(' ', read is null ? [] : OffsetsOf(read))}], version {read?.Version}");
+        }
+
+        return true;
+    }
+
+    private sealed class KeyHistory
+    {
+        public List<long> Offsets { get; } = [];
+
+        public long Version { get; set; }
+    }
+}
