@@ -28,6 +28,9 @@ internal sealed record BatchResult(int Partition, int Count, BatchOutcome Outcom
     /// <summary>The broker's message if it sent one, or why the connection was lost.</summary>
     public string? Message { get; init; }
 
+    /// <summary>The index of the one record that has caused a refusal; null if the broker names none, or several.</summary>
+    public int? BadRecord { get; init; }
+
     public bool IsConnectionLost { get; init; }
 
     /// <summary>True if the batch is written, or may be.</summary>

@@ -61,11 +61,14 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
 
     /// <summary>Copies a record into its partition's batch. Returns false if that batch must be written first.</summary>
     /// <param name="arrivedAt">The Stopwatch timestamp at which the timeout starts; null to start it with the first failure.</param>
-    public bool TryAdd(int partition, in NewRecord record, long? arrivedAt = null)
+    public bool TryAdd(int partition, in NewRecord record, long? arrivedAt = null) => TryAddTogether(partition, [record], arrivedAt);
+
+    /// <summary>Like <see cref="TryAdd"/>, for records that stay in one batch: the broker writes all of them or none.</summary>
+    public bool TryAddTogether(int partition, ReadOnlySpan<NewRecord> records, long? arrivedAt = null)
     {
         if (!_batches.TryGetValue(partition, out PartitionBatch? batch))
             _batches[partition] = batch = new PartitionBatch(partition, options.Compression, _identity);
-        return batch.TryAdd(record, BatchBytes, arrivedAt);
+        return batch.TryAdd(records, BatchBytes, arrivedAt);
     }
 
     /// <summary>Sends one request to each leader, with the oldest batches that may be sent now. Returns their results.</summary>
@@ -168,7 +171,7 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
             return Retry(batch, options.Backoff) with { Error = KafkaError.NetworkException, Message = "The answer omits the partition." };
         KafkaError error = Refusal.OfLeader(answer.ErrorCode);
         if (error.IsRetriable()) return Retry(batch, options.Backoff) with { Error = error, Message = answer.ErrorMessage };
-        if (error is not (KafkaError.None or KafkaError.DuplicateSequenceNumber)) return Refuse(batch, error, answer.ErrorMessage);
+        if (error is not (KafkaError.None or KafkaError.DuplicateSequenceNumber)) return Refuse(batch, error, answer);
         BatchResult written = new(batch.Partition, batch.Count, BatchOutcome.Written) { Offset = answer.BaseOffset, MayBeWritten = true };
         batch.Complete();
         return written;
@@ -190,13 +193,20 @@ internal sealed class IdempotentProducer(KafkaCluster cluster, TopicInfo topic, 
 
     private BatchResult Retry(PartitionBatch batch, TimeSpan backoff)
     {
-        batch.Retries ??= cluster.NewRetryTimeout(batch.ArrivedAt);
+        batch.Retries ??= options.DeliveryTimeout is { } limit
+            ? new RetryTimeout(limit, batch.ArrivedAt)
+            : cluster.NewRetryTimeout(batch.ArrivedAt);
         BatchOutcome outcome = batch.Retries.AllowsRetry() ? BatchOutcome.Retrying : BatchOutcome.TimedOut;
         BatchResult result = new(batch.Partition, batch.Count, outcome) { MayBeWritten = batch.IsSealed };
         if (outcome == BatchOutcome.Retrying) batch.BackOff(backoff);
         else batch.Abandon();
         return result;
     }
+
+    private static BatchResult Refuse(PartitionBatch batch, KafkaError error, ProduceResponse.PartitionProduceResponse answer) =>
+        answer.RecordErrors is [var bad]
+            ? Refuse(batch, error, answer.ErrorMessage ?? bad.BatchIndexErrorMessage) with { BadRecord = bad.BatchIndex }
+            : Refuse(batch, error, answer.ErrorMessage);
 
     private static BatchResult Refuse(PartitionBatch batch, KafkaError error, string? message)
     {

@@ -53,14 +53,23 @@ internal sealed class PartitionBatch(int partition, CompressionType compression,
         return bytes;
     }
 
-    /// <summary>Returns false if the batch is sealed or full. An empty batch takes a record of any size.</summary>
-    /// <param name="arrivedAt">The Stopwatch timestamp at which the record arrived.</param>
-    public bool TryAdd(in NewRecord record, int maxBytes, long? arrivedAt = null)
+    /// <summary>An upper bound of the size of a batch that has only these records.</summary>
+    public static long SizeOf(ReadOnlySpan<NewRecord> records)
+    {
+        long bytes = RecordBatchView.HeaderSize;
+        foreach (ref readonly NewRecord record in records) bytes += SizeOf(record) - RecordBatchView.HeaderSize;
+        return bytes;
+    }
+
+    /// <summary>Returns false if the batch is sealed or full. An empty batch takes records of any size.</summary>
+    /// <param name="arrivedAt">The Stopwatch timestamp at which the records arrived.</param>
+    public bool TryAdd(ReadOnlySpan<NewRecord> records, int maxBytes, long? arrivedAt = null)
     {
         if (IsSealed) return false;
         if (Count == 0) ArrivedAt = arrivedAt;
-        else if ((long)_builder.RecordBytes + SizeOf(record) > maxBytes) return false;
-        _builder.Add(record.Timestamp ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), record.Key, record.Value, record.Headers);
+        else if ((long)_builder.RecordBytes + SizeOf(records) > maxBytes) return false;
+        foreach (ref readonly NewRecord record in records)
+            _builder.Add(record.Timestamp ?? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), record.Key, record.Value, record.Headers);
         return true;
     }
 

@@ -2,13 +2,16 @@ using Chronik.Protocol.Compression;
 
 namespace Chronik.Clients;
 
-/// <summary>The settings of an <see cref="IdempotentProducer"/>. The timeout of its cluster limits the retries.</summary>
+/// <summary>The settings of an <see cref="IdempotentProducer"/>.</summary>
 internal sealed record ProducerOptions
 {
     public CompressionType Compression { get; init; }
 
     /// <summary>How long a broker may work on a request, and so how long one partition may delay the others.</summary>
     public required int RequestTimeoutMs { get; init; }
+
+    /// <summary>How long a batch is retried; null for the timeout of the cluster.</summary>
+    public TimeSpan? DeliveryTimeout { get; init; }
 
     /// <summary>How long a partition sends nothing after a failure.</summary>
     public TimeSpan Backoff { get; init; } = RetryTimeout.Backoff;

@@ -53,6 +53,7 @@ public sealed partial class LayeringTests
             "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection", "Snappier", "ZstdSharp.Port",
         ],
         ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka"],
+        ["Chronik.Journal"] = ["Chronik.Hosting", "Chronik.Server", "Akka.Persistence.Hosting", "Akka.Persistence.Query"],
         ["Chronik.Testing"] = ["Chronik.Server", "Chronik.Akka"],
         ["Chronik.Testing.Xunit"] = ["Chronik.Testing", "xunit.extensibility.core"],
         ["Chronik.Testing.XunitV3"] = ["Chronik.Testing", "xunit.v3.extensibility.core"],

@@ -1,0 +1,59 @@
+using Chronik.Clients;
+
+namespace Chronik.Journal;
+
+/// <summary>Reads and changes each actor's <see cref="ActorIndex"/>. An index and its snapshots change in one batch. Thread-safe.</summary>
+internal sealed class ActorIndexes(JournalTopic topic, EventReader events)
+{
+    private const int Attempts = 5;
+
+    private readonly ActorQueues _queues = new();
+
+    public async Task<ActorIndex> ReadAsync(string persistenceId) =>
+        await topic.LastAsync(ActorIndex.KeyOf(persistenceId), (in record) => ActorIndex.Read(topic.Name, record)) ?? ActorIndex.Empty;
+
+    /// <summary>
+    /// Reads an index for a recovery. After a take-over, it can rely on events that were lost. Those parts are removed for good, because
+    /// they would look valid again once the actor has written other events with the same numbers.
+    /// </summary>
+    public async Task<ActorIndex> RepairAsync(string persistenceId)
+    {
+        ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
+        if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
+        return await ChangeAsync(persistenceId, (index, highest) =>
+            index.Without(entry => entry.LastEvent > highest) with { DeletedTo = index.DeletedTo > highest ? 0 : index.DeletedTo });
+    }
+
+    /// <param name="change">Takes the index and the actor's highest sequence number.</param>
+    /// <param name="snapshot">The snapshot that the change appends, if any.</param>
+    public Task<ActorIndex> ChangeAsync(string persistenceId, Func<ActorIndex, long, ActorIndex> change, StoredPayload? snapshot = null) =>
+        _queues.RunAsync(persistenceId, async () =>
+        {
+            for (int attempt = 1; ; attempt++)
+            {
+                // The index is read first, so that it cannot be newer than the number.
+                ActorIndex before = await ReadAsync(persistenceId);
+                ActorIndex after = change(before, await events.HighestAsync(persistenceId));
+                try
+                {
+                    if (after != before) await WriteAsync(persistenceId, before, after, snapshot);
+                    return after;
+                }
+                catch (ChronikJournalException e) when (e.IsConflict && attempt < Attempts)
+                {
+                    // Another node has changed the index meanwhile.
+                }
+            }
+        });
+
+    private Task WriteAsync(string persistenceId, ActorIndex before, ActorIndex after, StoredPayload? snapshot)
+    {
+        NewRecord[] added = snapshot is null
+            ? []
+            : [new(after.Snapshots[^1].KeyOf(persistenceId), snapshot.Bytes, [.. snapshot.Headers(SnapshotEntry.Version)], null)];
+        IEnumerable<NewRecord> removed = before.Snapshots.Except(after.Snapshots).Select(entry => entry.TombstoneOf(persistenceId));
+        NewRecord[] records = [after.RecordOf(persistenceId), .. added, .. removed];
+        topic.RequireFit(records);
+        return topic.WriteAsync(persistenceId, records);
+    }
+}

@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using Chronik.Clients;
+using Chronik.Model;
+
+namespace Chronik.Journal;
+
+/// <summary>Records of one actor that stay in one batch.</summary>
+internal sealed class PendingWrite(string persistenceId, NewRecord[] records)
+    : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+{
+    public string PersistenceId => persistenceId;
+
+    public NewRecord[] Records => records;
+
+    public long ArrivedAt { get; } = Stopwatch.GetTimestamp();
+}
+
+/// <summary>Puts the writes of many actors into one batch. If the broker refuses one of them, sends the others again.</summary>
+internal sealed class BatchWriter(TopicClient client, TopicInfo topic, TimeSpan timeout, ChannelReader<PendingWrite> queue)
+{
+    public const int BatchBytes = 16 << 10;
+
+    private const string MemoryLimit = "chronik.limits.key-index-memory";
+
+    private readonly List<PendingWrite> _taken = []; // Oldest first. The last one may not have fitted into the batch.
+    private IdempotentProducer? _producer;
+
+    public async Task RunAsync()
+    {
+        while (true)
+        {
+            if (_taken.Count == 0) _taken.Add(await queue.ReadAsync(client.Cluster.Stop));
+            _producer ??= NewProducer();
+            try
+            {
+                List<PendingWrite> batch = Fill(_producer);
+                Settle(batch, await SendAsync(_producer, batch[0].ArrivedAt));
+            }
+            catch (Exception e)
+            {
+                _producer = null; // It may still have the failed batch.
+                foreach (PendingWrite write in _taken) write.TrySetException(e);
+            }
+
+            _taken.RemoveAll(write => write.Task.IsCompleted);
+        }
+    }
+
+    private IdempotentProducer NewProducer() => new(client.Cluster, topic, new ProducerOptions
+    {
+        RequestTimeoutMs = client.Cluster.TimeoutMs / 2,
+        RequestBytes = BatchBytes,
+        Backoff = TimeSpan.Zero, // The client pauses between attempts, and ends them.
+        DeliveryTimeout = TimeSpan.MaxValue,
+    });
+
+    private List<PendingWrite> Fill(IdempotentProducer producer)
+    {
+        int count = 0;
+        while (count < _taken.Count && producer.TryAddTogether(TopicClient.Partition, _taken[count].Records))
+        {
+            count++;
+            if (count == _taken.Count && queue.TryRead(out PendingWrite? next)) _taken.Add(next);
+        }
+
+        return _taken[..count];
+    }
+
+    private Task<BatchResult> SendAsync(IdempotentProducer producer, long arrivedAt)
+    {
+        if (Stopwatch.GetElapsedTime(arrivedAt) > timeout) throw client.TimedOut("earlier writes have taken all the time.");
+        return client.RetryAsync(async () =>
+        {
+            producer.Update(topic with { Leaders = new Dictionary<int, int> { [TopicClient.Partition] = await client.LeaderAsync() } });
+            BatchResult result = (await producer.SendAsync())[0];
+            if (result.Outcome != BatchOutcome.Retrying) return result;
+            throw new ClientException(result.IsConnectionLost ? result.Message! : ReasonOf(result)) { IsTemporary = true };
+        }, arrivedAt);
+    }
+
+    private void Settle(List<PendingWrite> batch, BatchResult result)
+    {
+        if (result.Outcome == BatchOutcome.Written) batch.ForEach(write => write.SetResult());
+        else if (OwnerOf(result.BadRecord, batch) is { } bad) Fail(bad, result);
+        else batch.ForEach(write => Fail(write, result));
+    }
+
+    private static PendingWrite? OwnerOf(int? record, List<PendingWrite> batch) => record is { } index
+        ? batch.SelectMany(write => Enumerable.Repeat(write, write.Records.Length)).ElementAtOrDefault(index)
+        : null;
+
+    private void Fail(PendingWrite write, BatchResult result)
+    {
+        // The broker has one error code for a conflict and for a full index.
+        bool isFull = result.Message?.Contains(MemoryLimit, StringComparison.Ordinal) == true;
+        bool isConflict = !isFull && result is { Error: KafkaError.PolicyViolation, BadRecord: not null };
+        string problem = isConflict
+            ? $"Another incarnation of {write.PersistenceId} has written first."
+            : $"A write of {write.PersistenceId} was refused.";
+        write.SetException(new ChronikJournalException($"{problem} {ReasonOf(result)}") { IsConflict = isConflict });
+    }
+
+    private string ReasonOf(BatchResult result) => Refusal.Of(topic.Name, result.Error, result.Message).Message;
+}

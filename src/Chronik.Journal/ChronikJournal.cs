@@ -1,0 +1,127 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Chronik.Clients;
+
+namespace Chronik.Journal;
+
+/// <summary>The journal plugin of Akka.Persistence. A failed write stops its actor; after a rejected one, the actor continues.</summary>
+internal sealed class ChronikJournal : AsyncWriteJournal
+{
+    public const string Identifier = "akka.persistence.journal.chronik-journal";
+
+    private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
+    private readonly JournalStore _store = JournalStore.Of(Context.System);
+    private readonly ActorQueues _queues = new();
+
+    // If event 5 has lost, event 6 would fit the winner's 5. So an incarnation writes nothing after a failure.
+    // All its events have the same string object as their WriterGuid, so its entry lives as long as it can still write.
+    private readonly ConditionalWeakTable<string, Exception> _failedWriters = [];
+
+    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
+        _queues.RunAsync(persistenceId, async () =>
+        {
+            Task<long> highest = _store.Reader.HighestAsync(persistenceId);
+            await Task.WhenAll(highest, _store.Indexes.RepairAsync(persistenceId));
+            return await highest;
+        });
+
+    public override async Task ReplayMessagesAsync(
+        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
+        Action<IPersistentRepresentation> recoveryCallback)
+    {
+        if (max <= 0) return;
+        long from = Math.Max(fromSequenceNr, (await _store.Indexes.ReadAsync(persistenceId)).DeletedTo + 1);
+        await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, from, toSequenceNr, isLive: false))
+        {
+            if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) continue;
+            recoveryCallback(new Persistent(
+                payload, stored.SequenceNr, persistenceId, stored.AdapterManifest, writerGuid: stored.Writer, timestamp: stored.Ticks));
+            if (--max == 0) return;
+        }
+    }
+
+    // Akka passes the writes of one actor.
+    protected override Task<IImmutableList<Exception?>> WriteMessagesAsync(
+        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    {
+        AtomicWrite[] writes = [.. messages];
+        return writes.Length == 0
+            ? Task.FromResult<IImmutableList<Exception?>>([])
+            : _queues.RunAsync(writes[0].PersistenceId, () => WriteAsync(writes, cancellationToken));
+    }
+
+    protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
+        _queues.RunAsync(persistenceId, () => _store.Indexes.ChangeAsync(persistenceId, (index, highest) =>
+            index with { DeletedTo = Math.Max(index.DeletedTo, Math.Min(toSequenceNr, highest)) }));
+
+    private static IImmutableList<IPersistentRepresentation> EventsOf(AtomicWrite write) =>
+        (IImmutableList<IPersistentRepresentation>)write.Payload;
+
+    private async Task<IImmutableList<Exception?>> WriteAsync(AtomicWrite[] writes, CancellationToken cancel)
+    {
+        string persistenceId = writes[0].PersistenceId;
+        string writer = EventsOf(writes[0])[0].WriterGuid ?? "";
+        if (_failedWriters.TryGetValue(writer, out Exception? earlier))
+            throw new ChronikJournalException($"An earlier write of {persistenceId} has failed: {earlier.Message}", earlier);
+        List<NewRecord[]> groups = [];
+        ImmutableArray<Exception?> rejections = [.. writes.Select(write => Serialize(write, groups))];
+        try
+        {
+            foreach (NewRecord[] records in Join(groups))
+            {
+                cancel.ThrowIfCancellationRequested();
+                await _store.Events.WriteAsync(persistenceId, records);
+            }
+
+            return rejections;
+        }
+        catch (Exception e) when (writer.Length > 0)
+        {
+            _failedWriters.AddOrUpdate(writer, e);
+            throw;
+        }
+    }
+
+    /// <summary>Adds groups of records that must stay together. Returns why the write is rejected, or null.</summary>
+    private Exception? Serialize(AtomicWrite write, List<NewRecord[]> groups)
+    {
+        try
+        {
+            long now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+            NewRecord[] records = [.. EventsOf(write).Select(one => StoredEvent.RecordOf(_system, one, now))];
+            _store.Events.RequireFit(records);
+            groups.Add(records);
+            return null;
+        }
+        catch (Exception e)
+        {
+            foreach (IPersistentRepresentation rejected in EventsOf(write)) groups.Add([StoredEvent.FillerOf(rejected)]);
+            return e;
+        }
+    }
+
+    /// <summary>Joins small groups up to the size of a batch.</summary>
+    private IEnumerable<NewRecord[]> Join(List<NewRecord[]> groups)
+    {
+        List<NewRecord> joined = [];
+        long bytes = 0;
+        foreach (NewRecord[] group in groups)
+        {
+            long size = PartitionBatch.SizeOf(group);
+            if (bytes > 0 && bytes + size > _store.Events.BatchBytes)
+            {
+                yield return [.. joined];
+                joined.Clear();
+                bytes = 0;
+            }
+
+            joined.AddRange(group);
+            bytes += size;
+        }
+
+        yield return [.. joined];
+    }
+}

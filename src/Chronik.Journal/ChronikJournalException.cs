@@ -1,0 +1,13 @@
+namespace Chronik.Journal;
+
+/// <summary>The journal or the snapshot store could not start, write or read. The message says why.</summary>
+public sealed class ChronikJournalException : Exception
+{
+    internal ChronikJournalException(string message, Exception? cause = null)
+        : base(message, cause)
+    {
+    }
+
+    /// <summary>True if another incarnation of the actor has written first.</summary>
+    public bool IsConflict { get; internal init; }
+}

@@ -1,0 +1,114 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Akka;
+using Akka.Actor;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>
+/// The queries of Akka.Persistence.Query. An event's <see cref="Sequence"/> is its Kafka offset plus 1. A query starts after the offset
+/// that it is given. Only the queries by persistence id omit deleted events.
+/// </summary>
+public sealed class ChronikReadJournal :
+    IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery, IAllEventsQuery, ICurrentAllEventsQuery,
+    IEventsByTagQuery, ICurrentEventsByTagQuery, IPersistenceIdsQuery, ICurrentPersistenceIdsQuery
+{
+    /// <summary>The plugin's id, for <c>PersistenceQuery.Get(system).ReadJournalFor</c>.</summary>
+    public const string Identifier = "akka.persistence.query.journal.chronik-journal";
+
+    private readonly ActorSystem _system;
+    private readonly JournalStore _store;
+    private readonly EventAdapters _adapters;
+
+    internal ChronikReadJournal(ActorSystem system)
+    {
+        _system = system;
+        _store = JournalStore.Of(system);
+        _adapters = global::Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(ChronikJournal.Identifier);
+    }
+
+    /// <inheritdoc />
+    public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        SourceOf(() => EventsOfAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: true));
+
+    /// <inheritdoc />
+    public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        SourceOf(() => EventsOfAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: false));
+
+    /// <inheritdoc />
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => Scan(offset, isLive: true, _store.Reader.Read);
+
+    /// <inheritdoc />
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => Scan(offset, isLive: false, _store.Reader.Read);
+
+    /// <inheritdoc />
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => Scan(offset, isLive: true, WithTag(tag));
+
+    /// <inheritdoc />
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => Scan(offset, isLive: false, WithTag(tag));
+
+    /// <inheritdoc />
+    public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
+
+    /// <inheritdoc />
+    public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
+
+    private static string? KeyOf(in RecordView record) => record.IsKeyNull ? null : Encoding.UTF8.GetString(record.Key);
+
+    // With the buffer, a query starts at once, and completes without further demand.
+    private static Source<T, NotUsed> ReadAhead<T>(Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
+
+    private Source<string, NotUsed> Ids(bool isLive) => ReadAhead(Source.From(() => _store.Events.ScanAsync(0, isLive, KeyOf))
+        .Merge(Source.From(() => _store.Snapshots.ScanAsync(0, isLive, ActorIndex.PersistenceIdOf)))
+        .StatefulSelectMany<string, string, NotUsed>(() =>
+        {
+            HashSet<string> seen = [];
+            return id => seen.Add(id) ? [id] : [];
+        }));
+
+    private RecordSelector<StoredEvent> WithTag(string tag) =>
+        (in record) => JournalHeaders.Tags(record).Contains(tag) ? _store.Reader.Read(record) : null;
+
+    private Source<EventEnvelope, NotUsed> Scan(Offset? offset, bool isLive, RecordSelector<StoredEvent> select)
+    {
+        long from = offset switch
+        {
+            null or NoOffset => 0,
+            Sequence { Value: >= 0 } sequence => sequence.Value,
+            _ => throw new ArgumentException("A query starts at Offset.NoOffset(), or at an Offset.Sequence from 0 on.", nameof(offset)),
+        };
+        return SourceOf(() => _store.Events.ScanAsync(from, isLive, select));
+    }
+
+    private Source<EventEnvelope, NotUsed> SourceOf(Func<IAsyncEnumerable<StoredEvent>> read) =>
+        ReadAhead(Source.From(read).SelectMany(EnvelopesOf));
+
+    private IEnumerable<EventEnvelope> EnvelopesOf(StoredEvent stored)
+    {
+        if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) return [];
+        Offset offset = Offset.Sequence(stored.Place.Offset + 1);
+        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events
+            .Select(adapted => new EventEnvelope(offset, stored.PersistenceId, stored.SequenceNr, adapted, stored.Ticks, stored.Tags));
+    }
+
+    private async IAsyncEnumerable<StoredEvent> EventsOfAsync(
+        string persistenceId, long from, long to, bool isLive, [EnumeratorCancellation] CancellationToken cancel = default)
+    {
+        long deletedTo = (await _store.Indexes.ReadAsync(persistenceId)).DeletedTo;
+        long highest = await _store.Reader.HighestAsync(persistenceId);
+        if (deletedTo > highest) deletedTo = 0; // As the actor's next recovery will decide.
+        if (!isLive) to = Math.Min(to, highest);
+        await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, Math.Max(from, deletedTo + 1), to, isLive, cancel))
+            yield return stored;
+    }
+}
+
+internal sealed class ReadJournalProvider(ExtendedActorSystem system) : IReadJournalProvider
+{
+    public IReadJournal GetReadJournal() => new ChronikReadJournal(system);
+}

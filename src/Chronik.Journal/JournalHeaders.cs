@@ -1,0 +1,47 @@
+using System.Globalization;
+using System.Text;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>The headers of the journal's records. They are a public contract (docs/journal.md).</summary>
+internal static class JournalHeaders
+{
+    public const string Version = VersionHeader.Name;
+    public const string Serializer = "akka.serializer";
+    public const string Manifest = "akka.manifest";
+    public const string AdapterManifest = "akka.adapter-manifest";
+    public const string Writer = "akka.writer";
+    public const string Tag = "akka.tag";
+    public const string Rejected = "akka.rejected";
+
+    public static KeyValuePair<string, byte[]?> Of(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
+
+    public static KeyValuePair<string, byte[]?> Of(string name, long number) => Of(name, number.ToString(CultureInfo.InvariantCulture));
+
+    public static string? Text(in RecordView record, string name)
+    {
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (Ascii.Equals(header.Key, name)) return Encoding.UTF8.GetString(header.Value);
+        }
+
+        return null;
+    }
+
+    public static long Number(in RecordView record, string name, RecordPlace place) =>
+        long.TryParse(Text(record, name), CultureInfo.InvariantCulture, out long number)
+            ? number
+            : throw place.Unreadable($"it has no number in the header {name}, so the journal has not written it.");
+
+    public static string[] Tags(in RecordView record)
+    {
+        List<string>? tags = null;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (Ascii.Equals(header.Key, Tag)) (tags ??= []).Add(Encoding.UTF8.GetString(header.Value));
+        }
+
+        return tags?.ToArray() ?? [];
+    }
+}

@@ -1,0 +1,50 @@
+using System.Text;
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>A record of the events' topic.</summary>
+/// <param name="Payload">Null if the record only fills the number of a rejected event.</param>
+internal sealed record StoredEvent(
+    RecordPlace Place, string PersistenceId, long SequenceNr, long Ticks, StoredPayload? Payload, string AdapterManifest, string Writer,
+    string[] Tags)
+{
+    public static byte[] KeyOf(string persistenceId) => Encoding.UTF8.GetBytes(persistenceId);
+
+    public static NewRecord RecordOf(ExtendedActorSystem system, IPersistentRepresentation persistent, long timestamp)
+    {
+        Tagged? tagged = persistent.Payload is Tagged found ? found : null;
+        StoredPayload payload = StoredPayload.Of(system, tagged?.Payload ?? persistent.Payload);
+        List<KeyValuePair<string, byte[]?>> headers = payload.Headers(persistent.SequenceNr);
+        if (persistent.Manifest is { Length: > 0 } manifest) headers.Add(JournalHeaders.Of(JournalHeaders.AdapterManifest, manifest));
+        if (persistent.WriterGuid is { Length: > 0 } writer) headers.Add(JournalHeaders.Of(JournalHeaders.Writer, writer));
+        if (tagged?.Tags is { } tags) headers.AddRange(tags.Select(tag => JournalHeaders.Of(JournalHeaders.Tag, tag)));
+        return new NewRecord(KeyOf(persistent.PersistenceId), payload.Bytes, [.. headers], timestamp);
+    }
+
+    /// <summary>A rejected event has used its number, and versions have no gaps. A null value would reset the key's version.</summary>
+    public static NewRecord FillerOf(IPersistentRepresentation rejected) => new(
+        KeyOf(rejected.PersistenceId),
+        ReadOnlyMemory<byte>.Empty,
+        [JournalHeaders.Of(JournalHeaders.Version, rejected.SequenceNr), JournalHeaders.Of(JournalHeaders.Rejected, "true")],
+        Timestamp: null);
+
+    /// <exception cref="ChronikJournalException">The journal has not written this record.</exception>
+    public static StoredEvent Read(string topic, in RecordView record)
+    {
+        RecordPlace place = new(topic, record.Offset.Value);
+        return new StoredEvent(
+            place,
+            Encoding.UTF8.GetString(record.Key),
+            JournalHeaders.Number(record, JournalHeaders.Version, place),
+            DateTime.UnixEpoch.Ticks + record.Timestamp * TimeSpan.TicksPerMillisecond,
+            JournalHeaders.Text(record, JournalHeaders.Rejected) is null ? StoredPayload.Read(record, place) : null,
+            JournalHeaders.Text(record, JournalHeaders.AdapterManifest) ?? "",
+            JournalHeaders.Text(record, JournalHeaders.Writer) ?? "",
+            JournalHeaders.Tags(record));
+    }
+}

@@ -1,0 +1,94 @@
+using System.Diagnostics;
+using Chronik.Clients;
+using Chronik.Hosting;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Journal;
+
+/// <summary>The connections of one reader or writer of a topic. One call at a time.</summary>
+internal sealed class TopicClient : IDisposable
+{
+    public const int Partition = 0;
+
+    private const int Attempts = 4; // A silent broker may use only a part of the timeout.
+    private const short FetchVersion = 11;
+    private const int FetchBytes = 256 << 10;
+
+    private readonly IActorCluster _owner;
+    private readonly string _topic;
+    private readonly TimeSpan _timeout;
+    private int? _leader;
+
+    public TopicClient(IActorCluster owner, string topic, TimeSpan timeout, CancellationToken stop)
+    {
+        _owner = owner;
+        _topic = topic;
+        _timeout = timeout;
+        Cluster = new KafkaCluster(owner.Dialer, timeout / Attempts, stop);
+        Keys = new KeyReader(Cluster, topic);
+    }
+
+    public KafkaCluster Cluster { get; }
+
+    public KeyReader Keys { get; private set; }
+
+    /// <summary>Retries after temporary problems, each time with the metadata of another broker.</summary>
+    /// <param name="since">The Stopwatch timestamp at which the timeout starts; null for now.</param>
+    /// <exception cref="ChronikJournalException">The problem is permanent, or lasts too long.</exception>
+    public async Task<T> RetryAsync<T>(Func<Task<T>> attempt, long? since = null)
+    {
+        RetryTimeout retries = new(_timeout, since ?? Stopwatch.GetTimestamp());
+        for (bool isRetry = false; ; isRetry = true)
+        {
+            try
+            {
+                if (isRetry) await ChangeBrokerAsync();
+                return await attempt();
+            }
+            catch (ClientException e) when (!e.IsTemporary && !e.Error.IsRetriable())
+            {
+                throw new ChronikJournalException(e.Message);
+            }
+            catch (Exception e) when (e is ClientException or ConnectionLostException)
+            {
+                if (e is ConnectionLostException lost) Cluster.Forget(lost);
+                if (_owner.IsStopping) throw new ChronikJournalException($"{_topic}: the application is stopping.");
+                if (!retries.AllowsRetry()) throw TimedOut(e.Message);
+            }
+
+            await Task.Delay(RetryTimeout.Backoff, Cluster.Stop);
+        }
+    }
+
+    public ChronikJournalException TimedOut(string problem) =>
+        new($"{_topic}: the journal has given up after {_timeout.TotalSeconds} s (its option Timeout): {problem}");
+
+    /// <summary>Takes the next metadata from another broker: one that is cut off from the others never learns of a new leader.</summary>
+    private async Task ChangeBrokerAsync()
+    {
+        _leader = null;
+        Keys = new KeyReader(Cluster, _topic);
+        Cluster.Forget(new ConnectionLostException(await Cluster.AnyAsync(), "its metadata may be old"));
+    }
+
+    public async ValueTask<int> LeaderAsync()
+    {
+        _leader ??= (await Cluster.TopicAsync(_topic)).Partitions[Partition].LeaderId;
+        return _leader >= 0 ? _leader.Value : throw Refusal.Of(_topic, KafkaError.LeaderNotAvailable);
+    }
+
+    /// <summary>The leader answers as soon as it has records. They are valid until the next call.</summary>
+    public Task<FetchResponse.PartitionData> FetchAsync(long offset) => RetryAsync(async () =>
+    {
+        FetchRequest request = CommittedFetch.From(_topic, [new(Partition, offset)], FetchBytes, FetchBytes);
+        request.MaxWaitMs = Cluster.TimeoutMs / 2;
+        FetchResponse response = await (await Cluster.BrokerAsync(await LeaderAsync())).AskAsync(request, FetchVersion);
+        Refusal.Require(_topic, response.ErrorCode);
+        FetchResponse.PartitionData answer = response.Responses[0].Partitions[0];
+        Refusal.Require(_topic, (short)Refusal.OfLeader(answer.ErrorCode), $"the offset {offset} cannot be read");
+        return answer;
+    });
+
+    public void Dispose() => Cluster.Dispose();
+}
