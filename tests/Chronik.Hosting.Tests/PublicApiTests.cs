@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Aspire.Hosting;
+using Chronik.Journal;
 using Chronik.Server;
 using Chronik.Testing;
 using Chronik.Testing.Xunit;
@@ -15,6 +16,7 @@ public sealed class PublicApiTests
 {
     [Theory]
     [InlineData(typeof(ChronikHostingExtensions))]
+    [InlineData(typeof(ChronikReadJournal))]
     [InlineData(typeof(ChronikBroker))]
     [InlineData(typeof(ChronikFixture))]
     [InlineData(typeof(ChronikBuilderExtensions))]

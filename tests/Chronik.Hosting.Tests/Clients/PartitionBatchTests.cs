@@ -17,7 +17,7 @@ public sealed class PartitionBatchTests
         Assert.True(_batch.NeedsIdentity);
         _batch.SetIdentity(Identity(7));
         byte[] first = [.. _batch.Seal()];
-        Assert.False(_batch.TryAdd(Small, maxBytes: 1_000));
+        Assert.False(_batch.TryAdd([Small], maxBytes: 1_000));
         Assert.Equal(first, _batch.Seal());
         _batch.Complete();
         Add(2);
@@ -35,8 +35,8 @@ public sealed class PartitionBatchTests
     public void A_batch_is_filled_up_to_the_limit_with_one_record_at_least()
     {
         _batch.SetIdentity(Identity(7));
-        Assert.True(_batch.TryAdd(Small, maxBytes: 10));
-        Assert.False(_batch.TryAdd(Small, maxBytes: 10));
+        Assert.True(_batch.TryAdd([Small], maxBytes: 10));
+        Assert.False(_batch.TryAdd([Small], maxBytes: 10));
         Assert.Equal((7, 0, 1), NumbersOf(_batch.Seal()));
         _batch.Complete();
         Add(2);
@@ -63,6 +63,6 @@ public sealed class PartitionBatchTests
 
     private void Add(int records)
     {
-        for (int i = 0; i < records; i++) Assert.True(_batch.TryAdd(Small, maxBytes: 1_000));
+        for (int i = 0; i < records; i++) Assert.True(_batch.TryAdd([Small], maxBytes: 1_000));
     }
 }

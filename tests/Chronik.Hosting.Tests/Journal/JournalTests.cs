@@ -1,0 +1,180 @@
+using System.Text;
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+using Chronik.Journal;
+using Confluent.Kafka;
+using Offset = Akka.Persistence.Query.Offset;
+
+namespace Chronik.Hosting.Tests;
+
+public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFixture>
+{
+    private readonly string _id = Guid.NewGuid().ToString();
+
+    private ChronikReadJournal Queries => shop.System.ReadJournalFor<ChronikReadJournal>(ChronikReadJournal.Identifier);
+
+    private IActorRef Plugin => global::Akka.Persistence.Persistence.Instance.Apply(shop.System).JournalFor(null);
+
+    [Fact]
+    public async Task An_actor_recovers_from_its_snapshot_and_keeps_its_number_after_a_deletion()
+    {
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync("a", "b");
+        await actor.AskAsync(new Notebook.Save("ab"));
+        await actor.WriteAsync("c");
+        Assert.Equal("[ab] c", await RecoverAsync());
+
+        await actor.AskAsync(SnapshotSelectionCriteria.Latest);
+        await actor.AskAsync(new Notebook.Delete(1));
+        Assert.Equal("b c", await RecoverAsync());
+
+        await actor.AskAsync(new Notebook.Delete(long.MaxValue));
+        Assert.Equal(4L, await (await OpenAsync()).WriteAsync("d"));
+        Assert.Equal("d", await RecoverAsync());
+    }
+
+    [Fact]
+    public async Task Second_incarnations_stop_and_other_actors_continue()
+    {
+        Notebook[] stale = await Task.WhenAll(Enumerable.Range(0, 40).Select(_ => OpenAsync()));
+        Notebook[] others = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => Notebook.OpenAsync(shop.System, $"{_id}-{i}")));
+        await (await OpenAsync()).WriteAsync("first");
+
+        // More failures in a row than Akka's circuit breaker allows by default; then failures that share batches with other writes.
+        await Task.WhenAll(stale[..20].Select(LoseAsync));
+        await Task.WhenAll(stale[20..].Zip(others, (loser, other) => Task.WhenAll(WinAsync(other), LoseAsync(loser))));
+        Assert.Equal("first", await RecoverAsync());
+
+        static async Task WinAsync(Notebook other) => Assert.Equal(2L, await other.WriteAsync("a", "b"));
+
+        static async Task LoseAsync(Notebook loser)
+        {
+            Assert.True(Assert.IsType<ChronikJournalException>(await loser.WriteAsync("second")).IsConflict);
+            await loser.Ref.WatchAsync().WaitAsync(Notebook.Patience);
+        }
+    }
+
+    [Fact]
+    public async Task The_queued_writes_of_a_loser_are_not_sent_although_they_would_fit()
+    {
+        await (await OpenAsync()).WriteAsync("winner");
+        Queue((1, new string('x', 20_000)), (2, "same-request"));
+        Queue((2, "next-request"));
+        Assert.Equal("winner", await RecoverAsync());
+    }
+
+    [Fact]
+    public async Task A_recovery_waits_for_pending_writes_and_reads_all_pages()
+    {
+        (long, string Word)[] events = [.. Enumerable.Range(1, 60).Select(i => ((long)i, $"{i}".PadRight(40_000, 'x')))];
+        Queue(events);
+        Assert.Equal(string.Join(' ', events.Select(one => one.Word)), await RecoverAsync());
+    }
+
+    [Fact]
+    public async Task A_lost_answer_is_no_conflict()
+    {
+        Notebook actor = await OpenAsync();
+        shop.Broker.DropNextAnswer("Produce");
+        Assert.Equal(1L, await actor.WriteAsync("a"));
+        Assert.Equal(2L, await actor.WriteAsync("b"));
+        Assert.Equal("a b", await RecoverAsync());
+    }
+
+    [Fact]
+    public async Task Too_large_events_and_snapshots_name_the_limit_and_the_actor_continues()
+    {
+        Notebook actor = await OpenAsync();
+        string large = new('x', JournalFixture.MaxMessageBytes);
+        Assert.Contains("max.message.bytes of shop-events is 50000", MessageOf(await actor.WriteAsync(large)));
+        Assert.Equal(2L, await actor.WriteAsync("small"));
+        SaveSnapshotFailure failure = Assert.IsType<SaveSnapshotFailure>(await actor.AskAsync(new Notebook.Save(large)));
+        Assert.Contains("max.message.bytes of shop-snapshots is 50000", failure.Cause.Message);
+        Assert.Equal("small", await RecoverAsync());
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3, "chronik.version=2")]
+    [InlineData(3, "chronik.version=2", "akka.serializer=1")]
+    public async Task A_foreign_or_unreadable_record_fails_the_recovery_with_its_offset(long next, params string[] headers)
+    {
+        await (await OpenAsync()).WriteAsync("a");
+        long offset = await ProduceAsync("shop-events", _id, "{not json", headers);
+        Queue((next, "b"));
+        Assert.Contains($"offset {offset} of shop-events", MessageOf(await RecoverAsync()));
+    }
+
+    [Fact]
+    public async Task A_snapshot_and_a_deletion_beyond_the_last_event_are_dropped_for_good()
+    {
+        await (await OpenAsync()).WriteAsync("a");
+        const string Index = """{"deletedTo":2,"snapshots":[{"id":1,"sequenceNr":2,"timestamp":"2026-01-01T00:00:00Z","lastEvent":2}]}""";
+        await ProduceAsync("shop-snapshots", $"actor/{_id}", Index, "chronik.version=1");
+        await ProduceAsync("shop-snapshots", $"snapshot/{_id}/1", "\"lost\"", "chronik.version=1", "akka.serializer=1");
+        Assert.Equal(3L, await (await OpenAsync()).WriteAsync("b", "c"));
+        Assert.Equal("a b c", await RecoverAsync());
+    }
+
+    [Theory]
+    [InlineData(1, "off", "delete", "has key.index=off, but the journal needs key.index=versions")]
+    [InlineData(1, "versions", "compact", "has cleanup.policy=compact")]
+    [InlineData(1, "versions", "delete", "needs retention.ms=-1")]
+    [InlineData(2, "versions", "delete", "has 2 partitions")]
+    public async Task A_topic_with_other_settings_fails_the_start(int partitions, string index, string policy, string expected)
+    {
+        await shop.Broker.CreateTopicAsync($"{_id}-events", partitions, ("key.index", index), ("cleanup.policy", policy));
+        Exception? failure = await Record.ExceptionAsync(() => JournalFixture.StartAsync(shop.Broker.BootstrapServers, _id));
+        Assert.Contains(expected, MessageOf(failure));
+    }
+
+    [Fact]
+    public async Task Live_queries_follow_new_events_and_current_ones_end()
+    {
+        string tag = $"#{_id}";
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync(tag);
+        TaskCompletionSource started = new();
+        Task<long[]> byId = NumbersAsync(Queries.EventsByPersistenceId(_id, 0, 3).Select(envelope =>
+        {
+            started.TrySetResult();
+            return envelope;
+        }));
+        Task<long[]> byTag = NumbersAsync(Queries.EventsByTag(tag, Offset.NoOffset()).Take(2));
+        EventEnvelope first = Assert.Single(await AllAsync(Queries.CurrentEventsByTag(tag, Offset.NoOffset())));
+        await started.Task.WaitAsync(Notebook.Patience);
+        await actor.WriteAsync("plain", tag);
+
+        Assert.Equal("1 2 3", string.Join(' ', await byId));
+        Assert.Equal("1 3", string.Join(' ', await byTag));
+        Assert.Equal("2 3", string.Join(' ', await NumbersAsync(Queries.CurrentAllEvents(first.Offset))));
+        Assert.Single(await AllAsync(Queries.CurrentPersistenceIds()), _id);
+    }
+
+    private static string MessageOf(object? failure) => Assert.IsType<ChronikJournalException>(failure).Message;
+
+    private Task<Notebook> OpenAsync() => Notebook.OpenAsync(shop.System, _id);
+
+    private async Task<object?> RecoverAsync() => (await OpenAsync()).Recovered;
+
+    private void Queue(params (long Number, string Word)[] events) => Plugin.Tell(new WriteMessages(
+        [.. events.Select(one => new AtomicWrite(new Persistent(one.Word, one.Number, _id, writerGuid: _id)))], ActorRefs.Nobody, 1));
+
+    private async Task<IReadOnlyList<T>> AllAsync<T>(Source<T, global::Akka.NotUsed> query) =>
+        await query.RunWith(Sink.Seq<T>(), shop.System).WaitAsync(Notebook.Patience);
+
+    private async Task<long[]> NumbersAsync(Source<EventEnvelope, global::Akka.NotUsed> query) =>
+        [.. (await AllAsync(query)).Select(envelope => envelope.SequenceNr)];
+
+    private async Task<long> ProduceAsync(string topic, string key, string value, params string[] headers)
+    {
+        ProducerConfig config = new() { BootstrapServers = shop.Broker.BootstrapServers };
+        using IProducer<string, string> producer = new ProducerBuilder<string, string>(config).Build();
+        Message<string, string> message = new() { Key = key, Value = value, Headers = [] };
+        foreach (string[] header in headers.Select(one => one.Split('=')))
+            message.Headers.Add(header[0], Encoding.UTF8.GetBytes(header[1]));
+        return (await producer.ProduceAsync(topic, message)).Offset;
+    }
+}
