@@ -20,6 +20,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events)
     {
         ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
         if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
+        await events.RequireWholeAsync(persistenceId);
         return await ChangeAsync(persistenceId, (index, highest) =>
             index.Without(entry => entry.LastEvent > highest) with { DeletedTo = index.DeletedTo > highest ? 0 : index.DeletedTo });
     }

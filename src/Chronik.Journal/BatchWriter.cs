@@ -32,15 +32,17 @@ internal sealed class BatchWriter(TopicClient client, TopicInfo topic, TimeSpan 
         {
             if (_taken.Count == 0) _taken.Add(await queue.ReadAsync(client.Cluster.Stop));
             _producer ??= NewProducer();
+            List<PendingWrite> batch = [_taken[0]];
             try
             {
-                List<PendingWrite> batch = Fill(_producer);
-                Settle(batch, await SendAsync(_producer, batch[0].ArrivedAt));
+                if (Stopwatch.GetElapsedTime(_taken[0].ArrivedAt) > timeout) throw client.TimedOut("earlier writes took all the time.");
+                batch = Fill(_producer);
+                Settle(batch, await SendAsync(_producer, batch[^1].ArrivedAt));
             }
             catch (Exception e)
             {
                 _producer = null; // It may still have the failed batch.
-                foreach (PendingWrite write in _taken) write.TrySetException(e);
+                foreach (PendingWrite write in batch) write.TrySetException(e);
             }
 
             _taken.RemoveAll(write => write.Task.IsCompleted);
@@ -67,17 +69,14 @@ internal sealed class BatchWriter(TopicClient client, TopicInfo topic, TimeSpan 
         return _taken[..count];
     }
 
-    private Task<BatchResult> SendAsync(IdempotentProducer producer, long arrivedAt)
-    {
-        if (Stopwatch.GetElapsedTime(arrivedAt) > timeout) throw client.TimedOut("earlier writes have taken all the time.");
-        return client.RetryAsync(async () =>
+    private Task<BatchResult> SendAsync(IdempotentProducer producer, long arrivedAt) =>
+        client.RetryAsync(async () =>
         {
             producer.Update(topic with { Leaders = new Dictionary<int, int> { [TopicClient.Partition] = await client.LeaderAsync() } });
             BatchResult result = (await producer.SendAsync())[0];
             if (result.Outcome != BatchOutcome.Retrying) return result;
             throw new ClientException(result.IsConnectionLost ? result.Message! : ReasonOf(result)) { IsTemporary = true };
         }, arrivedAt);
-    }
 
     private void Settle(List<PendingWrite> batch, BatchResult result)
     {

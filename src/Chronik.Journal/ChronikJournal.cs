@@ -33,7 +33,11 @@ internal sealed class ChronikJournal : AsyncWriteJournal
         Action<IPersistentRepresentation> recoveryCallback)
     {
         if (max <= 0) return;
-        long from = Math.Max(fromSequenceNr, (await _store.Indexes.ReadAsync(persistenceId)).DeletedTo + 1);
+        ActorIndex index = await _store.Indexes.ReadAsync(persistenceId);
+
+        // An earlier incarnation may have saved a snapshot and deleted its events after this recovery loaded an older one.
+        bool missesSnapshot = index.Snapshots.Any(entry => entry.LastEvent >= fromSequenceNr);
+        long from = Math.Max(fromSequenceNr, missesSnapshot ? 1 : index.DeletedTo + 1);
         await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, from, toSequenceNr, isLive: false))
         {
             if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) continue;

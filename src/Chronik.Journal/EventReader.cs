@@ -12,6 +12,20 @@ internal sealed class EventReader(JournalTopic topic)
     public async Task<long> HighestAsync(string persistenceId) =>
         (await topic.LastAsync(StoredEvent.KeyOf(persistenceId), Read))?.SequenceNr ?? 0;
 
+    /// <summary>If an operator has deleted an actor's last events, its snapshot may be all that is left, and must stay.</summary>
+    /// <exception cref="ChronikJournalException">The topic has lost its first records.</exception>
+    public async Task RequireWholeAsync(string persistenceId)
+    {
+        try
+        {
+            await topic.ScanAsync(from: 0, isLive: false, (in _) => persistenceId).AnyAsync();
+        }
+        catch (ChronikJournalException e)
+        {
+            throw new ChronikJournalException($"The last events of {persistenceId} are missing, and may have been deleted: {e.Message}", e);
+        }
+    }
+
     /// <param name="from">The first sequence number; at least 1.</param>
     /// <param name="isLive">True to wait for new events. Otherwise <paramref name="to"/> must exist.</param>
     public async IAsyncEnumerable<StoredEvent> ReadAsync(

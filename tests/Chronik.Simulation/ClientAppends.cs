@@ -102,6 +102,13 @@ internal static class ClientAppends
     {
         byte[] bytes = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(bytes, key);
+        if (host.Sim.Versions is not null)
+        {
+            host.Check.Records.WithOwnKey.Add(key);
+            builder.Add(host.Sim.Now / 1000, bytes, value, new KeyValuePair<string, byte[]?>(VersionHeader.Name, [(byte)'1']));
+            return;
+        }
+
         if (!host.IsCompacted)
         {
             builder.Add(host.Sim.Now / 1000, bytes, value);

@@ -42,6 +42,9 @@ public readonly ref struct RecordView
     /// <summary>For foreach.</summary>
     public RecordHeaders Headers => new(_headers, HeaderCount);
 
+    /// <summary>About the record's size without compression.</summary>
+    internal int Bytes => Key.Length + Value.Length + _headers.Length + sizeof(long);
+
     /// <summary>The same record with other bytes. A key or a value that is null stays null.</summary>
     internal RecordView With(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         new(Offset, Timestamp, IsKeyNull ? -1 : key.Length, key, IsValueNull ? -1 : value.Length, value, HeaderCount, _headers);

@@ -61,17 +61,21 @@ internal sealed class KeyIndex(KeyMemory memory)
         }
     }
 
-    public void Add(in RecordBatchView batch, bool hasVersions)
+    /// <summary>Returns the size of the records without compression.</summary>
+    public long Add(in RecordBatchView batch, bool hasVersions)
     {
+        long bytes = 0;
         lock (_lock)
         {
             foreach (RecordView record in batch.Records())
             {
+                bytes += record.Bytes;
                 if (record.IsKeyNull || record.Offset < End) continue;
                 Add(record, hasVersions ? VersionHeader.Read(record) : VersionHeader.Missing);
             }
 
             End = batch.NextOffset;
+            return bytes;
         }
     }
 

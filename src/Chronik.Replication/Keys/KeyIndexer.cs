@@ -91,10 +91,11 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
 
         void Add(in RecordBatchView batch)
         {
-            bytes -= batch.Size;
+            if (bytes <= 0) return;
             bool isVisible = machine.Producers.Transactions.IsVisible(batch) || group.Has(ReplicaFault.IndexAborted);
-            if (isVisible) index.Add(batch, group.Config.KeyIndex == KeyIndexMode.Versions);
-            else index.SkipTo(batch.NextOffset);
+            long expanded = isVisible ? index.Add(batch, group.Config.KeyIndex == KeyIndexMode.Versions) : 0;
+            if (!isVisible) index.SkipTo(batch.NextOffset);
+            bytes -= Math.Max(batch.Size, expanded);
         }
     }
 

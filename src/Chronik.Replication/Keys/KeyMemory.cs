@@ -12,7 +12,10 @@ internal sealed class KeyMemory(long limit)
     public long Used => Volatile.Read(ref _used);
 
     /// <summary>True if the rest is kept for the next versions of known keys.</summary>
-    public bool IsShort => Used >= limit - (limit / 10);
+    public bool IsShort => Used >= limit - (limit / 5);
+
+    /// <summary>True if the rest is kept for records that are accepted already, and for tombstones.</summary>
+    public bool IsNearlyFull => Used >= limit - (limit / 10);
 
     public bool IsFull => Used >= limit;
 

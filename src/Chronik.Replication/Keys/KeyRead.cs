@@ -54,13 +54,13 @@ internal sealed record KeyRead(long Version, KafkaOffset End, KafkaOffset Next, 
 
         private void Cut(in RecordBatchView batch)
         {
-            ReadBytes += batch.Size;
             if (batch.RecordCount > 0) Batches.Write(_filter.Apply(batch, IsWanted));
             SkipBefore(batch.NextOffset);
         }
 
         private bool IsWanted(in RecordView record)
         {
+            ReadBytes += record.Bytes;
             SkipBefore(record.Offset);
             if (Next != record.Offset) return false;
             LastFound = record.Offset.Value;

@@ -43,6 +43,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine, Lead
             long version = VersionHeader.Read(record);
             if (Flaw(record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
+            if (group.Node.KeyMemory.IsNearlyFull && !record.IsValueNull) return RefuseIfCertain(number, group.Node.KeyMemory.Shortage);
             if (Conflict(key, version, request.MayRead) is { } conflict) return RefuseIfCertain(number, conflict);
             if (version != VersionHeader.Missing) _ofBatch[key] = new Proposed(next + number, record.IsValueNull ? 0 : version);
             number++;

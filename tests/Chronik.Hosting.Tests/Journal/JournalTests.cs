@@ -118,6 +118,30 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
         Assert.Equal("a b c", await RecoverAsync());
     }
 
+    [Fact]
+    public async Task A_recovery_that_has_missed_a_snapshot_gets_its_deleted_events()
+    {
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync("a", "b");
+        await actor.AskAsync(new Notebook.Save("ab"));
+        await actor.AskAsync(new Notebook.Delete(2));
+        object first = await Plugin.Ask<object>(asker => new ReplayMessages(1, 2, 1, _id, asker), Notebook.Patience, default);
+        Assert.Equal("a", Assert.IsType<ReplayedMessage>(first).Persistent.Payload);
+    }
+
+    [Fact]
+    public async Task Deleted_records_fail_the_recovery_and_cost_no_snapshot()
+    {
+        await using RemoteApp own = await JournalFixture.StartAsync(shop.Broker.BootstrapServers, _id);
+        ActorSystem system = own.System;
+        Notebook actor = await Notebook.OpenAsync(system, _id);
+        await actor.WriteAsync("a");
+        await actor.AskAsync(new Notebook.Save("a"));
+        using IAdminClient admin = new AdminClientBuilder([new("bootstrap.servers", shop.Broker.BootstrapServers)]).Build();
+        await admin.DeleteRecordsAsync([new TopicPartitionOffset($"{_id}-events", 0, 1)]);
+        Assert.Contains("may have been deleted", MessageOf((await Notebook.OpenAsync(system, _id)).Recovered));
+    }
+
     [Theory]
     [InlineData(1, "off", "delete", "has key.index=off, but the journal needs key.index=versions")]
     [InlineData(1, "versions", "compact", "has cleanup.policy=compact")]
