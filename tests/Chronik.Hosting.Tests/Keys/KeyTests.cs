@@ -28,9 +28,9 @@ public sealed class KeyTests(BrokerFixture chronik) : IClassFixture<BrokerFixtur
         await chronik.Broker.CreateTopicAsync("accounts", 1, Versions);
         chronik.Broker.DropNextAnswer("Produce");
         await chronik.OutputAsync("produce accounts -k a -H chronik.version=1", "opened");
-        await RefusedAsync("produce accounts -K : -H chronik.version=1", "record 1 .* which is at version 1", "b:opened\na:again");
+        await RefusedAsync("produce accounts -K : -H chronik.version=1", "record 1 .* which is at version 1", "b:opened\na:again\n");
         await RefusedAsync("produce accounts -k a -H chronik.version=3", "version 3 is not the next");
-        await RefusedAsync("produce accounts -k a -H chronik.version=2", "record 1 ", "paid\npaid twice");
+        await RefusedAsync("produce accounts -k a -H chronik.version=2", "record 1 ", "paid\npaid twice\n");
         await chronik.OutputAsync("produce accounts -K : -H chronik.version=2", "a:paid");
         Assert.Equal("opened\npaid\n", await chronik.OutputAsync("consume accounts"));
         Assert.Equal("paid\n", await chronik.OutputAsync("get accounts a --from-version 2"));
@@ -46,7 +46,7 @@ public sealed class KeyTests(BrokerFixture chronik) : IClassFixture<BrokerFixtur
         await chronik.Broker.CreateTopicAsync("strict", 2, Versions, ("cleanup.policy", "compact"));
         foreach (string version in (string[])["0", "-1", "1.0", "one", "", "9223372036854775808", "1 -H chronik.version=1"])
             await RefusedAsync($"produce strict -k a -H chronik.version={version}", "must appear once, with a decimal number");
-        await RefusedAsync("produce strict -H chronik.version=1", "needs a key");
+        await RefusedAsync("produce strict -H chronik.version=1", "does not accept .* key");
         await RefusedAsync("produce strict -k a", "needs the header chronik.version");
         await RefusedAsync("produce strict -k abc -p 0 -H chronik.version=1", "belongs in partition 1");
         await RefusedAsync("topic config strict cleanup.policy=delete", "keeps its cleanup.policy");
