@@ -12,7 +12,7 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
     {
         if (system.HasExtension<JournalStore>())
             throw new InvalidOperationException($"The actor system {system.Name} has a journal already: call WithChronikJournal once.");
-        IActorCluster cluster = IActorCluster.Of(system);
+        JournalDialer dialer = new(IActorCluster.Of(system));
         CancellationTokenSource stop = new();
         system.RegisterOnTermination(stop.Cancel);
         JournalTopic events = await OpenAsync(TopicSetup.ForEvents(name));
@@ -22,9 +22,9 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
 
         async Task<JournalTopic> OpenAsync(TopicSetup setup)
         {
-            using TopicClient client = new(cluster, setup.Name, options.Timeout, stop.Token);
+            using TopicClient client = new(dialer, setup.Name, options.Timeout, stop.Token);
             TopicInfo topic = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, options.ReplicationFactor));
-            return new JournalTopic(cluster, topic, options.Timeout, stop.Token);
+            return new JournalTopic(dialer, topic, options.Timeout, stop.Token);
         }
     }
 

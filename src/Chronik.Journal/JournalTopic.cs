@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Chronik.Clients;
-using Chronik.Hosting;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 
@@ -23,11 +22,11 @@ internal sealed class JournalTopic
     private readonly TopicInfo _topic;
     private readonly CancellationToken _stop;
 
-    public JournalTopic(IActorCluster cluster, TopicInfo topic, TimeSpan timeout, CancellationToken stop)
+    public JournalTopic(JournalDialer dialer, TopicInfo topic, TimeSpan timeout, CancellationToken stop)
     {
         _topic = topic;
         _stop = stop;
-        _newClient = token => new TopicClient(cluster, topic.Name, timeout, token);
+        _newClient = token => new TopicClient(dialer, topic.Name, timeout, token);
         for (int i = 0; i < Readers; i++) _idleReaders.Writer.TryWrite(NewSharedClient());
         for (int i = 0; i < Writers; i++) _ = Task.Run(new BatchWriter(NewSharedClient(), topic, timeout, _writes.Reader).RunAsync, stop);
     }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Chronik.Clients;
-using Chronik.Hosting;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
 
@@ -15,17 +14,18 @@ internal sealed class TopicClient : IDisposable
     private const short FetchVersion = 11;
     private const int FetchBytes = 256 << 10;
 
-    private readonly IActorCluster _owner;
+    private readonly JournalDialer _dialer;
     private readonly string _topic;
     private readonly TimeSpan _timeout;
     private int? _leader;
+    private Failover? _knownFailover;
 
-    public TopicClient(IActorCluster owner, string topic, TimeSpan timeout, CancellationToken stop)
+    public TopicClient(JournalDialer dialer, string topic, TimeSpan timeout, CancellationToken stop)
     {
-        _owner = owner;
+        _dialer = dialer;
         _topic = topic;
         _timeout = timeout;
-        Cluster = new KafkaCluster(owner.Dialer, timeout / Attempts, stop);
+        Cluster = new KafkaCluster(dialer, timeout / Attempts, stop);
         Keys = new KeyReader(Cluster, topic);
     }
 
@@ -44,7 +44,12 @@ internal sealed class TopicClient : IDisposable
             try
             {
                 if (isRetry) await ChangeBrokerAsync();
-                return await attempt();
+                else if (_dialer.LastFailover is { } failover && failover != _knownFailover) await FollowAsync(failover);
+                long started = Stopwatch.GetTimestamp();
+                T result = await attempt();
+                bool hasOutlastedBroker = Stopwatch.GetElapsedTime(started) > _timeout / Attempts; // KeyReader retries by itself.
+                if (isRetry || hasOutlastedBroker) await ShareFailoverAsync();
+                return result;
             }
             catch (ClientException e) when (!e.IsTemporary && !e.Error.IsRetriable())
             {
@@ -53,7 +58,7 @@ internal sealed class TopicClient : IDisposable
             catch (Exception e) when (e is ClientException or ConnectionLostException)
             {
                 if (e is ConnectionLostException lost) Cluster.Forget(lost);
-                if (_owner.IsStopping) throw new ChronikJournalException($"{_topic}: the application is stopping.");
+                if (_dialer.IsStopping) throw new ChronikJournalException($"{_topic}: the application is stopping.");
                 if (!retries.AllowsRetry()) throw TimedOut(e.Message);
             }
 
@@ -63,14 +68,6 @@ internal sealed class TopicClient : IDisposable
 
     public ChronikJournalException TimedOut(string problem) =>
         new($"{_topic}: the journal has given up after {_timeout.TotalSeconds} s (its option Timeout): {problem}");
-
-    /// <summary>Takes the next metadata from another broker: one that is cut off from the others never learns of a new leader.</summary>
-    private async Task ChangeBrokerAsync()
-    {
-        _leader = null;
-        Keys = new KeyReader(Cluster, _topic);
-        Cluster.Forget(new ConnectionLostException(await Cluster.AnyAsync(), "its metadata may be old"));
-    }
 
     public async ValueTask<int> LeaderAsync()
     {
@@ -91,4 +88,23 @@ internal sealed class TopicClient : IDisposable
     });
 
     public void Dispose() => Cluster.Dispose();
+
+    /// <summary>Takes the next metadata from another broker: one that is cut off from the others never learns of a new leader.</summary>
+    /// <param name="good">The address of a broker that need not be left.</param>
+    private async Task ChangeBrokerAsync(string? good = null)
+    {
+        _leader = null;
+        Keys = new KeyReader(Cluster, _topic);
+        ClientConnection current = await Cluster.AnyAsync();
+        if (current.Address != good) Cluster.Forget(new ConnectionLostException(current, "its metadata may be old"));
+    }
+
+    private Task FollowAsync(Failover failover)
+    {
+        _knownFailover = failover;
+        return ChangeBrokerAsync(failover.Address);
+    }
+
+    // The attempt has just read the metadata, so that connection is open.
+    private async Task ShareFailoverAsync() => _dialer.LastFailover = _knownFailover = new Failover((await Cluster.AnyAsync()).Address);
 }

@@ -4,6 +4,7 @@ using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Chronik.Journal;
+using Chronik.Testing;
 using Confluent.Kafka;
 using Offset = Akka.Persistence.Query.Offset;
 
@@ -128,6 +129,18 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
         await shop.Broker.CreateTopicAsync($"{_id}-events", partitions, ("key.index", index), ("cleanup.policy", policy));
         Exception? failure = await Record.ExceptionAsync(() => JournalFixture.StartAsync(shop.Broker.BootstrapServers, _id));
         Assert.Contains(expected, MessageOf(failure));
+    }
+
+    [Fact]
+    public async Task A_full_index_names_its_limit_and_is_no_conflict()
+    {
+        const string Limit = "chronik.limits.key-index-memory";
+        await using ChronikBroker broker = await ChronikBroker.StartAsync(options => options.Settings[Limit] = "1");
+        await using RemoteApp app = await JournalFixture.StartAsync(broker.BootstrapServers, "full");
+        await (await Notebook.OpenAsync(app.System, "first")).WriteAsync("a");
+        object answer = await (await Notebook.OpenAsync(app.System, "second")).WriteAsync("a");
+        Assert.Contains(Limit, MessageOf(answer));
+        Assert.False(((ChronikJournalException)answer).IsConflict);
     }
 
     [Fact]
