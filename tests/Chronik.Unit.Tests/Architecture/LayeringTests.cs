@@ -60,7 +60,7 @@ public sealed partial class LayeringTests
     };
 
     /// <summary>Projects that are not part of the library's package.</summary>
-    private static readonly string[] Apart = ["Chronik.Protocol.Generator", "Chronik.Cli", "Chronik.Aspire", ".Xunit"];
+    private static readonly string[] Apart = ["Chronik.Protocol.Generator", "Chronik.Cli", "Chronik.Aspire", "Chronik.Journal", ".Xunit"];
 
     private static readonly string[] Pure =
         ["Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Metadata", "Chronik.Security", "Chronik.Groups",
