@@ -57,5 +57,5 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
     }
 
     private ChronikJournalException Unsuitable(string actual, string needed) =>
-        new($"The topic {Name} has {actual}, but the journal needs {needed}. Correct the topic, or give the journal another name.");
+        new($"The topic {Name} has {actual}, but the journal needs {needed}. Use another journal name, or a topic with that.");
 }

@@ -8,7 +8,7 @@ namespace Chronik.Simulation;
 /// <summary>Writers that race for the next versions of a few keys. They learn versions from answers and reads, and also guess.</summary>
 internal sealed class VersionWriters(Simulation sim, SimRandom random)
 {
-    public static readonly byte[][] Keys = [.. Enumerable.Range(0, 8).Select(key => new byte[] { 0, (byte)key })];
+    public static readonly byte[][] Keys = [.. Enumerable.Range(0, 24).Select(key => new byte[] { 0, (byte)key })];
 
     private const int Group = 1;
 
@@ -21,9 +21,9 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random)
     {
         if (_stopped) return;
         Begin();
-        int key = int.TrailingZeroCount(random.Next(1 << 16)) % Keys.Length; // The rare keys stay deleted for long.
+        int key = random.Next(random.Chance(0.7) ? 2 : Keys.Length); // The rare keys stay deleted for long.
         long version = Math.Max(1, _known[key] + random.Pick<int>([0, 1, 1, 1, 2]));
-        for (int writer = random.Next(3); writer >= 0; writer--) sim.AtLeader(Group, random, leader => Append(leader, key, version));
+        for (int writer = random.Next(3); writer >= 0; writer--) sim.AtLeader(Group, random, leader => AppendSome(leader, key, version));
         if (random.Pick(sim.Nodes).Replicas[Group] is { IsHanging: false } replica) replica.Node.Do(() => Read(replica, key));
     });
 
@@ -33,7 +33,7 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random)
     public void Check()
     {
         long[] versions = new long[Keys.Length];
-        Func<Write, long> offsetOf = write => sim.Groups[Group].Check.Records.OffsetOf(write.Number);
+        Func<Write, long> offsetOf = write => sim.Groups[Group].Check.Records.Offsets[(int)write.Number];
         foreach (Write write in _writes.Where(one => offsetOf(one) >= 0).OrderBy(offsetOf))
         {
             if (write.Version != versions[write.Key] + 1)
@@ -42,19 +42,27 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random)
         }
     }
 
-    private void Append(ReplicaHost leader, int key, long version)
+    /// <summary>A leader without a lease gets a long run, which will mostly be lost with its term.</summary>
+    private void AppendSome(ReplicaHost leader, int key, long first)
+    {
+        int count = leader.IsShownAsLeader || random.Chance(0.9) ? 1 : 100;
+        for (int i = 0; i < count; i++) Append(leader, key, first + i, deletes: count == 1 && random.Chance(key < 2 ? 0.05 : 0.5));
+    }
+
+    private void Append(ReplicaHost leader, int key, long version, bool deletes)
     {
         if (_stopped) return;
         sim.Builder.Clear();
-        byte[]? value = random.Chance(0.05 * (key + 1)) ? null : new byte[100];
+        byte[]? value = deletes ? null : new byte[100];
         KeyValuePair<string, byte[]?> header = new(VersionHeader.Name, Encoding.ASCII.GetBytes($"{version}"));
         Write write = new(leader.AddKeyedRecord(Keys[key], value, header), key, version, value is null ? 0 : version);
         _writes.Add(write);
-        leader.AppendBuilt(Answered, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0));
+        leader.AppendBuilt(Answered, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { MayRead = true });
 
         void Answered(AppendResult result)
         {
             if (result.Error == KafkaError.PolicyViolation) leader.Check.Records.Refused(write.Number, 1);
+            if (long.TryParse(result.Message?.Split("which is at version ")[^1], out long current)) _known[key] = current;
             if (result.Error != KafkaError.None) return;
             leader.Check.Acknowledges(result.BaseOffset, write.Number, 1);
             Learn(key, write.Leaves, result.BaseOffset + 1);

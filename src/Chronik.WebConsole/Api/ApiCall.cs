@@ -8,6 +8,7 @@ using Chronik.Http;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Security;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -43,9 +44,17 @@ internal sealed class ApiCall(ConsoleApi api, HttpContext context) : IDisposable
 
     public ListQuery List => new(Text("filter") ?? "", Text("order") ?? "", Number("offset") ?? 0, Number("limit") ?? ListQuery.Rows);
 
-    /// <summary>A placeholder of the path. The web server has decoded everything in it but slashes.</summary>
-    public string this[string name] =>
-        ((string)context.Request.RouteValues[name]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+    /// <summary>A placeholder of the path. The web server decodes all but %2F, so only the raw path tells a/b from a%2Fb.</summary>
+    public string this[string name]
+    {
+        get
+        {
+            string value = ((string)context.Request.RouteValues[name]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+            string path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+            return path.Split('/').Select(Uri.UnescapeDataString)
+                .FirstOrDefault(segment => segment.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase) == value, value);
+        }
+    }
 
     /// <summary>A parameter; null if it is missing or empty.</summary>
     public string? Text(string name) => context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;

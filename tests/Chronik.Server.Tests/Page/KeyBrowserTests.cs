@@ -14,7 +14,7 @@ public sealed class KeyBrowserTests(ConsoleBroker broker)
         Assert.Equal("third", Value(await broker.Api.GetAsync("topics/stock/keys/tea%2Fgreen")));
         JsonElement page = await broker.Api.GetAsync("topics/stock/keys/-?id=tea/green&history=true&limit=2");
         Assert.Equal("third", Value(await broker.Api.GetAsync($"topics/stock/keys/-?id=tea/green&after={page.Text("next")}")));
-        Assert.Contains("no record", await broker.Api.RefusedAsync(HttpStatusCode.NotFound, "GET", "topics/stock/keys/rye"));
+        Assert.Contains("no record", await broker.Api.RefusedAsync(HttpStatusCode.NotFound, "GET", "topics/stock/keys/tea%252Fgreen"));
 
         static string? Value(JsonElement answer) => Assert.Single(answer.GetProperty("records").EnumerateArray()).Text("value.text");
     }

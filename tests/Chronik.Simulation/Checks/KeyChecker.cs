@@ -7,7 +7,7 @@ namespace Chronik.Simulation.Checks;
 /// <summary>Compares what a key index answers with its log: after each restart, compaction, deletion and snapshot.</summary>
 internal sealed class KeyChecker(Simulation sim, SimRandom random)
 {
-    private const int KeysMax = 24; // For one comparison.
+    private const int KeysMax = 30; // For one comparison. Short keys come first, because they have histories.
 
     private readonly Dictionary<ReplicaHost, object> _compared = [];
 
@@ -67,7 +67,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random)
     {
         KeyIndex index = host.View.Keys!;
         if (KeyRead.From(host.View, index, new KeyQuery(new byte[3], 0, 0, 1), sim.Plant.Replica) is null) return false;
-        foreach ((string key, KeyHistory logged) in ReadLog(host).OrderBy(_ => random.Unit()).Take(KeysMax))
+        foreach ((string key, KeyHistory logged) in ReadLog(host).OrderBy(one => one.Key.Length + random.Unit()).Take(KeysMax))
         {
             KeyRead? read = KeyRead.From(host.View, index, new KeyQuery(Convert.FromHexString(key), 0, 0, int.MaxValue), sim.Plant.Replica);
             if (read?.Version == logged.Version && OffsetsOf(read).SequenceEqual(logged.Offsets)) continue;

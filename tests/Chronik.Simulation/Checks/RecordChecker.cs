@@ -38,9 +38,6 @@ internal sealed class RecordChecker
     /// <summary>The records whose client has chosen the key. That client checks their last values.</summary>
     public HashSet<long> WithOwnKey { get; } = [];
 
-    /// <summary>Negative unless the record is committed.</summary>
-    public long OffsetOf(long record) => _offsetOf[(int)record];
-
     /// <summary>A producer was told that its records were refused: they must never appear.</summary>
     public void Refused(long firstKey, int count)
     {
