@@ -72,6 +72,12 @@ public sealed class PlantTests
         { "RemoveEmptySegment", 14, 1_000 },
         { "AppendAnywhere", 1, 100 },
         { "MissTombstones", 1, 100 },
+        { "IgnoreProposedVersions", 1, 200 },
+        { "KeepProposedVersions", 9, 200 },
+        { "JudgeBeforeIndexed", 3, 200 },
+        { "ReadBeforeIndexed", 1, 200 },
+        { "KeepStaleKeys", 12, 200 },
+        { "IndexAborted", 13, 200 },
     };
 
     [Theory]
