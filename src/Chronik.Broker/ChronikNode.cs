@@ -223,7 +223,7 @@ public sealed class ChronikNode : IBrokerNode
     public void Abandon() => _isAbandoned = true;
 
     /// <summary>
-    /// Checks retention and the timeouts of groups and transactions now. Call it after setting the clock ahead: timers do not notice that.
+    /// Checks retention, schedules, and the timeouts of groups and transactions now. Timers do not notice when the clock is set ahead.
     /// </summary>
     public void NoteTime()
     {

@@ -57,7 +57,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(
             Props.Create(() => new RpcActor(
                 controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares, setup.SchemaLog)),
+                setup.Shares, setup.SchemaLog, setup.Moves)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
@@ -148,6 +148,7 @@ internal sealed record NodeSetup(
     MarkerWriter Markers,
     ShareRouter Shares,
     SchemaLog SchemaLog,
+    MoveRouter Moves,
     ControllerSetup Controller,
     CommandRouter Router,
     LeadershipsSetup Leaderships,

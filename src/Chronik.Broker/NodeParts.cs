@@ -34,6 +34,7 @@ internal sealed class NodeParts : IDisposable
     private readonly ControllerSetup _controller;
     private readonly TopicSource _topics;
     private readonly SchemaLog _schemaLog;
+    private readonly MoveRouter _moves;
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -61,6 +62,7 @@ internal sealed class NodeParts : IDisposable
             StandsAlone = options.Cluster is null,
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, storage.Meters, time, system) : null,
             Metadata = Published,
+            Settings = Settings,
         };
         if (Node.ObjectStore is { } shared)
         {
@@ -103,6 +105,8 @@ internal sealed class NodeParts : IDisposable
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
+        _moves = new MoveRouter(Node, Partitions, Locator, calls);
+        Node.SendMove = _moves.SendAsync;
         _schemaLog = new SchemaLog(Node, Partitions, Locator, calls);
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
@@ -176,6 +180,7 @@ internal sealed class NodeParts : IDisposable
         Markers,
         Shares,
         _schemaLog,
+        _moves,
         _controller,
         Router,
         new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { ElectionTimeout = options.ElectionTimeout },

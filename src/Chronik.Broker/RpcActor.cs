@@ -24,6 +24,7 @@ namespace Chronik.Broker;
 ///   another node's coordinator - ShareStateRequest -----> rpc -- CoordinatorOrder -> replicas that lead here, which answer
 ///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
 ///   another node's registry - ReadSchemas, AppendSchemas -> rpc -- the replica of _schemas that leads here
+///   another node's replica - AppendMove ----------------> rpc -- appended to the partition that is led here
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>
@@ -33,7 +34,7 @@ internal sealed class RpcActor : ReceiveActor
 
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
-        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas)
+        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, MoveRouter? moves)
     {
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);
@@ -45,6 +46,7 @@ internal sealed class RpcActor : ReceiveActor
         if (shares is not null) Receive<ShareStateRequest>(order => shares.ApplyHereAsync(order).PipeTo(Sender));
         if (schemas is not null) Receive<ReadSchemas>(read => schemas.ReadHereAsync(read).PipeTo(Sender));
         if (schemas is not null) Receive<AppendSchemas>(append => schemas.AppendHereAsync(append).PipeTo(Sender));
+        if (moves is not null) Receive<AppendMove>(append => moves.AppendHereAsync(append).PipeTo(Sender));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>

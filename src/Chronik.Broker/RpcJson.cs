@@ -78,6 +78,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(MetadataPropagated))]
 [JsonSerializable(typeof(ReadSchemas))]
 [JsonSerializable(typeof(SchemaPage))]
+[JsonSerializable(typeof(AppendMove))]
+[JsonSerializable(typeof(MoveAppended))]
 [JsonSerializable(typeof(AppendSchemas))]
 [JsonSerializable(typeof(SchemasAppended))]
 internal sealed partial class RpcJson : JsonSerializerContext

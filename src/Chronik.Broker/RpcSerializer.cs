@@ -49,6 +49,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["metadata-shown-1"] = typeof(MetadataPropagated),
         ["read-schemas-1"] = typeof(ReadSchemas),
         ["schema-page-1"] = typeof(SchemaPage),
+        ["append-move-1"] = typeof(AppendMove),
+        ["move-appended-1"] = typeof(MoveAppended),
         ["append-schemas-1"] = typeof(AppendSchemas),
         ["schemas-appended-1"] = typeof(SchemasAppended),
     };

@@ -34,7 +34,7 @@ public static class FeatureLevel
     /// </summary>
     public const int Secured = 4;
 
-    /// <summary>Level 5: brokers look into records. They serve the schema registry, check schemas, and index keys.</summary>
+    /// <summary>Level 5: brokers look into records. They know schemas, key indexes, schedules and dead letters.</summary>
     public const int RecordAware = 5;
 
     public const int Newest = RecordAware;
@@ -42,6 +42,7 @@ public static class FeatureLevel
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch
     {
+        EntryKind.Move => RecordAware,
         EntryKind.Share => Secured,
         EntryKind.Remote => Compacting,
         _ => Oldest,

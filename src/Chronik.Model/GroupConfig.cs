@@ -63,6 +63,10 @@ public sealed record GroupConfig
     /// <summary>share.renew.acknowledge.enable: whether a member may ask for more time for a record.</summary>
     public bool ShareAllowsRenewal { get; init; } = true;
 
+    internal int ShareBackoffMs { get; init; }
+
+    internal int ShareBackoffMaxMs { get; init; } = 300_000;
+
     /// <summary>streams.num.standby.replicas: how many further processes keep a copy of each task's state.</summary>
     public int StreamsStandbyReplicas { get; init; }
 

@@ -19,6 +19,9 @@ public enum EntryKind : byte
 
     /// <summary>The delivery state of the partition's records in a share group. Since level 4.</summary>
     Share = 5,
+
+    /// <summary>A batch on its way to another partition: scheduled records, or dead letters. Since level 5.</summary>
+    Move = 6,
 }
 
 /// <summary>An entry of a Raft log.</summary>

@@ -97,4 +97,7 @@ public sealed record TopicConfig
 
     /// <summary>With key.index=versions: the number of partitions, which then never changes.</summary>
     internal int VersionedPartitions { get; init; }
+
+    /// <summary>Null without schedule.target.</summary>
+    internal ScheduleConfig? Schedule { get; init; }
 }

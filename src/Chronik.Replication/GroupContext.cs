@@ -35,6 +35,9 @@ internal sealed class GroupContext(ReplicaOptions options, ReplicaServices node,
 
     public PartitionId Id => options.Group;
 
+    /// <summary>A random number for each start of the replica.</summary>
+    public ulong Seed => options.Raft.Seed;
+
     /// <summary>All members but this one.</summary>
     public ImmutableArray<NodeId> Others => Core.Membership.All.Remove(Self);
 

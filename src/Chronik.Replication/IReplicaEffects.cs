@@ -18,6 +18,7 @@ internal enum ReplicaTask
     ExpireShares, // Take records back from members of share groups whose time is over.
     RenewLease, // A request has found the leader asleep without a lease.
     IndexKeys,
+    MoveRecords,
 }
 
 /// <summary>
@@ -67,6 +68,9 @@ internal interface IReplicaEffects
 
     /// <summary>Sends a message without a payload that belongs to no transfer on this node.</summary>
     void Send(NodeId to, SnapshotMessage message);
+
+    /// <summary>Sends a batch to the leader of another partition. Always answered with <see cref="Replica.MoveSent"/>.</summary>
+    void Send(RecordMove move);
 
     void Report(ReplicaReport report);
 

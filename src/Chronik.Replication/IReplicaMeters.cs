@@ -67,4 +67,17 @@ internal interface IReplicaMeters
     void ProducersChanged(int by)
     {
     }
+
+    void Moved(bool areLetters, int records)
+    {
+    }
+
+    /// <summary>The time from the due time of a move's first record until the move begins.</summary>
+    void DeliveredLate(TimeSpan time)
+    {
+    }
+
+    void BacklogChanged(MoveBacklog before, MoveBacklog after)
+    {
+    }
 }

@@ -33,4 +33,15 @@ internal enum ReplicaFault
     ReadBeforeIndexed, // A read by key is answered before the index has the committed records.
     KeepStaleKeys, // An index reads on, although compaction has removed tombstones that it has not seen.
     IndexAborted, // The index has the records of aborted transactions.
+    MoveBeforeCommit, // A mover sends a batch whose entry is not committed.
+    RenumberMove, // A new leader repeats the open move with a new producer id.
+    ForgetOpenMove, // A new leader does not repeat the open move.
+    DropRefusedMove, // A move counts as done although its target has refused it.
+    DeliverEarly, // A move also takes the records that will soon be due.
+    DeliverBeforeRead, // A schedule delivers before it has read all cancellations.
+    DeliverAborted, // A schedule delivers the records of aborted transactions.
+    SkipBehind, // A record counts as delivered because the cursor had passed its time when it appeared.
+    DeleteWaiting, // Retention deletes records that wait.
+    FinishDeadApart, // A dead record is finished by a later entry than the one with its letter.
+    SkipPause, // A record that a member gives back is free at once.
 }

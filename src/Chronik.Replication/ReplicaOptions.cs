@@ -28,6 +28,8 @@ internal sealed record ReplicaServices(
     /// <summary>Bytes of its own log that a replica reads in one step, unless a single batch is larger.</summary>
     public int ScanBytes { get; init; } = 1 << 20;
 
+    public IMoveTargets Targets { get; init; } = new NoMoveTargets();
+
     public KeyMemory KeyMemory { get; } = new(Limits.KeyIndexMemory);
 
     /// <summary>In milliseconds since 1970.</summary>

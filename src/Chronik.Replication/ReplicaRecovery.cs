@@ -23,6 +23,7 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
             {
                 Remote = ReplicaState.ReadRemoteLog(_found?.Checkpoint?.State ?? default),
                 Shares = ReplicaState.ReadShares(_found?.Checkpoint?.State ?? default),
+                Moves = ReplicaState.ReadMoves(_found?.Checkpoint?.State ?? default),
             };
             machine.ForgetAborted();
             return machine;

@@ -94,9 +94,9 @@ internal static class ClientAppends
         this ReplicaHost host, Action<AppendResult> answered, Func<BufferSlice, IAppendSink, BatchAppend> make) =>
         host.AppendBatch(host.Sim.Builder.Build(), key: -1, answered, make);
 
-    public static void AppendMarker(
-        this ReplicaHost host, byte[] marker, Action<AppendResult> answered, Func<BufferSlice, IAppendSink, BatchAppend> make) =>
-        host.AppendBatch(marker, key: -1, answered, make);
+    public static void AppendBytes(
+        this ReplicaHost host, byte[] batch, Action<AppendResult> answered, Func<BufferSlice, IAppendSink, BatchAppend> make) =>
+        host.AppendBatch(batch, key: -1, answered, make);
 
     private static void AddRecord(this ReplicaHost host, RecordBatchBuilder builder, long key, byte[] value)
     {

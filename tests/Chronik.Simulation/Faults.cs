@@ -71,7 +71,12 @@ internal sealed class Faults(Simulation sim, SimRandom random)
     /// <summary>A node has sent its vote to a candidate.</summary>
     public void Voted(Node node)
     {
-        if (_stopped || !random.Chance(sim.Parameters.VoterCrashes)) return;
+        if (!_stopped && random.Chance(sim.Parameters.VoterCrashes)) KillSoon(node);
+    }
+
+    public void KillSoon(Node node)
+    {
+        if (_stopped || !node.IsUp) return;
         node.Plan(random.Between(0, 2_000), () =>
         {
             node.Crash(CrashKind.Kill);

@@ -28,6 +28,7 @@ internal static class NodeSettings
             Snapshots = new SnapshotTransfers(storage.Meters, limits, time),
             SnapshotChunkBytes = parameters.ChunkBytes,
             ScanBytes = 256,
+            Targets = sim.Routes ?? (IMoveTargets)new NoMoveTargets(),
         };
     }
 

@@ -127,13 +127,16 @@ internal sealed record Parameters
     public bool HasCoordinator => HasTransactions || HasMembers;
 
     /// <summary>True if a log holds state, so that no operator may delete its records.</summary>
-    public bool KeepsRecords => HasCoordinator || HasSchemas || KeyIndex == KeyIndexMode.Versions;
+    public bool KeepsRecords => HasCoordinator || HasSchemas || HasMoves || KeyIndex == KeyIndexMode.Versions;
 
     /// <summary>True when ACLs, users and quotas change.</summary>
     public bool HasAcls { get; init; }
 
     /// <summary>True if clients register and delete schemas.</summary>
     public bool HasSchemas { get; init; }
+
+    /// <summary>True if the last partition gets the dead letters of the share group, or else scheduled records.</summary>
+    public bool HasMoves { get; init; }
 
     public KeyIndexMode KeyIndex { get; init; }
 
@@ -308,6 +311,19 @@ internal sealed record Parameters
         CompactEvery = 100_000,
         CheckpointEvery = 200_000,
         SegmentBytes = Math.Min(SegmentBytes, 2 << 10),
+    };
+
+    /// <summary>Adds moves between partitions. A mover that waits for slow calls can only keep up with a few records.</summary>
+    public Parameters WithMoves() => this with
+    {
+        HasMoves = true,
+        Partitions = HasTransactions ? 3 : 2,
+        ProduceEvery = 300_000,
+        IdempotentEvery = 0,
+        WorkDuringSyncs = 0,
+        RecordsMax = 3,
+        CompactEvery = 0,
+        DeleteEvery = 0,
     };
 
     /// <summary>Adds a standby, which must continue alone at the end.</summary>

@@ -75,6 +75,8 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas
         : Replica is >= ReplicaFault.IgnoreProposedVersions and <= ReplicaFault.KeepStaleKeys ? RunKind.Versions
         : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
+        : Replica is >= ReplicaFault.MoveBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
+        : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters
         : RunKind.Usual;
 
     public static Plant? Find(string name) => All.FirstOrDefault(plant => plant.Name.Equals(name, StringComparison.OrdinalIgnoreCase));

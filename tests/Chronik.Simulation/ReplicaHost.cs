@@ -249,6 +249,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     void IReplicaEffects.Send(NodeId to, SnapshotMessage message) => Snapshots.Send(to, message);
 
+    void IReplicaEffects.Send(RecordMove move) => _sim.Routes!.Send(this, move);
+
     void IReplicaEffects.LeadershipBegan(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
         Observe();
@@ -283,6 +285,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     void IReplicaEffects.Write(WalWrite write)
     {
         _observer.Writes(write.Entries);
+        if (write.Entries is [{ Kind: EntryKind.Move }] && IsLeading) _sim.Routes!.MayKill(_node);
         KafkaOffset end = write.Entries.Count > 0 ? write.Entries[^1].NextOffset : KafkaOffset.Zero;
         _writes.Enqueue((end, write.TruncateFrom.HasValue));
         if (write.HardState is not null && !write.Sync)

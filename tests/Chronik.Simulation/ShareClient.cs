@@ -2,6 +2,7 @@ using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.Moves;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -18,7 +19,16 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
 
     private readonly SimRandom _random = random;
 
-    private readonly ShareTerms _terms = new() { LockMs = 2_000, MaxInFlight = 100, ReadsCommitted = random.Chance(0.5) };
+    private readonly ShareTerms _terms = new()
+    {
+        LockMs = 2_000,
+        MaxInFlight = 100,
+        ReadsCommitted = random.Chance(0.5),
+        BackoffMs = sim.Parameters.HasMoves ? 200 : 0,
+        BackoffMaxMs = 1_000,
+    };
+
+    private readonly LetterChecker[] _letters = [.. sim.Groups.Select(group => new LetterChecker(group.Check.Name))];
     private readonly ShareChecker[] _checkers = [.. sim.Groups.Select(group => new ShareChecker(group.Check.Name))];
     private long _connections;
     private bool _stopped;
@@ -28,6 +38,8 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
 
     public void Begin()
     {
+        if (sim.Routes is not null)
+            foreach (LetterChecker letters in _letters) sim.Groups[sim.Routes.Target].Check.Records.Committed += letters.Arrives;
         for (int i = 0; i < Members; i++) Go();
 
         void Go() => sim.After(_random.Exponential(50_000), () =>
@@ -59,6 +71,8 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
                     $"group {sim.Groups[group].Check.Name}: its share group stays at {state?.Start} of {view.HighWatermark}, "
                     + $"ranges {string.Join(' ', state?.Ranges.Take(5) ?? [])}");
             }
+
+            if (group < sim.Routes?.Target) _letters[group].Finish(sim);
         }
     }
 
@@ -67,6 +81,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
     {
         private readonly SimRandom _random = client._random;
         private readonly ShareChecker _checker = client._checkers[host.Index];
+        private readonly LetterChecker _letters = client._letters[host.Index];
         private IReadOnlyList<ShareRange> _taken = [];
 
         public void Begin()
@@ -104,6 +119,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
             _checker.Saw(found);
             Send(new AcquireShares(GroupId, this, member, found, _random.Next(10) + 1, _random.Chance(0.3), taken => _taken = taken ?? []));
             _checker.Takes(host, member, _taken, host.Node.Now + (client._terms.LockMs * 1000L));
+            _letters.Delivered(_taken);
             if (_taken.Count > 0) Later(_random.Between(0, client._stopped ? 10_000 : 3_000_000), Finish);
         }
 
@@ -119,10 +135,13 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
             AcknowledgeType type = client._stopped ? AcknowledgeType.Accept : (AcknowledgeType)(1 + _random.Next(3));
             List<Acknowledgement> all = [.. _taken.Select(range => new Acknowledgement(range.First, range.Next, type))];
             if (type != AcknowledgeType.Release) _checker.Tries(all);
-            _checker.GivesBack(host, member);
+            _letters.Acknowledges(all, isAnswered: false);
+            _checker.GivesBack(host, member, pause: type == AcknowledgeType.Release ? client._terms.BackoffMs * 1000L : 0);
             Send(new AcknowledgeShares(GroupId, member, all, error =>
             {
-                if (error == KafkaError.None && type != AcknowledgeType.Release && !host.HasEnded) _checker.Finishes(all);
+                if (error != KafkaError.None || type == AcknowledgeType.Release || host.HasEnded) return;
+                _checker.Finishes(all);
+                _letters.Acknowledges(all, isAnswered: true);
             }));
         }
 

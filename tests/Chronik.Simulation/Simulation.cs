@@ -6,6 +6,7 @@ using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Members;
+using Chronik.Simulation.Moves;
 using Chronik.Simulation.Store;
 using Chronik.Storage;
 
@@ -84,6 +85,8 @@ internal sealed class Simulation
         for (int i = 0; i < parameters.Partitions; i++)
             AddGroup(new PartitionId(Topic, i), $"p{i}", parameters.Replicas);
         if (parameters.Store is not null) Store = new SimulatedStore(this, former?.Bucket ?? new Bucket(), former?.Plan);
+        if (parameters.HasMoves) Routes = new MoveRoutes(this, new SimRandom(parameters.Seed ^ 0x62));
+        if (Routes is not null && !parameters.HasShares) Schedule = new ScheduleClient(this, Routes, new SimRandom(parameters.Seed ^ 0x63));
         Processors? shared = parameters.Speed is { IsShared: true } speed ? new Processors(this, speed) : null;
         Nodes = [.. Enumerable.Range(0, parameters.Nodes).Select(id => new Node(this, id, Random.Fork(), shared))];
         Clients = new Clients(this, Random.Fork());
@@ -171,6 +174,10 @@ internal sealed class Simulation
 
     public VersionWriters? Versions { get; }
 
+    public MoveRoutes? Routes { get; }
+
+    public ScheduleClient? Schedule { get; }
+
     public RecordBatchBuilder Builder { get; } = new();
 
     public BufferPool Buffers { get; } = _threadBuffers ??= new BufferPool(256 << 20);
@@ -179,6 +186,7 @@ internal sealed class Simulation
 
     /// <summary>A group's settings. The log of a coordinator is neither copied nor deleted.</summary>
     public TopicConfig ConfigOf(int group) => Groups[group].IsMetadata ? MetadataConfig
+        : group == Schedule?.Group ? Config with { Schedule = Schedule.Config, TimestampType = TimestampType.LogAppendTime }
         : Parameters.HasCoordinator && group == CoordinatorHost.LogGroup
             ? Config with { IsRemote = false, RetentionBytes = -1, KeyIndex = KeyIndexMode.Off }
             : Config;
@@ -220,6 +228,7 @@ internal sealed class Simulation
         Schemas?.Begin();
         Keys?.Begin();
         Versions?.Begin();
+        Schedule?.Begin();
         Standby?.Begin();
         RunFor(Parameters.Duration);
         if (Parameters.Store is { LosesAllAtOnce: true } store)
@@ -239,6 +248,7 @@ internal sealed class Simulation
         Acls?.Stop();
         Schemas?.Stop();
         Versions?.Stop();
+        Schedule?.Stop();
         Heal();
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");

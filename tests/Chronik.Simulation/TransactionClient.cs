@@ -332,7 +332,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
         TransactionMarker marker = wanted.Marker;
         byte[] batch = TransactionMarkers.Build(
             marker.ProducerId, marker.ProducerEpoch, marker.IsCommit, wanted.CoordinatorEpoch.Value, marker.DecidedAtMs);
-        replica.AppendMarker(batch, result => answered(result.Error), (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0)
+        replica.AppendBytes(batch, result => answered(result.Error), (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0)
         {
             Epoch = wanted.LeaderEpoch,
             Decision = marker.Decision,

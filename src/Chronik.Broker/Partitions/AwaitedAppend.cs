@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Partitions;
@@ -8,6 +9,15 @@ internal sealed class AwaitedAppend : IAppendSink
     private readonly TaskCompletionSource<AppendResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Task<AppendResult> Result => _result.Task;
+
+    /// <summary>Appends a batch with acks=all, and releases it.</summary>
+    public static Task<AppendResult> RunAsync(Partition partition, BufferSlice batch, KafkaOffset? expectedOffset = null)
+    {
+        AwaitedAppend awaited = new();
+        partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = expectedOffset });
+        batch.Release();
+        return awaited.Result;
+    }
 
     public void Appended(int slot, in AppendResult result) => _result.TrySetResult(result);
 }

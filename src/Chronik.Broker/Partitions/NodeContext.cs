@@ -1,6 +1,7 @@
 using Chronik.Broker.Liveness;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Transport;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Storage;
@@ -45,11 +46,17 @@ internal sealed record NodeContext(
         LeaseTimestamps = (long)(Ticker.Options.Lease.TotalSeconds * Time.TimestampFrequency),
         Snapshots = Snapshots,
         Level = () => Level,
+        Targets = new NodeMoveTargets(this),
         Recorded = partitionId => Metadata.Image.Find(partitionId)?.ToRecorded(),
     };
 
     /// <summary>The metadata as far as this node has applied them.</summary>
     public PublishedMetadata Metadata { get; init; } = new();
+
+    public BrokerSettings Settings { get; init; } = new();
+
+    /// <summary>Brings a batch to the leader of another partition. Set before a replica starts.</summary>
+    public Func<RecordMove, Task<MoveSent>>? SendMove { get; set; }
 
     /// <summary>The progress of a standby's copy of the cluster; null on other nodes.</summary>
     public StandbyCopy? Copy { get; set; }

@@ -118,6 +118,10 @@ public sealed class Partition
     public Task<IReadOnlyList<ProducerSummary>> DescribeProducersAsync() =>
         Replica.Ask<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance, LocalAsk.Timeout);
 
+    /// <summary>The scheduled records and dead letters that wait here; null unless this replica leads.</summary>
+    internal async Task<IReadOnlyList<MoverStatus>?> DescribeMovesAsync(int maxRecords) =>
+        (await Replica.Ask<MovesDescribed>(new DescribeMoves(maxRecords), LocalAsk.Timeout).ConfigureAwait(false)).Moves;
+
     /// <summary>
     /// Returns the state of the partition's Raft group (DescribeQuorum, KIP-595). Only the leader knows the log ends of the other members.
     /// </summary>

@@ -41,6 +41,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     private readonly Histogram<double> _readIndexTime;
     private readonly CounterSeries _readRounds;
     private readonly CounterSeries _readTimeouts;
+    private readonly MoveMeters _moves;
     private long _producers;
     private long _elections;
     private Totals _totals = new();
@@ -49,6 +50,7 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     {
         _meter = node.Create(MeterName);
         _partitions = partitions;
+        _moves = new MoveMeters(_meter);
         _batchesCommitted = CounterFamily.Single(
             _meter, "chronik.partition.appended.batches", "{batch}", "Record batches committed in partitions that this node leads.");
         _bytesCommitted = CounterFamily.Single(
@@ -134,6 +136,12 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
     public void ReadConfirmedAfter(TimeSpan time) => _readIndexTime.Record(time.TotalSeconds);
 
     public void ReadTimedOut() => _readTimeouts.Add();
+
+    public void Moved(bool areLetters, int records) => _moves.Moved(areLetters, records);
+
+    public void DeliveredLate(TimeSpan time) => _moves.DeliveredLate(time);
+
+    public void BacklogChanged(MoveBacklog before, MoveBacklog after) => _moves.BacklogChanged(before, after);
 
     public void Duplicate() => _duplicates.Add();
 

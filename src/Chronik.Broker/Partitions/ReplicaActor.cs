@@ -15,7 +15,7 @@ namespace Chronik.Broker.Partitions;
 /// <code>
 ///   gateway ------ AppendRequest,        |       |-- WalWrite ------------> WAL thread
 ///                  ShareRequest -------->|       |&lt;- WriteEnded -----------|
-///   coordinators, controller ----------->|       |
+///   coordinators, controller ----------->|       |-- RecordMove ----------> the leader of its target, answered by MoveSent
 ///   hub ---------- PeerMessage,          |       |-- RaftMessage ---------> hub, to the other members
 ///                  PeerStatus,           |       |-- Checkpoint ----------> storage
 ///                  LeaderGone,           |       |&lt;- CheckpointEnded ------|
@@ -155,6 +155,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case ShareRequest shared:
                 _replica.Share(shared.Input);
+                break;
+            case MoveSent sent:
+                _replica.MoveSent(sent.Move, sent.Error, sent.Message);
+                break;
+            case DescribeMoves describe:
+                Sender.Tell(new MovesDescribed(_replica.DescribeMoves(describe.MaxRecords)));
                 break;
             case DescribeProducers:
                 Sender.Tell(_replica.DescribeProducers());

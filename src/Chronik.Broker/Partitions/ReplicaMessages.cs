@@ -135,3 +135,12 @@ internal sealed class ReadsIdle : IDeadLetterSuppression
 /// </summary>
 /// <param name="AskedAt">A <see cref="Stopwatch"/> timestamp.</param>
 internal sealed record ConfirmRead(IReadSink Reader, long AskedAt) : IDeadLetterSuppression;
+
+/// <summary>What the target of a move has answered.</summary>
+internal sealed record MoveSent(RecordMove Move, KafkaError Error, string? Message) : IDeadLetterSuppression;
+
+/// <summary>Answered with <see cref="MovesDescribed"/>.</summary>
+internal sealed record DescribeMoves(int MaxRecords);
+
+/// <param name="Moves">Null unless the replica leads.</param>
+internal sealed record MovesDescribed(IReadOnlyList<MoverStatus>? Moves);

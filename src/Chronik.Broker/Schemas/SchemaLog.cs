@@ -42,11 +42,7 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Pa
         int limit = partition.View.Config.MaxMessageBytes;
         if (bytes.Length > limit)
             return new(KafkaError.MessageTooLarge, $"the change has {bytes.Length} bytes, and its max.message.bytes is {limit}");
-        AwaitedAppend awaited = new();
-        BufferSlice batch = node.Buffers.Copy(bytes);
-        partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = new KafkaOffset(append.Offset) });
-        batch.Release();
-        AppendResult result = await awaited.Result.ConfigureAwait(false);
+        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(bytes), new(append.Offset)).ConfigureAwait(false);
         return new SchemasAppended(result.Error, result.Message);
     }
 

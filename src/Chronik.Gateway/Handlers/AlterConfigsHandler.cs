@@ -11,9 +11,10 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class AlterConfigsHandler(GatewayServices services)
     : ApiHandler<AlterConfigsRequest, AlterConfigsResponse>(services, ApiKey.AlterConfigs)
 {
-    protected override void Authorize(AlterConfigsRequest body, RequestAccess<AlterConfigsResponse> access) => access.Filter(
-        body.Resources, AclOperation.AlterConfigs, resource => AclResource.OfConfigs(resource.ResourceType, resource.ResourceName),
-        (answer, resource, error) => answer.Responses.Add(Describe(resource, error, null)));
+    protected override void Authorize(AlterConfigsRequest body, RequestAccess<AlterConfigsResponse> access) =>
+        access.FilterChanges(
+            body.Resources, resource => (resource.ResourceType, resource.ResourceName),
+            (answer, resource, error) => answer.Responses.Add(Describe(resource, error, null)));
 
     protected override async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest body, Request request)
     {

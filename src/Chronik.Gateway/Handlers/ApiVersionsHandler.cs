@@ -31,7 +31,8 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
     private const short FirstVersionWithZero = 4;
     private const short NewestTransactions = 2;
     private const short NewestGroups = 1;
-    private const short NewestShares = 1;
+    private const short FirstShares = 1;
+    private const short NewestShares = 2; // With dead letters (KIP-1191).
     private const short NewestStreams = 1;
 
     /// <summary>
@@ -74,7 +75,8 @@ internal sealed class ApiVersionsHandler(GatewayServices services, ApiTable tabl
         response.FinalizedFeaturesEpoch = metadata.Level;
         if (metadata.Level >= FeatureLevel.Compacting) AddFeature(TransactionVersion, NewestTransactions);
         if (metadata.Level >= FeatureLevel.Secured) AddFeature(GroupVersion, NewestGroups);
-        if (metadata.Level >= FeatureLevel.Secured) AddFeature(ShareVersion, NewestShares);
+        if (metadata.Level >= FeatureLevel.Secured)
+            AddFeature(ShareVersion, metadata.Level >= FeatureLevel.RecordAware ? NewestShares : FirstShares);
         if (metadata.Level >= FeatureLevel.Secured) AddFeature(StreamsVersion, NewestStreams);
         return response;
 

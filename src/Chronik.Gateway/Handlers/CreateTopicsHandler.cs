@@ -20,10 +20,10 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
             access.Filter(
                 body.Topics, AclOperation.Create,
                 topic => topic.Name == TopicNames.ClusterMetadata ? null : AclResource.Topic(topic.Name),
-                (answer, topic, error) =>
-                    answer.Topics.Add(Describe(topic.Name, new TopicResult(error, null, topic.Name, TopicId.None))));
+                Refuse);
         }
 
+        access.Filter(body.Topics, AclOperation.Write, ScheduleTargetOf, Refuse);
         access.Change(answer =>
         {
             foreach (CreateTopicsResponse.CreatableTopicResult topic in answer.Topics.Where(topic => topic.ErrorCode == 0))
@@ -48,6 +48,15 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
 
     protected override CreateTopicsResponse Failure(CreateTopicsRequest body, Request request, KafkaError error) =>
         new() { Topics = [.. body.Topics.Select(topic => Describe(topic.Name, new TopicResult(error, null, topic.Name, TopicId.None)))] };
+
+    private static void Refuse(CreateTopicsResponse answer, CreateTopicsRequest.CreatableTopic topic, KafkaError error) =>
+        answer.Topics.Add(Describe(topic.Name, new TopicResult(error, null, topic.Name, TopicId.None)));
+
+    /// <inheritdoc cref="ScheduleAccess"/>
+    private static AclResource? ScheduleTargetOf(CreateTopicsRequest.CreatableTopic topic) =>
+        topic.Configs.Find(config => config.Name == ScheduleConfigs.Target)?.Value?.Trim() is { Length: > 0 } target
+            ? AclResource.Topic(target)
+            : null;
 
     private static void HideConfigs(CreateTopicsResponse.CreatableTopicResult topic)
     {

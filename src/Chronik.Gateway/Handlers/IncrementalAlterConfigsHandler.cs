@@ -11,10 +11,10 @@ namespace Chronik.Gateway.Handlers;
 internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
     : ApiHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(services, ApiKey.IncrementalAlterConfigs)
 {
-    protected override void Authorize(
-        IncrementalAlterConfigsRequest body, RequestAccess<IncrementalAlterConfigsResponse> access) => access.Filter(
-        body.Resources, AclOperation.AlterConfigs, resource => AclResource.OfConfigs(resource.ResourceType, resource.ResourceName),
-        (answer, resource, error) => answer.Responses.Add(Describe(resource, error, null)));
+    protected override void Authorize(IncrementalAlterConfigsRequest body, RequestAccess<IncrementalAlterConfigsResponse> access) =>
+        access.FilterChanges(
+            body.Resources, resource => (resource.ResourceType, resource.ResourceName),
+            (answer, resource, error) => answer.Responses.Add(Describe(resource, error, null)));
 
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest body, Request request)
     {

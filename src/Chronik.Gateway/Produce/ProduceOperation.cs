@@ -195,6 +195,12 @@ internal sealed class ProduceOperation(
         (Partition? partition, KafkaError error) = request.Version >= FirstVersionWithTopicIds
             ? services.Node.FindHere(new TopicId(topic.TopicId), data.Index)
             : services.Node.FindHere(topic.Name, data.Index);
+        if (access is not null && ScheduleAccess.TargetOf(ImageOf(topic)) is { } target && !access.Allows(AclOperation.Write, target))
+        {
+            state.Refuse(KafkaError.TopicAuthorizationFailed, "writing to a schedule also needs Write on its schedule.target");
+            return;
+        }
+
         bool mayForward = services.Settings.Forward && !_isForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
         if (mayForward
             && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId partitionId) is { } link)
@@ -259,6 +265,10 @@ internal sealed class ProduceOperation(
         return _transaction?.Check(slot) ?? default;
     }
 
+    private TopicImage? ImageOf(ProduceRequest.TopicProduceData topic) => request.Version >= FirstVersionWithTopicIds
+        ? services.Node.Metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId))
+        : services.Node.Metadata.Topics.GetValueOrDefault(topic.Name);
+
     /// <summary>A forwarded request has the permissions of a node, not those of its client.</summary>
     private bool MayRead(string topic) =>
         access is null || (!_isForwarded && access.Allows(AclOperation.Read, AclResource.Topic(topic), isAudited: false));
@@ -296,8 +306,7 @@ internal sealed class ProduceOperation(
     private void LogIfFatal(ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
     {
         if (!FatalAnswer.IsFatal(slot.Result.Error)) return;
-        TopicImage? byId = services.Node.Metadata.TopicsById.GetValueOrDefault(new TopicId(topic.TopicId));
-        TopicPartition partition = new(byId?.Name ?? topic.Name, index);
+        TopicPartition partition = new(ImageOf(topic)?.Name ?? topic.Name, index);
         FatalAnswer answer = new(slot.Result.Error, $"partition {partition}") { Message = slot.Result.Message };
 
         // Only an authorized batch has a producer. A client without permission must not reach a coordinator.

@@ -29,6 +29,8 @@ internal sealed class SharePartitions(GatewayServices services, Request request,
             MaxInFlight = config.SharePartitionMaxLocks,
             MayRenew = config.ShareAllowsRenewal,
             ReadsCommitted = config.ShareReadsCommitted,
+            BackoffMs = config.ShareBackoffMs,
+            BackoffMaxMs = config.ShareBackoffMaxMs,
         };
     }
 

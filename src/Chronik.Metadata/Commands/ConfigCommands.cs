@@ -52,6 +52,7 @@ internal static class ConfigCommands
     public static string? Conflict(Draft draft, ImmutableSortedDictionary<string, string> configs) =>
         TopicConfigs.Conflict(key => configs.GetValueOrDefault(key) ?? DefaultOf(draft, key))
         ?? SchemaConfigs.Conflict(configs)
+        ?? ScheduleConfigs.Conflict(configs)
         ?? (IsRemote(configs) ? RefuseObjectStore(draft) : null);
 
     /// <summary>The value of a config for a topic that does not set it.</summary>
@@ -63,7 +64,8 @@ internal static class ConfigCommands
     }
 
     private static string? RefuseChange(Draft draft, TopicImage topic, ImmutableSortedDictionary<string, string> after) =>
-        Conflict(draft, after)
+        ScheduleConfigs.RefuseChange(topic.Configs, after)
+        ?? Conflict(draft, after)
         ?? RefuseDisabling(topic.Configs, after)
         ?? KeyIndexConfigs.RefuseChange(topic.Configs, after)
         ?? (SchemasTopic.IsGuarded(draft, topic) ? SchemasTopic.Flaw(topic.Partitions.Length, after) : null);
@@ -222,7 +224,8 @@ internal static class ConfigCommands
     private static string? RefuseValue(Draft draft, ConfigResource resource, string name, string value) => resource.Kind switch
     {
         ConfigResourceKind.Topic => TopicConfigs.Refusal(name, value),
-        ConfigResourceKind.Group => GroupConfigs.Refusal(draft.Image, draft.Context, name, value),
+        ConfigResourceKind.Group =>
+            GroupConfigs.Refusal(draft.Image, draft.Context, name, value) ?? DeadLetterConfigs.RefuseTarget(draft, name, value),
         ConfigResourceKind.ClientMetrics => ClientMetricsConfigs.Refusal(name, value),
         _ => RefuseBrokerValue(name, value),
     };

@@ -12,8 +12,12 @@ internal static class TopicCommands
         {
             yield return twice.Contains(topic.Name)
                 ? Refused(topic.Name, KafkaError.InvalidRequest, $"Duplicate topic name: '{topic.Name}' appears more than once.")
-                : CreateOne(draft, topic, draft.Context.NewTopicId);
+                : CreateNew(topic);
         }
+
+        TopicResult CreateNew(NewTopic topic) => ScheduleConfigs.RefuseTarget(draft, topic) is { } reason
+            ? Refused(topic.Name, KafkaError.InvalidConfig, reason)
+            : CreateOne(draft, topic, draft.Context.NewTopicId);
     }
 
     public static IEnumerable<TopicResult> Delete(Draft draft, DeleteTopics delete)
@@ -71,6 +75,8 @@ internal static class TopicCommands
         // A later change of the brokers' default must not compact a topic with versions.
         if (KeyIndexConfigs.ModeOf(configs) == KeyIndexMode.Versions)
             configs.TryAdd(TopicConfigs.CleanupPolicy, ConfigCommands.DefaultOf(draft, TopicConfigs.CleanupPolicy));
+        if (ScheduleConfigs.TargetOf(configs) is not null)
+            foreach ((string key, string value) in ScheduleConfigs.Implied) configs.TryAdd(key, value);
         if (ConfigCommands.Conflict(draft, configs.ToImmutable()) is { } conflict)
             return Refused(topic.Name, KafkaError.InvalidConfig, conflict);
 

@@ -1,3 +1,4 @@
+using Chronik.Model;
 using static Chronik.Metadata.ConfigValues;
 
 namespace Chronik.Metadata;
@@ -31,6 +32,9 @@ internal static class GroupConfigTable
             "Whether members get all records, or none of open and aborted transactions (read_committed)."),
         Other(
             GroupConfigs.ShareRenewal, ConfigType.Boolean, "true", _ => null, "Whether a member may ask for more time for a record."),
+        Backoff(GroupConfigs.ShareBackoff, 0, "The pause before a record's second delivery, in milliseconds. Each further one doubles."),
+        Backoff(GroupConfigs.ShareBackoffMax, 300_000, "The pause between two deliveries grows up to this, in milliseconds."),
+        .. DeadLetterConfigs.GroupKeys.Select(key => new Entry(key, null, null)),
         Number(
             GroupConfigs.StreamsStandbys, 0, 0, "How many further processes keep a copy of each task's state.",
             most: ("group.streams.max.standby.replicas", 2)),
@@ -40,7 +44,7 @@ internal static class GroupConfigTable
     public static readonly ConfigKey[] Keys = [.. Entries.Select(entry => entry.Key).OrderBy(key => key.Name, StringComparer.Ordinal)];
 
     /// <summary>The broker's configs that hold the defaults and the limits.</summary>
-    public static readonly ConfigKey[] BrokerKeys = [.. Entries.SelectMany(BrokerKeysOf)];
+    public static readonly ConfigKey[] BrokerKeys = [.. Entries.SelectMany(BrokerKeysOf), .. DeadLetterConfigs.BrokerKeys];
 
     private static readonly Dictionary<string, Entry> ByName = Entries.ToDictionary(entry => entry.Key.Name, StringComparer.Ordinal);
 
@@ -83,6 +87,9 @@ internal static class GroupConfigTable
 
     private static Entry Other(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
         new(new ConfigKey { Name = name, Type = type, Default = value, Check = check, Doc = doc }, null, null);
+
+    private static Entry Backoff(string name, int value, string doc) =>
+        new(Other(name, ConfigType.Int, $"{value}", Range(0), doc).Key with { Since = FeatureLevel.RecordAware }, null, null);
 
     private static IEnumerable<ConfigKey> BrokerKeysOf(Entry entry)
     {

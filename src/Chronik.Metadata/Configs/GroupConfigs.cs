@@ -13,6 +13,8 @@ public static class GroupConfigs
     internal const string ShareReset = "share.auto.offset.reset";
     internal const string ShareIsolation = "share.isolation.level";
     internal const string ShareRenewal = "share.renew.acknowledge.enable";
+    internal const string ShareBackoff = "share.retry.backoff.ms";
+    internal const string ShareBackoffMax = "share.retry.backoff.max.ms";
     internal const string StreamsStandbys = "streams.num.standby.replicas";
     internal const string StreamsDelay = "streams.initial.rebalance.delay.ms";
     internal const string Latest = "latest";
@@ -52,6 +54,8 @@ public static class GroupConfigs
             ShareResetAge = AgeOf(reset) ?? TimeSpan.Zero,
             ShareReadsCommitted = Text(ShareIsolation) == ReadCommitted,
             ShareAllowsRenewal = ConfigValues.Boolean(Text(ShareRenewal)),
+            ShareBackoffMs = Number(ShareBackoff),
+            ShareBackoffMaxMs = Number(ShareBackoffMax),
             StreamsStandbyReplicas = Number(StreamsStandbys),
             StreamsInitialRebalanceDelayMs = Number(StreamsDelay),
         };

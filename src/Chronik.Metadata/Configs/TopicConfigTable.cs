@@ -236,7 +236,8 @@ internal static class TopicConfigTable
             OneOf("false"),
             "A replica without every committed record never leads; only 'false' is accepted."),
         KeyIndexConfigs.Key,
-    }.Concat(SchemaConfigs.Keys).OrderBy(key => key.Name, StringComparer.Ordinal)];
+        DeadLetterConfigs.TopicKey,
+    }.Concat(SchemaConfigs.Keys).Concat(ScheduleConfigs.Keys).OrderBy(key => key.Name, StringComparer.Ordinal)];
 
     private static ConfigKey Throttled(string name, string doc) =>
         new() { Name = name, Type = ConfigType.List, Default = "", Check = CheckThrottled, Doc = doc };

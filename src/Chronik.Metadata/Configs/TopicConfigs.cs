@@ -113,6 +113,7 @@ public static class TopicConfigs
             RestoredPartitions = topic.RestoredPartitions,
             SchemaChecks = SchemaConfigs.ChecksOf(topic.Configs),
             KeyIndex = keys,
+            Schedule = ScheduleConfigs.Parse(topic.Configs),
             VersionedPartitions = keys == KeyIndexMode.Versions ? topic.Partitions.Length : 0,
         };
     }
@@ -161,7 +162,8 @@ public static class TopicConfigs
     }
 
     /// <summary>The config for which replicas read their own log; null if there is none.</summary>
-    private static string? NeedOfLocalRecords(Func<string, string> value) => value(KeyIndex) == "off" ? null : KeyIndex;
+    private static string? NeedOfLocalRecords(Func<string, string> value) =>
+        Array.Find([KeyIndex, ScheduleConfigs.Target], name => value(name) != ByName[name].Default);
 
     private static long LocalRetention(Func<string, string> value, string local, string all) =>
         ConfigValues.Long(value(local)) is var set && set == AsRetention ? ConfigValues.Long(value(all)) : set;

@@ -50,16 +50,7 @@ public sealed class RecordBatchBuilder
     public RecordBatchBuilder Add(
         long timestamp, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value, params ReadOnlySpan<KeyValuePair<string, byte[]?>> headers)
     {
-        if (Count == 0)
-        {
-            _baseTimestamp = timestamp;
-            _maxTimestamp = timestamp;
-        }
-
-        _body.ResetWrittenCount();
-        _body.Write<byte>([0]);
-        PutVarlong(_body, timestamp - _baseTimestamp);
-        PutVarlong(_body, Count);
+        BeginRecord(timestamp);
         PutBytes(key);
         PutBytes(value);
         PutVarlong(_body, headers.Length);
@@ -69,10 +60,7 @@ public sealed class RecordBatchBuilder
             PutBytes(Wrap(content));
         }
 
-        PutVarlong(_records, _body.WrittenCount);
-        _records.Write(_body.WrittenSpan);
-        _maxTimestamp = Math.Max(_maxTimestamp, timestamp);
-        Count++;
+        EndRecord(timestamp);
         return this;
     }
 
@@ -113,10 +101,18 @@ public sealed class RecordBatchBuilder
         Count = 0;
     }
 
+    /// <summary>Adds a record whose key, value and headers a <see cref="RecordCopier"/> has encoded.</summary>
+    internal void AddEncoded(long timestamp, ReadOnlySpan<byte> record)
+    {
+        BeginRecord(timestamp);
+        _body.Write(record);
+        EndRecord(timestamp);
+    }
+
     // Without this, C# would convert a null array to empty memory instead of null.
     private static ReadOnlyMemory<byte>? Wrap(byte[]? bytes) => bytes is null ? (ReadOnlyMemory<byte>?)null : bytes;
 
-    private static void PutVarlong(ArrayBufferWriter<byte> target, long value)
+    internal static void PutVarlong(ArrayBufferWriter<byte> target, long value)
     {
         ulong zigzag = (ulong)(value << 1) ^ (ulong)(value >> 63);
         Span<byte> bytes = target.GetSpan(10);
@@ -124,6 +120,28 @@ public sealed class RecordBatchBuilder
         for (; zigzag >= 0x80; zigzag >>= 7) bytes[length++] = (byte)(zigzag | 0x80);
         bytes[length++] = (byte)zigzag;
         target.Advance(length);
+    }
+
+    private void BeginRecord(long timestamp)
+    {
+        if (Count == 0)
+        {
+            _baseTimestamp = timestamp;
+            _maxTimestamp = timestamp;
+        }
+
+        _body.ResetWrittenCount();
+        _body.Write<byte>([0]);
+        PutVarlong(_body, timestamp - _baseTimestamp);
+        PutVarlong(_body, Count);
+    }
+
+    private void EndRecord(long timestamp)
+    {
+        PutVarlong(_records, _body.WrittenCount);
+        _records.Write(_body.WrittenSpan);
+        _maxTimestamp = Math.Max(_maxTimestamp, timestamp);
+        Count++;
     }
 
     private short Attributes() => (short)((int)Compression

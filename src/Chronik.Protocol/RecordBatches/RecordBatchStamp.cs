@@ -35,4 +35,12 @@ public static class RecordBatchStamp
 
     internal static void RenewCrc(Span<byte> batch) =>
         BinaryPrimitives.WriteUInt32BigEndian(batch[RecordBatchView.CrcAt..], new RecordBatchView(batch).ComputeCrc());
+
+    /// <summary>Makes a batch the first one of another idempotent producer.</summary>
+    internal static void SetFirstOfProducer(Span<byte> batch, long producerId)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchView.ProducerIdAt..], producerId);
+        BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchView.BaseSequenceAt..], 0);
+        RenewCrc(batch);
+    }
 }

@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 /// <summary>Decides whether the leader takes an append. Accepted batches get their offset; refused ones get the reason.</summary>
 internal sealed class AppendValidator(
     GroupContext group, Leadership leadership, LeaderLease lease, FollowerMonitor followers, StateMachine machine, HeldPayloads held,
-    Purgatory purgatory)
+    Purgatory purgatory, Deliveries deliveries)
 {
     private readonly RaftCore _core = group.Core;
     private readonly DeferredProducers _deferred = new();
@@ -58,7 +58,9 @@ internal sealed class AppendValidator(
             }
         }
 
-        if ((request.Invalid ?? Versions?.Take(request, proposal.NextOffset)) is { } invalid)
+        BatchRefusal? invalid =
+            request.Invalid ?? ScheduleRules.Check(group, batch, deliveries.Scheduled) ?? Versions?.Take(request, proposal.NextOffset);
+        if (invalid is not null)
         {
             if (invalid.Error == KafkaError.NotEnoughReplicas && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
             Refuse(request, invalid.Error, invalid.Message, invalid.BadRecord);

@@ -10,6 +10,7 @@ internal sealed class GroupDelivery(string groupId, ShareState state)
 {
     private readonly List<IShareReader> _waiting = [];
     private IShareReader? _offered;
+    private bool _isConfigured;
     private KafkaOffset _nothingBelow = KafkaOffset.Unknown; // The last search found no free record before it.
 
     public string GroupId => groupId;
@@ -21,6 +22,14 @@ internal sealed class GroupDelivery(string groupId, ShareState state)
 
     /// <summary>True if a reader waits, and none has an offer.</summary>
     public bool IsAwaited => _offered is null && _waiting.Count > 0;
+
+    /// <summary>The leader learns the group's settings from its readers.</summary>
+    public void Configure(ShareTerms terms, long nowMs)
+    {
+        Locks.Terms = terms;
+        if (!_isConfigured) Locks.PauseAgain(nowMs);
+        _isConfigured = true;
+    }
 
     public bool IsWaiting(IShareReader reader) => _waiting.Contains(reader);
 

@@ -28,15 +28,15 @@ public readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Nex
 /// <remarks>
 /// Every change takes one pass over the parts, however many records it names. <see cref="ShareTerms.MaxInFlight"/> limits the parts.
 /// <code>
-///   free --Acquire--> held --accepted, rejected--> finished
-///     ^                |
-///     '--- released, lock is over, member is gone: finished at the delivery limit
+///   free --Acquire--> held --accepted--------------------------------------> finished
+///     ^                |  '--rejected, or at the delivery limit--> dead --letter--^
+///     '---- pause -----'  released, or the lock is over; no pause if the member is gone
 /// </code>
 /// </remarks>
 internal sealed class RecordLocks
 {
-    private List<Part> _parts = []; // From Start to End, without gaps. Neighbours are in different states.
-    private List<Part> _changed = []; // Empty between calls.
+    private List<LockedRange> _parts = []; // From Start to End, without gaps. Neighbours are in different states.
+    private List<LockedRange> _changed = []; // Empty between calls.
     private KafkaOffset _logStart = KafkaOffset.Zero;
 
     public RecordLocks(ShareState state)
@@ -44,8 +44,8 @@ internal sealed class RecordLocks
         Start = state.Start;
         foreach (ShareRange range in state.Ranges)
         {
-            if (range.First > End) _parts.Add(new Part(End, range.First));
-            _parts.Add(new Part(range.First, range.Next) { Deliveries = range.Deliveries, IsFinished = range.IsFinished });
+            if (range.First > End) _parts.Add(new LockedRange(End, range.First));
+            _parts.Add(LockedRange.Of(range));
         }
     }
 
@@ -60,24 +60,28 @@ internal sealed class RecordLocks
     /// <summary>True if records were finished or given back, and <see cref="TakeChanges"/> was not called since.</summary>
     public bool HasChanges { get; private set; }
 
-    /// <summary>When the next lock is over; null without locks.</summary>
+    /// <summary>When the next lock or pause is over; null without any.</summary>
     public long? NextDueMs
     {
         get
         {
             long due = long.MaxValue;
-            foreach (Part part in _parts)
-                if (part.Holder is not null) due = Math.Min(due, part.LockedUntilMs);
+            foreach (LockedRange part in _parts)
+                if (part.LockedUntilMs != 0) due = Math.Min(due, part.LockedUntilMs);
             return due == long.MaxValue ? null : due;
         }
     }
+
+    public bool IsAnyHeld => _parts.Exists(part => part.Holder is not null);
+
+    public IEnumerable<ShareRange> Dead => _parts.Where(part => part.Death != ShareDeath.None).Select(part => part.ToWritten());
 
     private long InFlight
     {
         get
         {
             long records = 0;
-            foreach (Part part in _parts)
+            foreach (LockedRange part in _parts)
                 if (!part.IsFinished) records += part.Next - part.First;
             return records;
         }
@@ -99,7 +103,7 @@ internal sealed class RecordLocks
     /// <param name="limit">No member may get records from here on.</param>
     public KafkaOffset? FindFree(KafkaOffset limit)
     {
-        foreach (Part part in _parts)
+        foreach (LockedRange part in _parts)
             if (part.IsFree) return part.First < limit ? part.First : null;
         return End < limit && InFlight < Terms.MaxInFlight ? End : null;
     }
@@ -144,7 +148,8 @@ internal sealed class RecordLocks
         if (!Holds(member, acknowledgements)) return false;
         Change(acknowledgements, (part, one) => part.Holder != member ? part : one.Type switch
         {
-            AcknowledgeType.Release => GiveBack(part),
+            AcknowledgeType.Release => part.GiveBack(Terms, nowMs),
+            AcknowledgeType.Reject => part.Fail(Terms, ShareDeath.Rejected),
             AcknowledgeType.Renew => part with { LockedUntilMs = nowMs + Terms.LockMs },
             _ => part.Finish(),
         });
@@ -152,18 +157,26 @@ internal sealed class RecordLocks
     }
 
     /// <summary>Takes all records back from a member.</summary>
-    public void Release(ShareMember member) => Change(part => part.Holder == member ? GiveBack(part) : part);
+    public void Release(ShareMember member) => Change(part => part.Holder == member ? part.GiveBack(Terms, failedAtMs: null) : part);
 
-    /// <summary>Takes records back whose lock is over.</summary>
-    public void Expire(long nowMs) =>
-        Change(part => part.Holder is not null && part.LockedUntilMs <= nowMs ? GiveBack(part) : part);
+    /// <summary>Takes records back whose lock is over, and frees those whose pause is.</summary>
+    public void Expire(long nowMs) => Change(part =>
+    {
+        if (part.LockedUntilMs > nowMs) return part;
+        return part.Holder is null ? part with { LockedUntilMs = 0 } : part.GiveBack(Terms, nowMs);
+    });
+
+    /// <summary>The log has no times. So a new leader begins each pause again, which is late but never early.</summary>
+    public void PauseAgain(long nowMs) => Change(part => part.IsFree ? part.Pause(Terms, nowMs) : part);
+
+    public void Finish(IReadOnlyList<ShareRange> dead) => Change(dead, (part, _) => part.Finish());
 
     /// <summary>What has changed since the last call, for the partition's log. Taking a record changes nothing there.</summary>
     public IReadOnlyList<ShareRange> TakeChanges()
     {
         List<ShareRange> changes = [];
-        foreach (Part part in _parts)
-            if (part.IsUnwritten) changes.Add(new ShareRange(part.First, part.Next, part.Deliveries, part.IsFinished));
+        foreach (LockedRange part in _parts)
+            if (part.IsUnwritten) changes.Add(part.ToWritten());
         HasChanges = false;
         Change(part => part with { IsUnwritten = false });
         if (_parts.Count == 0 || !_parts[0].IsFinished) return changes;
@@ -188,7 +201,7 @@ internal sealed class RecordLocks
             inFlight += next - End;
         }
 
-        if (next > End) _parts.Add(new Part(End, next));
+        if (next > End) _parts.Add(new LockedRange(End, next));
         return next == batch.Next;
     }
 
@@ -203,7 +216,7 @@ internal sealed class RecordLocks
     {
         for (; at < _parts.Count && _parts[at].First < batch.Next; at++)
         {
-            Part part = _parts[at];
+            LockedRange part = _parts[at];
             if (!part.IsFree) continue;
             KafkaOffset first = part.First > batch.First ? part.First : batch.First;
             long records = (part.Next < batch.Next ? part.Next : batch.Next) - first;
@@ -237,28 +250,24 @@ internal sealed class RecordLocks
         return true;
     }
 
-    private Part GiveBack(Part part) => part.Deliveries >= Terms.MaxDeliveries
-        ? part.Finish()
-        : part with { Holder = null, LockedUntilMs = 0, IsUnwritten = true };
-
-    private void Change(Func<Part, Part> change) =>
+    private void Change(Func<LockedRange, LockedRange> change) =>
         Change([new ShareRange(Start, End, 0, IsFinished: false)], (part, _) => change(part));
 
     /// <summary>Changes the parts in some ranges, and cuts parts where a range begins or ends.</summary>
     /// <param name="ranges">In order, without overlaps.</param>
-    private void Change<T>(IReadOnlyList<T> ranges, Func<Part, T, Part> change) where T : IOffsetRange
+    private void Change<T>(IReadOnlyList<T> ranges, Func<LockedRange, T, LockedRange> change) where T : IOffsetRange
     {
         int at = 0;
-        foreach (Part whole in _parts)
+        foreach (LockedRange whole in _parts)
         {
-            for (Part rest = whole; rest.First < rest.Next;)
+            for (LockedRange rest = whole; rest.First < rest.Next;)
             {
                 while (at < ranges.Count && ranges[at].Next <= rest.First) at++;
                 bool isIn = at < ranges.Count && ranges[at].First <= rest.First;
                 KafkaOffset end = rest.Next;
                 if (at < ranges.Count) end = isIn ? ranges[at].Next : ranges[at].First;
                 if (end > rest.Next) end = rest.Next;
-                Part part = rest with { Next = end };
+                LockedRange part = rest with { Next = end };
                 Add(isIn ? change(part, ranges[at]) : part);
                 rest = rest with { First = end };
             }
@@ -269,29 +278,11 @@ internal sealed class RecordLocks
     }
 
     /// <summary>Adds a changed part, and joins it with its neighbour if both are in the same state.</summary>
-    private void Add(Part part)
+    private void Add(LockedRange part)
     {
         HasChanges |= part.IsUnwritten;
         if (_changed.Count > 0 && _changed[^1] with { First = part.First, Next = part.Next } == part)
             _changed[^1] = _changed[^1] with { Next = part.Next };
         else _changed.Add(part);
-    }
-
-    private readonly record struct Part(KafkaOffset First, KafkaOffset Next)
-    {
-        public short Deliveries { get; init; }
-
-        public bool IsFinished { get; init; }
-
-        /// <summary>Null if no member holds these records.</summary>
-        public ShareMember? Holder { get; init; }
-
-        public long LockedUntilMs { get; init; }
-
-        public bool IsUnwritten { get; init; }
-
-        public bool IsFree => Holder is null && !IsFinished;
-
-        public Part Finish() => new(First, Next) { IsFinished = true, IsUnwritten = true };
     }
 }

@@ -44,17 +44,18 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         }
 
         Take(input, records);
-        records.SearchAgain();
-        if (records.Locks.HasChanges)
-        {
-            _changed.Add(records);
-            ProposeSoon();
-        }
-
-        Offer(records);
+        AfterChange(records);
     }
 
-    /// <summary>Takes records back whose members were too slow.</summary>
+    public IEnumerable<ShareRange> DeadOf(string groupId) => _groups.GetValueOrDefault(groupId)?.Locks.Dead ?? [];
+
+    public void FinishDead(string groupId, IReadOnlyList<ShareRange> dead)
+    {
+        _groups[groupId].Locks.Finish(dead);
+        AfterChange(_groups[groupId]);
+    }
+
+    /// <summary>Takes records back whose members were too slow, and ends pauses.</summary>
     public void Expire()
     {
         _nextDueMs = long.MaxValue;
@@ -63,12 +64,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         foreach (GroupDelivery records in _groups.Values)
         {
             records.Locks.Expire(now);
-            if (records.Locks.NextDueMs is { } due) ExpireAt(due, now);
-            if (!records.Locks.HasChanges) continue;
-            _changed.Add(records);
-            ProposeSoon();
-            records.SearchAgain();
-            Offer(records);
+            AfterChange(records);
         }
     }
 
@@ -143,13 +139,33 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         _awaitsTransfer = false;
     }
 
+    private void AfterChange(GroupDelivery records)
+    {
+        if (records.Locks.NextDueMs is { } due) ExpireAt(due, NowMs);
+        records.SearchAgain();
+        if (records.Locks.HasChanges)
+        {
+            _changed.Add(records);
+            ProposeSoon();
+        }
+
+        Offer(records);
+    }
+
+    private ShareTerms TermsOf(AwaitShares wait) => wait.Terms with
+    {
+        MaxDeliveries = group.Has(ReplicaFault.ArchiveAtOnce) ? 1 : wait.Terms.MaxDeliveries,
+        BackoffMs = group.Has(ReplicaFault.SkipPause) ? 0 : wait.Terms.BackoffMs,
+        HasDeadLetters = DeadLetters.ConfigOf(group, wait.GroupId) is not null,
+    };
+
     private void Take(ShareInput input, GroupDelivery records)
     {
         RecordLocks locks = records.Locks;
         switch (input)
         {
             case AwaitShares wait:
-                locks.Terms = group.Has(ReplicaFault.ArchiveAtOnce) ? wait.Terms with { MaxDeliveries = 1 } : wait.Terms;
+                records.Configure(TermsOf(wait), NowMs);
                 records.Add(wait.Reader);
                 Offer(records);
                 if (records.IsWaiting(wait.Reader)) wait.Reader.Offer(KafkaError.None, null);
@@ -183,7 +199,6 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         long now = NowMs;
         if (group.Has(ReplicaFault.DeliverHeld)) records.Locks.Expire(long.MaxValue);
         acquire.Answer(records.Locks.Acquire(acquire.Member, acquire.Found, acquire.Most, acquire.IsExact, now));
-        ExpireAt(now + records.Locks.Terms.LockMs, now);
     }
 
     private void HandleCoordinatorRequest(CoordinatorOrder request)
@@ -235,7 +250,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         if (group.Node.Level() < FeatureLevel.Secured) return KafkaError.UnsupportedVersion;
         if (known is not null && request.Epoch.Value < known.Epoch.Value) return KafkaError.FencedStateEpoch;
         if (request.Kind != ShareOrderKind.Delete && request.Start > machine.Log.NextOffset) return KafkaError.OffsetOutOfRange;
-        if (request.Kind == ShareOrderKind.Reset && known?.Locks.NextDueMs is not null) return KafkaError.NonEmptyGroup;
+        if (request.Kind == ShareOrderKind.Reset && known is { Locks.IsAnyHeld: true }) return KafkaError.NonEmptyGroup;
         int maxGroups = group.Node.Limits.PartitionShareGroups;
         if (known is not null || request.Kind == ShareOrderKind.Delete || _groups.Count < maxGroups) return KafkaError.None;
         if (!_hasLoggedLimit) // The coordinator tries again and again.

@@ -16,4 +16,16 @@ public interface IOffsetRange
 /// <param name="Next">The offset after the last one.</param>
 /// <param name="Deliveries">How often members got them; 0 for finished records, where it no longer matters.</param>
 /// <param name="IsFinished">True if they were accepted or archived, and are never delivered again.</param>
-public readonly record struct ShareRange(KafkaOffset First, KafkaOffset Next, short Deliveries, bool IsFinished) : IOffsetRange;
+public readonly record struct ShareRange(KafkaOffset First, KafkaOffset Next, short Deliveries, bool IsFinished) : IOffsetRange
+{
+    /// <summary>Dead records are never delivered again, but are not finished until their letters are on their way.</summary>
+    internal ShareDeath Death { get; init; }
+}
+
+/// <summary>Why records get a dead letter. The log has it in the byte that is 1 for finished records.</summary>
+internal enum ShareDeath : byte
+{
+    None = 0,
+    Rejected = 2,
+    Exhausted = 3,
+}

@@ -9,6 +9,9 @@ namespace Chronik.Replication;
 /// <param name="Ranges">In order. Records from <paramref name="Start"/> on that are in no range were never given back.</param>
 public sealed record ShareState(LeaderEpoch Epoch, KafkaOffset Start, ImmutableArray<ShareRange> Ranges)
 {
+    internal KafkaOffset? FirstDead =>
+        Ranges.FirstOrDefault(range => range.Death != ShareDeath.None) is { Death: not ShareDeath.None } dead ? dead.First : null;
+
     /// <summary>How many records of a range of offsets the group has still to finish.</summary>
     public long CountOpen(KafkaOffset logStart, KafkaOffset end)
     {

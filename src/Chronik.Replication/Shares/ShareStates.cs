@@ -6,20 +6,28 @@ namespace Chronik.Replication;
 /// <summary>The share groups that read a partition. State of the partition's own log, like its batches. Immutable.</summary>
 public sealed class ShareStates
 {
-    public static readonly ShareStates Empty = new(ImmutableSortedDictionary.Create<string, ShareState>(StringComparer.Ordinal));
+    public static readonly ShareStates Empty = new(
+        ImmutableSortedDictionary.Create<string, ShareState>(StringComparer.Ordinal),
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
 
-    private ShareStates(ImmutableSortedDictionary<string, ShareState> groups) => Groups = groups;
+    private const byte Finished = 1;
+
+    private ShareStates(ImmutableSortedDictionary<string, ShareState> groups, ImmutableSortedSet<string> withDead) =>
+        (Groups, WithDead) = (groups, withDead);
 
     /// <summary>By the group's id.</summary>
     public ImmutableSortedDictionary<string, ShareState> Groups { get; }
+
+    /// <summary>The ids of the groups that have dead records.</summary>
+    internal ImmutableSortedSet<string> WithDead { get; }
 
     public ShareState? Find(string groupId) => Groups.GetValueOrDefault(groupId);
 
     /// <summary>Applies an entry of the log. Applying several entries a second time, in their order, changes nothing.</summary>
     internal ShareStates With(ShareChange change) => change.Kind switch
     {
-        ShareChangeKind.Start => new(Groups.SetItem(change.GroupId, new ShareState(change.Epoch, change.Start, []))),
-        ShareChangeKind.Delete => new(Groups.Remove(change.GroupId)),
+        ShareChangeKind.Start => With(change.GroupId, new ShareState(change.Epoch, change.Start, [])),
+        ShareChangeKind.Delete => new(Groups.Remove(change.GroupId), WithDead.Remove(change.GroupId)),
         _ => Updated(change),
     };
 
@@ -27,8 +35,11 @@ public sealed class ShareStates
     {
         if (Find(change.GroupId) is not { } state) return this;
         LeaderEpoch epoch = change.Epoch.Value > state.Epoch.Value ? change.Epoch : state.Epoch;
-        return new(Groups.SetItem(change.GroupId, state.With(change.Start, change.Ranges) with { Epoch = epoch }));
+        return With(change.GroupId, state.With(change.Start, change.Ranges) with { Epoch = epoch });
     }
+
+    private ShareStates With(string groupId, ShareState state) =>
+        new(Groups.SetItem(groupId, state), state.FirstDead is null ? WithDead.Remove(groupId) : WithDead.Add(groupId));
 
     internal void WriteTo(BinaryWriter writer)
     {
@@ -44,15 +55,15 @@ public sealed class ShareStates
 
     internal static ShareStates ReadFrom(BinaryReader reader)
     {
-        ImmutableSortedDictionary<string, ShareState>.Builder groups = Empty.Groups.ToBuilder();
+        ShareStates states = Empty;
         for (int left = reader.ReadInt32(); left > 0; left--)
         {
             string id = reader.ReadString();
             LeaderEpoch epoch = new(reader.ReadInt32());
-            groups.Add(id, new ShareState(epoch, new KafkaOffset(reader.ReadInt64()), [.. ReadRanges(reader)]));
+            states = states.With(id, new ShareState(epoch, new KafkaOffset(reader.ReadInt64()), [.. ReadRanges(reader)]));
         }
 
-        return new(groups.ToImmutable());
+        return states;
     }
 
     internal static void Write(BinaryWriter writer, IReadOnlyCollection<ShareRange> ranges)
@@ -63,7 +74,7 @@ public sealed class ShareStates
             writer.Write(range.First.Value);
             writer.Write(range.Next.Value);
             writer.Write(range.Deliveries);
-            writer.Write(range.IsFinished);
+            writer.Write(range.IsFinished ? Finished : (byte)range.Death);
         }
     }
 
@@ -74,7 +85,9 @@ public sealed class ShareStates
         {
             KafkaOffset first = new(reader.ReadInt64());
             KafkaOffset next = new(reader.ReadInt64());
-            ranges[i] = new ShareRange(first, next, reader.ReadInt16(), reader.ReadBoolean());
+            (short deliveries, byte state) = (reader.ReadInt16(), reader.ReadByte());
+            ShareDeath death = state == Finished ? ShareDeath.None : (ShareDeath)state;
+            ranges[i] = new ShareRange(first, next, deliveries, state == Finished) { Death = death };
         }
 
         return ranges;

@@ -22,4 +22,15 @@ public sealed record ShareTerms
 
     /// <summary>True if records of open and aborted transactions are not delivered (share.isolation.level).</summary>
     public bool ReadsCommitted { get; init; }
+
+    /// <summary>The pause after the first delivery (share.retry.backoff.ms).</summary>
+    internal int BackoffMs { get; init; }
+
+    /// <summary>The pause doubles with each delivery up to this (share.retry.backoff.max.ms), unless the first one is longer.</summary>
+    internal int BackoffMaxMs { get; init; }
+
+    internal bool HasDeadLetters { get; init; }
+
+    internal long PauseAfter(int deliveries) =>
+        deliveries == 0 ? 0 : Math.Max(BackoffMs, Math.Min(BackoffMaxMs, (long)BackoffMs << Math.Min(deliveries - 1, 31)));
 }

@@ -258,7 +258,7 @@ internal sealed class WalRecovery(WalFiles folder, IDisk disk, Action<RecoveryPr
     private StorageException OfNewerVersion(in WalHeader record, uint generation) => new(
         $"{folder.PathOf(generation)} has a record of type {(byte)record.Type}, kind {(byte)record.Kind}, version {record.Version} at "
         + $"position {_replaying.Position}: this program reads types to {(byte)WalRecordType.Reference}, kinds to "
-        + $"{(byte)EntryKind.Share}, version 0");
+        + $"{(byte)EntryKind.Move}, version 0");
 
     private void Delete(RecoveringGroup group)
     {

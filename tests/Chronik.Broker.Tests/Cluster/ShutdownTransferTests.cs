@@ -371,7 +371,8 @@ public sealed class ShutdownTransferTests
             IActorRef leaderships = node.ActorOf(Props.Create(() => new LeadershipsActor(setup)));
             NodeRequests requests = new(id, node.Hub, new PeerRegistry(), new PublishedMetadata());
             IActorRef rpc = node.ActorOf(
-                Props.Create(() => new RpcActor(ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null, null)));
+                Props.Create(() => new RpcActor(
+                    ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null, null, null)));
             _nodes[id] = (leaderships, rpc, setup);
         }
     }

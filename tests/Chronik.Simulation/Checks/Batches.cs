@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using System.Text;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Simulation.Checks;
 
@@ -28,6 +30,16 @@ internal static class Batches
     /// <summary>True for batches that the broker itself has written.</summary>
     public static bool IsControl(ReadOnlySpan<byte> batch) =>
         (BinaryPrimitives.ReadInt16BigEndian(batch[AttributesAt..]) & ControlFlag) != 0;
+
+    /// <summary>True for batches that come from another partition.</summary>
+    public static bool IsMoved(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt64BigEndian(batch[ProducerAt..]) >= 1L << 62;
+
+    public static string? Header(in RecordView record, string name)
+    {
+        foreach (RecordHeaderView header in record.Headers)
+            if (Ascii.Equals(header.Key, name)) return Encoding.UTF8.GetString(header.Value);
+        return null;
+    }
 
     /// <summary>The producer of the batch's transaction; -1 without one.</summary>
     public static long TransactionOf(ReadOnlySpan<byte> batch) =>

@@ -1,4 +1,6 @@
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
 
 namespace Chronik.Simulation.Checks;
 
@@ -8,7 +10,7 @@ internal sealed class RecordChecker
     private readonly string _name;
     private readonly List<long> _offsetOf = []; // By the record's key; -1 before it is applied, -2 when it must never be.
     private readonly List<(long Record, long Offset)> _records = [];
-    private readonly Dictionary<long, ulong> _markers = []; // By offset.
+    private readonly Dictionary<long, ulong> _markers = []; // By offset. Also moved batches, whose records have no number here.
     private readonly TransactionChecker _transactions = new();
     private long _nextKey;
     private long _lostEnd; // The end of the old cluster's log when a standby took over.
@@ -23,6 +25,8 @@ internal sealed class RecordChecker
         _nextKey = former?.Count ?? 0;
         _offsetOf.AddRange(Enumerable.Repeat(-1L, (int)_nextKey));
     }
+
+    public event BatchReader? Committed;
 
     public FormerRecords? Former { get; }
 
@@ -47,7 +51,7 @@ internal sealed class RecordChecker
     /// <summary>True when the batch that a node sends to a reader or peer is the committed one.</summary>
     public bool IsCommitted(ReadOnlySpan<byte> batch)
     {
-        if (Batches.IsControl(batch))
+        if (Batches.IsControl(batch) || Batches.IsMoved(batch))
             return _markers.TryGetValue(Batches.BaseOffset(batch), out ulong known) && known == Batches.Hash(batch);
         Batches.Read(batch, _records);
         foreach ((long key, long offset) in _records)
@@ -160,6 +164,13 @@ internal sealed class RecordChecker
     public void Add(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         long start = Batches.BaseOffset(payload);
+        Committed?.Invoke(new RecordBatchView(payload));
+        if (Batches.IsMoved(payload))
+        {
+            _markers.Add(start, Batches.Hash(payload));
+            return;
+        }
+
         if (Batches.IsControl(payload))
         {
             _markers.Add(start, Batches.Hash(payload));

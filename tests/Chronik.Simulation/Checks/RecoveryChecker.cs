@@ -77,6 +77,7 @@ internal sealed class RecoveryChecker(Simulation sim)
         sim.Shares?.Check();
         sim.Schemas?.Check();
         sim.Versions?.Check();
+        sim.Schedule?.Check();
         sim.Keys?.Finish();
         sim.Acls?.Checker.Finish();
         byte[]? image = null;

@@ -44,10 +44,15 @@ internal sealed class ShareChecker(string name)
         }
     }
 
-    public void GivesBack(ReplicaHost leader, ShareMember member)
+    /// <param name="pause">For so long, the records still count as held.</param>
+    public void GivesBack(ReplicaHost leader, ShareMember member, long pause = 0)
     {
         foreach ((ReplicaHost, Term, long) key in _held.Where(one => one.Key.Leader == leader && one.Value.Member == member)
-            .Select(one => one.Key).ToList()) _held.Remove(key);
+            .Select(one => one.Key).ToList())
+        {
+            if (pause == 0) _held.Remove(key);
+            else _held[key] = (member, Math.Min(leader.Node.Now, _held[key].Until - 1_000) + pause);
+        }
     }
 
     /// <summary>A member accepts or rejects records. Without an answer they may be finished or not.</summary>

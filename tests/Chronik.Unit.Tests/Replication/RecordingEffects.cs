@@ -60,6 +60,8 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
     {
     }
 
+    public void Send(RecordMove move) => throw new NotSupportedException("These replicas have no target.");
+
     public void Report(ReplicaReport report)
     {
     }

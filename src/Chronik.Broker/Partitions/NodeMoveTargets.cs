@@ -1,0 +1,17 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Partitions;
+
+internal sealed class NodeMoveTargets(NodeContext node) : IMoveTargets
+{
+    private MoveTargets Current => new(node.Metadata.Image, node.Self, node.Settings);
+
+    public MoveTarget ForSchedule(string topic) => Current.ForSchedule(topic);
+
+    public MoveTarget ForLetters(string topic) => Current.ForLetters(topic);
+
+    /// <summary>A starting node publishes its image after its replicas are configured. An empty image would discard dead records.</summary>
+    public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.Read.Image, groupId);
+}

@@ -1,0 +1,43 @@
+using Chronik.Model;
+
+namespace Chronik.Metadata;
+
+/// <summary>The configs for the dead letters of share groups, with the names of KIP-1191.</summary>
+internal static class DeadLetterConfigs
+{
+    public const string Topic = "errors.deadletterqueue.topic.name";
+    public const string Consent = "errors.deadletterqueue.group.enable";
+    public const string Prefix = "errors.deadletterqueue.topic.name.prefix";
+
+    private const string Copies = "errors.deadletterqueue.copy.record.enable";
+
+    public static readonly ConfigKey TopicKey = Key(Consent, ConfigType.Boolean, "false", "Whether share groups may put letters here.");
+
+    public static readonly ConfigKey[] GroupKeys =
+    [
+        Key(Topic, ConfigType.String, "", "The topic that gets a letter for each record that is rejected, or delivered too often."),
+        Key(Copies, ConfigType.Boolean, "false", "Whether a dead letter has the key, the value and the headers of its record."),
+    ];
+
+    public static readonly ConfigKey[] BrokerKeys =
+    [
+        Key(Prefix, ConfigType.String, "dlq.", "The names of topics for dead letters begin so.") with { IsDynamic = true },
+        Key("errors.deadletterqueue.auto.create.topics.enable", ConfigType.Boolean, "false", "Only 'false' is accepted.")
+            with { Check = ConfigValues.OneOf("false") },
+    ];
+
+    /// <summary>Null for a group without dead letters.</summary>
+    public static DeadLetterConfig? Parse(MetadataImage image, string group)
+    {
+        IReadOnlyDictionary<string, string> own = image.ConfigsOf(ConfigResource.OfGroup(group));
+        return own.GetValueOrDefault(Topic) is { Length: > 0 } topic ? new(topic, own.GetValueOrDefault(Copies) == "true") : null;
+    }
+
+    public static string? RefuseTarget(Draft draft, string name, string value) =>
+        name == Topic && value.Length > 0 && MoveTargets.Of(draft).ForLetters(value).Problem is { } problem
+            ? $"Invalid value for configuration {Topic}: {problem}."
+            : null;
+
+    private static ConfigKey Key(string name, ConfigType type, string value, string doc) =>
+        new() { Name = name, Type = type, Default = value, Check = _ => null, Since = FeatureLevel.RecordAware, Doc = doc };
+}

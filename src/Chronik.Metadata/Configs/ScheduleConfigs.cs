@@ -1,0 +1,77 @@
+using System.Text;
+using Chronik.Model;
+
+namespace Chronik.Metadata;
+
+/// <summary>The configs of a topic whose records wait for their time, and what they demand.</summary>
+internal static class ScheduleConfigs
+{
+    public const string Target = "schedule.target";
+    public const string ResumeAt = "schedule.resume.at";
+
+    private const string Delay = "schedule.delay.ms";
+    private const string MaxDelay = "schedule.max.delay.ms";
+    private const string MaxRecords = "schedule.max.records";
+    private const long DayMs = 24L * 60 * 60 * 1000;
+    private const long CenturyMs = 36_525 * DayMs;
+
+    /// <summary>A schedule sets these for itself, so that later defaults of the brokers do not reach it.</summary>
+    public static readonly KeyValuePair<string, string>[] Implied =
+        [new(TopicConfigs.CleanupPolicy, "delete"), new(TopicConfigs.MessageTimestampType, nameof(TimestampType.LogAppendTime))];
+
+    public static readonly ConfigKey[] Keys =
+    [
+        Key(Target, ConfigType.String, "", _ => null, "Records wait here until they are due, and then go to this topic. Set at creation."),
+        Key(Delay, ConfigType.Long, "0", ConfigValues.Range(0, CenturyMs), "The wait without chronik.deliver.at. Set at creation."),
+        Key(MaxDelay, ConfigType.Long, $"{30 * DayMs}", ConfigValues.Range(0, CenturyMs), "A record that would wait longer is refused."),
+        Key(MaxRecords, ConfigType.Int, "2000000", ConfigValues.Range(1, 20_000_000), "How many records may wait in a partition."),
+        Key(
+            ResumeAt, ConfigType.String, "", text => text.Length == 0 ? null : DeliveryTime.Parse(Encoding.UTF8.GetBytes(text), out _),
+            "After a restore or a take-over: deliver all records that were due from this time on, also a second time."),
+    ];
+
+    /// <summary>Null for a topic without a schedule.</summary>
+    public static string? TargetOf(IReadOnlyDictionary<string, string> configs) =>
+        configs.GetValueOrDefault(Target) is { Length: > 0 } target ? target : null;
+
+    public static ScheduleConfig? Parse(IReadOnlyDictionary<string, string> configs)
+    {
+        if (TargetOf(configs) is not { } target) return null;
+        _ = DeliveryTime.Parse(Encoding.UTF8.GetBytes(configs.GetValueOrDefault(ResumeAt, "")), out long resumeAtMs);
+        return new ScheduleConfig(target, Number(Delay), Number(MaxDelay), (int)Number(MaxRecords), resumeAtMs);
+
+        long Number(string name) => ConfigValues.Long(configs.GetValueOrDefault(name) ?? Keys.First(key => key.Name == name).Default);
+    }
+
+    public static string? Conflict(IReadOnlyDictionary<string, string> configs)
+    {
+        if (Parse(configs) is not { } schedule)
+        {
+            ConfigKey? useless = Keys.FirstOrDefault(key => configs.GetValueOrDefault(key.Name, key.Default) != key.Default);
+            return useless is null ? null : $"{useless.Name} needs {Target}, which only a new topic can get.";
+        }
+
+        foreach ((string name, string value) in Implied)
+            if (configs.GetValueOrDefault(name) != value) return $"A topic with {Target} needs {name}={value}.";
+        return schedule.DelayMs > schedule.MaxDelayMs ? $"{Delay} must not be above {MaxDelay}, which is {schedule.MaxDelayMs}." : null;
+    }
+
+    /// <summary>Each leader works the due times out again, and writers were checked against the target. So neither may change.</summary>
+    public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
+    {
+        (ScheduleConfig? old, ScheduleConfig? wanted) = (Parse(before), Parse(after));
+        if ((old?.Target, old?.DelayMs) != (wanted?.Target, wanted?.DelayMs))
+            return $"{Target} and {Delay} are chosen when a topic is created, and stay: its records depend on them. Create another topic.";
+        return wanted?.ResumeAtMs < old?.ResumeAtMs ? $"{ResumeAt} can only be set to a later time than {before[ResumeAt]}." : null;
+    }
+
+    /// <summary>Only for a new topic. A restored one waits for its target.</summary>
+    public static string? RefuseTarget(Draft draft, NewTopic topic) =>
+        topic.Configs.FirstOrDefault(config => config.Key == Target).Value?.Trim() is { Length: > 0 } target
+        && MoveTargets.Of(draft).ForSchedule(target).Problem is { } problem
+            ? $"Invalid value for configuration {Target}: {problem}."
+            : null;
+
+    private static ConfigKey Key(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
+        new() { Name = name, Type = type, Default = value, Check = check, Since = FeatureLevel.RecordAware, Doc = doc };
+}

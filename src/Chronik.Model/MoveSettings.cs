@@ -1,0 +1,16 @@
+namespace Chronik.Model;
+
+/// <summary>The configs schedule.* of a topic.</summary>
+/// <param name="ResumeAtMs">0 unless an operator has named a time to deliver from.</param>
+internal sealed record ScheduleConfig(string Target, long DelayMs, long MaxDelayMs, int MaxRecords, long ResumeAtMs);
+
+/// <summary>The configs errors.deadletterqueue.* of a share group.</summary>
+internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords);
+
+/// <summary>A topic to which the broker moves records.</summary>
+/// <param name="Config">Null if the topic takes no records.</param>
+/// <param name="Problem">Why it takes none.</param>
+internal sealed record MoveTarget(string Topic, int Partitions, TopicConfig? Config, string? Problem)
+{
+    public static MoveTarget Refusing(string topic, string reason) => new(topic, 0, null, $"the topic {topic} {reason}");
+}

@@ -1,0 +1,16 @@
+namespace Chronik.Protocol.RecordBatches;
+
+/// <summary>The headers of a share group's dead letter (KIP-1191). All values are text.</summary>
+internal static class DeadLetterHeaders
+{
+    public const string Prefix = "__dlq.errors.";
+    public const string Topic = Prefix + "topic";
+    public const string Partition = Prefix + "partition";
+    public const string Offset = Prefix + "offset";
+    public const string Group = Prefix + "group";
+    public const string DeliveryCount = Prefix + "delivery.count";
+    public const string Message = Prefix + "message";
+
+    /// <summary>Not in Kafka. "true" if the letter has the record's key, value and headers, any of which may be missing anyway.</summary>
+    public const string Copied = Prefix + "copied";
+}

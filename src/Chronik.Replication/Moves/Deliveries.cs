@@ -1,0 +1,49 @@
+using Chronik.Model;
+
+namespace Chronik.Replication;
+
+/// <summary>What a leader does with committed records: it shares them out, and moves them. Most partitions need neither part.</summary>
+internal sealed class Deliveries(GroupContext group, StateMachine machine, Leadership leadership, LeaderLease lease, Replica replica)
+{
+    /// <summary>Null before the first request of a share group, or its first dead letter.</summary>
+    public ShareDelivery? Shares { get; private set; }
+
+    /// <summary>Null unless this replica leads, and has had something to move.</summary>
+    public RecordMovers? Movers { get; private set; }
+
+    public long Scheduled => Movers?.Schedule?.Waiting ?? 0;
+
+    /// <summary>On the leader: the first record that is scheduled or dead, or else the end of the log.</summary>
+    public KafkaOffset FirstWaiting => machine.Shares.WithDead.Select(id => machine.Shares.Groups[id].FirstDead!.Value)
+        .Append(Movers?.Schedule?.Oldest ?? machine.Log.NextOffset).MinBy(offset => offset.Value);
+
+    public ShareDelivery BeginShares()
+    {
+        if (Shares is not null) return Shares;
+        Shares = new ShareDelivery(group, machine, leadership, lease, replica);
+        Shares.AfterStep();
+        return Shares;
+    }
+
+    /// <summary>Called after each step.</summary>
+    public void AfterStep()
+    {
+        Shares?.AfterStep();
+        if (Movers is not null && Movers.Term != leadership.Term) EndMoves();
+        if (Movers is null && leadership.IsServing && RecordMovers.AreNeeded(group, machine))
+            Movers = new RecordMovers(group, machine, BeginShares, replica.ReportDamage, replica);
+        Movers?.AfterStep();
+    }
+
+    public void End(KafkaError error)
+    {
+        Shares?.Refuse(error);
+        EndMoves();
+    }
+
+    private void EndMoves()
+    {
+        Movers?.End();
+        Movers = null;
+    }
+}

@@ -1,0 +1,25 @@
+using Chronik.Model;
+
+namespace Chronik.Replication;
+
+/// <summary>Gives records to a <see cref="RecordMover"/>: a partition's schedule, or the dead records of one share group.</summary>
+internal interface IMoveSource
+{
+    long Waiting { get; }
+
+    /// <summary>Zero if records can be taken now; null if no time would change that.</summary>
+    TimeSpan? DueIn();
+
+    MoveTarget Find(string topic);
+
+    /// <summary>Takes due records out of the source. The caller must propose the change.</summary>
+    /// <param name="newBatch">Begins the batch for a target that takes records.</param>
+    /// <returns>The change, or why there is none.</returns>
+    (MoveChange? Change, string? Problem) Take(Func<MoveTarget, MoveBatch> newBatch);
+}
+
+/// <summary>What waits to be moved out of a partition.</summary>
+/// <param name="GroupId">Empty for the schedule.</param>
+/// <param name="Problem">Why nothing moves at the moment; null if all is well.</param>
+/// <param name="Next">The schedule's next records, in the order of their delivery.</param>
+internal sealed record MoverStatus(string GroupId, long Waiting, string? Problem, IReadOnlyList<WaitingRecord> Next);

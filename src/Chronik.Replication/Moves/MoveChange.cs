@@ -1,0 +1,69 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Replication;
+
+/// <summary>A batch on its way to another partition. It has a producer id and a sequence, so the target stores it once.</summary>
+internal sealed record RecordMove(TopicPartition Target, byte[] Batch)
+{
+    public int Records => new RecordBatchView(Batch).RecordCount;
+}
+
+/// <summary>
+/// The payload of an entry of kind <see cref="EntryKind.Move"/>. In one step, it ends a source's last move, opens the next one, and takes
+/// its records out of the source.
+/// </summary>
+/// <param name="Source">The id of a share group, or <see cref="Schedule"/>.</param>
+/// <param name="Open">Null if no move follows.</param>
+internal sealed record MoveChange(string Source, RecordMove? Open)
+{
+    /// <summary>No group has an empty id.</summary>
+    public const string Schedule = "";
+
+    private const byte Version = 1;
+
+    /// <summary>Null if the schedule's cursor stays.</summary>
+    public ScheduleCursor? Cursor { get; init; }
+
+    /// <summary>The group's records whose letters are in the move.</summary>
+    public IReadOnlyList<ShareRange> Finished { get; init; } = [];
+
+    /// <exception cref="InvalidDataException">The payload has an unknown version.</exception>
+    public static MoveChange ReadFrom(BinaryReader reader)
+    {
+        if (reader.ReadByte() is not Version and var version)
+            throw new InvalidDataException($"an entry about moved records has format {version}; this version reads {Version}");
+        string source = reader.ReadString();
+        RecordMove? open = reader.ReadBoolean()
+            ? new RecordMove(new TopicPartition(reader.ReadString(), reader.ReadInt32()), reader.ReadBytes(reader.ReadInt32()))
+            : null;
+        return new MoveChange(source, open)
+        {
+            Cursor = reader.ReadBoolean() ? ScheduleCursor.ReadFrom(reader) : null,
+            Finished = ShareStates.ReadRanges(reader),
+        };
+    }
+
+    public static MoveChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
+
+    public byte[] ToBytes()
+    {
+        using MemoryStream bytes = new();
+        using BinaryWriter writer = new(bytes);
+        writer.Write(Version);
+        writer.Write(Source);
+        writer.Write(Open is not null);
+        if (Open is not null)
+        {
+            writer.Write(Open.Target.Topic);
+            writer.Write(Open.Target.Partition);
+            writer.Write(Open.Batch.Length);
+            writer.Write(Open.Batch);
+        }
+
+        writer.Write(Cursor is not null);
+        Cursor?.WriteTo(writer);
+        ShareStates.Write(writer, Finished);
+        return bytes.ToArray();
+    }
+}

@@ -1,0 +1,123 @@
+using Chronik.Model;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>
+/// The movers of a partition during one leadership: one for its schedule, and one for each share group with dead records. So a target that
+/// refuses holds up no other. They act only in <see cref="Run"/>, never inside a step of the Raft core.
+/// </summary>
+internal sealed class RecordMovers(
+    GroupContext group, StateMachine machine, Func<ShareDelivery> shares, Action<string> reportDamage, IStepper raft)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
+
+    private readonly Dictionary<string, RecordMover> _movers = [];
+    private ShareStates? _seenShares;
+    private (KafkaOffset Start, KafkaOffset End) _seenLog;
+    private MoveBacklog _counted;
+    private string? _failure;
+    private bool _isScheduled;
+
+    public Term Term { get; } = group.Core.Term;
+
+    /// <summary>Null for a topic without schedule.target.</summary>
+    public Schedule? Schedule { get; } = group.Config.Schedule is null ? null : new Schedule(group, machine);
+
+    private bool MayPropose => !group.Core.IsHandingOver && !machine.HasShortage && !machine.IsAhead && !machine.IsRestoring;
+
+    private (KafkaOffset, KafkaOffset) Log => (machine.LogStartOffset, machine.Log.NextOffset);
+
+    public static bool AreNeeded(GroupContext group, StateMachine machine) =>
+        group.Config.Schedule is not null || !machine.Shares.WithDead.IsEmpty || !machine.Moves.Open.IsEmpty;
+
+    /// <summary>Called after each step.</summary>
+    public void AfterStep()
+    {
+        bool hasWork = _seenShares != machine.Shares || (Schedule is not null && _seenLog != Log);
+        foreach (RecordMover mover in _movers.Values) hasWork |= mover.IsReadyToSend && MayPropose;
+        if (hasWork) RunSoon();
+    }
+
+    public void RunSoon()
+    {
+        if (!_isScheduled) group.Effects.Schedule(ReplicaTask.MoveRecords);
+        _isScheduled = true;
+    }
+
+    public void Run()
+    {
+        (_isScheduled, _seenShares, _seenLog) = (false, machine.Shares, Log);
+        TimeSpan? next = Pause;
+        string? found = null;
+        try
+        {
+            if (MayPropose) next = RunMovers();
+            _failure = null;
+        }
+        catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
+        {
+            if (failure.IsDamage && _failure is null) found = failure.Message;
+            _failure = failure.Message;
+        }
+
+        if (next is { } delay) group.Effects.Schedule(ReplicaTask.MoveRecords, delay < LongestTimer ? delay : LongestTimer);
+        Count(MoveBacklog.Of(Describe(maxRecords: 0)));
+        if (found is not null) reportDamage(found);
+    }
+
+    public void Sent(RecordMove move, KafkaError error, string? message)
+    {
+        foreach (RecordMover mover in _movers.Values) mover.Sent(move, error, message);
+        RunSoon();
+    }
+
+    public IReadOnlyList<MoverStatus> Describe(int maxRecords) =>
+    [
+        .. _movers.Select(one => one.Key == MoveChange.Schedule
+            ? new MoverStatus(one.Key, one.Value.Waiting, _failure ?? Schedule!.Problem ?? one.Value.Problem, Schedule!.Next(maxRecords))
+            : new MoverStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, [])),
+    ];
+
+    public void End() => Count(default);
+
+    private TimeSpan? RunMovers()
+    {
+        if (Schedule?.ReadOn() == true) RunSoon();
+        foreach (string name in machine.Shares.WithDead.Concat(machine.Moves.Open.Keys)) Add(name);
+        if (Schedule is not null) Add(MoveChange.Schedule);
+        TimeSpan? next = null;
+        foreach ((string name, RecordMover mover) in _movers)
+        {
+            if (mover.Run() is { } delay && !(next < delay)) next = delay;
+            bool isOfDeletedGroup = name != MoveChange.Schedule && machine.Shares.Find(name) is null;
+            if (isOfDeletedGroup && mover.IsIdle && !machine.Moves.Open.ContainsKey(name)) _movers.Remove(name);
+        }
+
+        return next;
+    }
+
+    private void Add(string name)
+    {
+        if (_movers.ContainsKey(name)) return;
+        IMoveSource source = name == MoveChange.Schedule ? Schedule! : new DeadLetters(group, machine, shares(), name);
+        RecordMove? open = group.Has(ReplicaFault.ForgetOpenMove) ? null : machine.Moves.Open.GetValueOrDefault(name);
+        _movers[name] = new RecordMover(group, raft, name, source, open);
+    }
+
+    private void Count(MoveBacklog backlog)
+    {
+        group.Node.Meters.BacklogChanged(_counted, backlog);
+        _counted = backlog;
+    }
+}
+
+/// <summary>The records that wait in a partition, and its movers with a problem.</summary>
+internal readonly record struct MoveBacklog(long Scheduled, long Letters, int Blocked)
+{
+    public static MoveBacklog Of(IReadOnlyList<MoverStatus> all) => new(
+        all.Where(one => one.GroupId == MoveChange.Schedule).Sum(one => one.Waiting),
+        all.Where(one => one.GroupId != MoveChange.Schedule).Sum(one => one.Waiting),
+        all.Count(one => one.Problem is not null));
+}

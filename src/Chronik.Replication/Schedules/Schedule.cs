@@ -1,0 +1,135 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>
+/// The waiting records of a partition with schedule.target, during one leadership. The leader finds them by reading its log, and delivers
+/// only once it has read up to the last stable offset, so that each cancellation before that counts.
+/// </summary>
+internal sealed class Schedule(GroupContext group, StateMachine machine) : IMoveSource
+{
+    private readonly KeyHash _hash = KeyHash.New();
+    private WaitingRecords _waiting = new();
+    private ScheduleCursor? _cursor; // With the proposed moves. Null until the schedule begins to read.
+    private KafkaOffset _read; // The records before it are in _waiting, or are over.
+
+    public long Waiting => _waiting.Count;
+
+    public string? Problem => AwaitsResume
+        ? "the topic was restored, so it is unknown which records were delivered. Set schedule.resume.at to the time to deliver from"
+        : null;
+
+    /// <summary>Retention must keep the records from here on.</summary>
+    public KafkaOffset Oldest => new(_waiting.FindOldest() ?? _read.Value);
+
+    private ScheduleConfig Config => group.Config.Schedule!;
+
+    private bool HasLostCursor => machine.Moves.Cursor is null && group.Name.Partition < group.Config.RestoredPartitions;
+
+    private bool AwaitsResume => HasLostCursor && Config.ResumeAtMs == 0;
+
+    private KafkaOffset Stable => machine.Producers.Transactions.StableBelow(machine.Log.NextOffset);
+
+    public IReadOnlyList<WaitingRecord> Next(int count) => _waiting.Next(count);
+
+    public MoveTarget Find(string topic) => group.Node.Targets.ForSchedule(topic);
+
+    /// <summary>Reads a part of the new records. True if there are more.</summary>
+    /// <exception cref="StorageException">The log cannot be read.</exception>
+    public bool ReadOn()
+    {
+        if (AwaitsResume) return false;
+        if (_cursor is null) ReadAgain(HasLostCursor ? AllDueSoFar() : machine.Moves.Cursor ?? ScheduleCursor.Start);
+        if (Config.ResumeAtMs > _cursor!.ResumedAtMs) ReadAgain(_cursor.BackTo(Config.ResumeAtMs));
+        if (Oldest < machine.Log.LogStartOffset) ReadAgain(_cursor); // An operator has deleted waiting records.
+        long budget = group.Node.ScanBytes;
+        machine.Log.WalkWhile(() => budget > 0, _read, Stable, group.Node.ScanBytes, (in batch) =>
+        {
+            if (budget > 0) budget -= Math.Max(batch.Size, Read(batch));
+        });
+        return _read < Stable;
+    }
+
+    public TimeSpan? DueIn()
+    {
+        bool hasReadAll = _read >= Stable || group.Has(ReplicaFault.DeliverBeforeRead);
+        if (!hasReadAll || _waiting.Next(1) is not [var first]) return null;
+        return TimeSpan.FromMilliseconds(Math.Max(0, first.DueMs - group.Node.NowMs));
+    }
+
+    public (MoveChange? Change, string? Problem) Take(Func<MoveTarget, MoveBatch> newBatch)
+    {
+        MoveTarget target = Find(Config.Target);
+        if (target.Config is null) return (null, target.Problem);
+        long nowMs = group.Node.NowMs;
+        List<WaitingRecord> due = _waiting.Next(MoveBatch.RecordsMax, group.Has(ReplicaFault.DeliverEarly) ? nowMs + 100 : nowMs);
+        MoveBatch batch = newBatch(target);
+        string? obstacle = Fill(batch, due, needsKeys: target.Config.IsCompacted);
+        if (batch.Count == 0) return (null, obstacle);
+        foreach (WaitingRecord record in due[..batch.Count]) _waiting.Remove(record.Offset);
+        WaitingRecord last = due[batch.Count - 1];
+        _cursor = new ScheduleCursor(
+            Oldest.Value, _waiting.FindBehind() ?? _read.Value, _cursor!.HasPassed(last) ? _cursor.Last : last, _cursor.ResumedAtMs);
+        group.Node.Meters.DeliveredLate(TimeSpan.FromMilliseconds(nowMs - due[0].DueMs));
+        return (new MoveChange(MoveChange.Schedule, batch.Build()) { Cursor = _cursor }, null);
+    }
+
+    /// <summary>Adds the first records, without a gap. Returns what is wrong with the next one, if anything.</summary>
+    private string? Fill(MoveBatch batch, List<WaitingRecord> due, bool needsKeys)
+    {
+        RecordCopier copies = new();
+        string source = $"{group.Name}@";
+        RecordPicker picker = new(machine.Log, due.Select(record => record.Offset), group.Node.ScanBytes, (in record) =>
+        {
+            if (needsKeys && record.IsKeyNull) return null;
+            copies.Begin(record, dropped: ScheduleHeaders.Source);
+            copies.AddHeader(ScheduleHeaders.Source, source, record.Offset.Value);
+            return copies.End();
+        });
+        foreach (WaitingRecord record in due)
+        {
+            if (!picker.TryPick(record.Offset, out Range? found)) break;
+            if (found is not { } copy) return $"the record at offset {record.Offset} has no key, and {Config.Target} is compacted";
+            if (!batch.TryAdd(copies[copy])) return $"the record at offset {record.Offset} is too large: {batch.Limit}";
+        }
+
+        return null;
+    }
+
+    private ScheduleCursor AllDueSoFar() => new(0, Stable.Value, new WaitingRecord(group.Node.NowMs, -1), 0);
+
+    private void ReadAgain(ScheduleCursor cursor) =>
+        (_cursor, _waiting, _read) = (cursor, new(), new KafkaOffset(Math.Max(cursor.Oldest, machine.Log.LogStartOffset.Value)));
+
+    /// <summary>Returns the size of the records without compression.</summary>
+    private long Read(in RecordBatchView batch)
+    {
+        long bytes = 0;
+        if (machine.Producers.Transactions.IsVisible(batch) || (group.Has(ReplicaFault.DeliverAborted) && !batch.IsControl))
+        {
+            foreach (RecordView record in batch.Records())
+            {
+                bytes += record.Bytes;
+                if (record.Offset >= _read) Read(record, appendedMs: batch.MaxTimestamp);
+            }
+        }
+
+        _read = batch.NextOffset;
+        return bytes;
+    }
+
+    private void Read(in RecordView record, long appendedMs)
+    {
+        ScheduleHeaders headers = ScheduleHeaders.Read(record);
+        (ulong low, ulong high) = headers.NamedId.IsEmpty ? default : _hash.Compute(headers.NamedId);
+        KeyId id = new(low, high);
+        _waiting.Remove(id);
+        if (headers.NamedOffset is { } offset) _waiting.Remove(offset);
+        WaitingRecord waiting = new(Math.Max(appendedMs, headers.AtMs ?? appendedMs + Config.DelayMs), record.Offset.Value);
+        bool isBehind = _cursor!.HasPassed(waiting);
+        bool isDelivered = isBehind && (waiting.Offset < _cursor.Mark || group.Has(ReplicaFault.SkipBehind));
+        if (!headers.IsCancellation && !isDelivered) _waiting.Add(waiting, id, isBehind);
+    }
+}

@@ -1,0 +1,43 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Replication;
+
+/// <summary>Refuses a batch for a schedule while its producer can still hear why it could not be delivered.</summary>
+internal static class ScheduleRules
+{
+    private const int SourceBytes = 80; // The header that the copy gets, without the topic's name, and the lengths of the record's parts.
+
+    /// <param name="waiting">The records that wait in the partition.</param>
+    public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, long waiting)
+    {
+        if (group.Config.Schedule is not { } schedule || batch.IsControl) return null;
+        TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
+        long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
+        int added = MoveBatch.Overhead + SourceBytes + group.Name.Topic.Length;
+        (int number, bool adds) = (-1, false);
+        foreach (RecordView record in batch.Records())
+        {
+            number++;
+            ScheduleHeaders headers = ScheduleHeaders.Read(record);
+            if (headers.Flaw is { } flaw) return BatchRefusal.Of(number, flaw);
+            if (headers.IsCancellation) continue;
+            adds = true;
+            if (headers.AtMs > latestMs)
+                return BatchRefusal.Of(number, $"its time, {headers.AtMs} ms since 1970, is beyond {MaxDelay(schedule)}");
+            if (record.IsKeyNull && target is { IsCompacted: true })
+                return BatchRefusal.Of(number, $"{schedule.Target} is compacted, and needs a key");
+            if (record.Bytes + added > target?.MaxMessageBytes)
+                return BatchRefusal.Of(number, $"its copy has {record.Bytes + added} bytes, above {MaxBytes(schedule, target)}");
+        }
+
+        return adds && waiting >= schedule.MaxRecords
+            ? new BatchRefusal(KafkaError.NotEnoughReplicas, $"{waiting} records wait (schedule.max.records = {schedule.MaxRecords})")
+            : null;
+    }
+
+    private static string MaxDelay(ScheduleConfig schedule) => $"schedule.max.delay.ms = {schedule.MaxDelayMs}";
+
+    private static string MaxBytes(ScheduleConfig schedule, TopicConfig target) =>
+        $"max.message.bytes = {target.MaxMessageBytes} of {schedule.Target}";
+}

@@ -1,0 +1,81 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Replication;
+
+/// <summary>Makes a letter for each dead record of one share group (KIP-1191).</summary>
+internal sealed class DeadLetters(GroupContext group, StateMachine machine, ShareDelivery shares, string groupId) : IMoveSource
+{
+    public long Waiting => shares.DeadOf(groupId).Sum(range => range.Next - range.First);
+
+    /// <summary>Null if the group writes no letters for this topic. A letter never gets a letter in its own topic.</summary>
+    public static DeadLetterConfig? ConfigOf(GroupContext group, string groupId) =>
+        group.Node.Targets.LettersOf(groupId) is { } config && config.Topic != group.Name.Topic ? config : null;
+
+    public TimeSpan? DueIn() => shares.DeadOf(groupId).Any() ? TimeSpan.Zero : null;
+
+    public MoveTarget Find(string topic) => group.Node.Targets.ForLetters(topic);
+
+    public (MoveChange? Change, string? Problem) Take(Func<MoveTarget, MoveBatch> newBatch)
+    {
+        if (ConfigOf(group, groupId) is not { } config)
+        {
+            group.Effects.Log($"{group.Name}: {groupId} has no topic for dead letters any more, so {Waiting} records get none");
+            shares.FinishDead(groupId, [.. shares.DeadOf(groupId)]);
+            return default;
+        }
+
+        MoveTarget target = Find(config.Topic);
+        if (target.Config is null) return (null, target.Problem);
+        ShareRange[] dead = [.. shares.DeadOf(groupId).SelectMany(OneByOne).Take(MoveBatch.RecordsMax)];
+        MoveBatch batch = newBatch(target);
+        Fill(batch, dead, config.CopiesRecords);
+        if (batch.Count == 0) return (null, $"not even the headers of a letter fit: {batch.Limit}");
+        ShareRange[] finished = [.. dead[..batch.Count].Select(one => new ShareRange(one.First, one.Next, 0, IsFinished: true))];
+        shares.FinishDead(groupId, finished);
+        return (new MoveChange(groupId, batch.Build()) { Finished = group.Has(ReplicaFault.FinishDeadApart) ? [] : finished }, null);
+    }
+
+    private static IEnumerable<ShareRange> OneByOne(ShareRange range)
+    {
+        for (KafkaOffset at = range.First; at < range.Next; at += 1) yield return range with { First = at, Next = at + 1 };
+    }
+
+    private void Fill(MoveBatch batch, ShareRange[] dead, bool copiesRecords)
+    {
+        RecordCopier letters = new();
+        Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(one => one.First.Value) : [];
+        RecordPicker picker = new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
+        {
+            letters.Begin(record, dropped: DeadLetterHeaders.Prefix);
+            letters.AddHeader(DeadLetterHeaders.Copied, "true");
+            return End(letters, toCopy[record.Offset.Value], remark: null);
+        });
+        foreach (ShareRange record in dead)
+        {
+            if (!picker.TryPick(record.First.Value, out Range? copy)) return;
+            string? remark = copiesRecords ? " The record is no longer on the broker." : null;
+            if (copy is { } whole)
+            {
+                if (batch.TryAdd(letters[whole])) continue;
+                if (batch.Count > 0) return; // It may fit alone.
+                remark = $" The record is too large to be copied: {batch.Limit}.";
+            }
+
+            letters.BeginEmpty();
+            if (!batch.TryAdd(letters[End(letters, record, remark)])) return;
+        }
+    }
+
+    private Range End(RecordCopier letter, ShareRange record, string? remark)
+    {
+        string cause = record.Death == ShareDeath.Rejected ? "Rejected by a member." : "Reached share.delivery.count.limit.";
+        letter.AddHeader(DeadLetterHeaders.Topic, group.Name.Topic);
+        letter.AddHeader(DeadLetterHeaders.Partition, "", group.Name.Partition);
+        letter.AddHeader(DeadLetterHeaders.Offset, "", record.First.Value);
+        letter.AddHeader(DeadLetterHeaders.Group, groupId);
+        letter.AddHeader(DeadLetterHeaders.DeliveryCount, "", record.Deliveries);
+        letter.AddHeader(DeadLetterHeaders.Message, cause + remark);
+        return letter.End();
+    }
+}
