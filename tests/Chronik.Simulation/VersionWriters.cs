@@ -45,7 +45,7 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random)
     /// <summary>A leader without a lease gets a long run, which will mostly be lost with its term.</summary>
     private void AppendSome(ReplicaHost leader, int key, long first)
     {
-        int count = leader.IsShownAsLeader || random.Chance(0.9) ? 1 : 100;
+        int count = leader.IsShownAsLeader || random.Chance(0.7) ? 1 : 200;
         for (int i = 0; i < count; i++) Append(leader, key, first + i, deletes: count == 1 && random.Chance(key < 2 ? 0.05 : 0.5));
     }
 

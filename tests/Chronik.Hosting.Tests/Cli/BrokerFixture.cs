@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Chronik.Testing;
 
 namespace Chronik.Cli.Tests;
@@ -40,6 +41,13 @@ public sealed class BrokerFixture : IAsyncLifetime
         }
 
         return (code, errors.ToString());
+    }
+
+    /// <summary>Runs a command that must fail with a cause that matches a pattern.</summary>
+    internal async Task RefusedAsync(string command, string cause, string input = "value")
+    {
+        Answer answer = await RunAsync(command, input);
+        Assert.True(answer.Code == 1 && Regex.IsMatch(answer.Errors, cause), $"{command}: {answer}");
     }
 
     /// <summary>Runs a command that must succeed; returns its output.</summary>

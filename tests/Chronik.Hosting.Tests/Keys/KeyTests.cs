@@ -13,13 +13,13 @@ public sealed class KeyTests(BrokerFixture chronik) : IClassFixture<BrokerFixtur
         await chronik.Broker.CreateTopicAsync("prices", 3);
         IEnumerable<int> prices = Enumerable.Range(1, 5_000);
         await chronik.OutputAsync("produce prices -K : -z lz4", string.Concat(prices.Select(price => $"tea:{price}\nk{price}:x\n")));
-        await RefusedAsync("get prices tea", "key.index=on");
+        await chronik.RefusedAsync("get prices tea", "key.index=on");
 
         await chronik.OutputAsync("topic config prices key.index=on");
         Assert.Equal("5000\n", await chronik.OutputAsync("get prices tea"));
         Assert.Equal(string.Concat(prices.Select(price => $"{price}\n")), await chronik.OutputAsync("get prices tea --history"));
-        await RefusedAsync("get prices rye", "no record has the key rye");
-        await RefusedAsync("topic config prices key.index=versions", "when a topic is created");
+        await chronik.RefusedAsync("get prices rye", "no record has the key rye");
+        await chronik.RefusedAsync("topic config prices key.index=versions", "when a topic is created");
     }
 
     [Fact]
@@ -28,15 +28,15 @@ public sealed class KeyTests(BrokerFixture chronik) : IClassFixture<BrokerFixtur
         await chronik.Broker.CreateTopicAsync("accounts", 1, Versions);
         chronik.Broker.DropNextAnswer("Produce");
         await chronik.OutputAsync("produce accounts -k a -H chronik.version=1", "opened");
-        await RefusedAsync("produce accounts -K : -H chronik.version=1", "record 1 .* which is at version 1", "b:opened\na:again\n");
-        await RefusedAsync("produce accounts -k a -H chronik.version=3", "version 3 is not the next");
-        await RefusedAsync("produce accounts -k a -H chronik.version=2", "record 1 ", "paid\npaid twice\n");
+        await chronik.RefusedAsync("produce accounts -K : -H chronik.version=1", "record 1 .* at version 1", "b:opened\na:again\n");
+        await chronik.RefusedAsync("produce accounts -k a -H chronik.version=3", "version 3 is not the next");
+        await chronik.RefusedAsync("produce accounts -k a -H chronik.version=2", "record 1 ", "paid\npaid twice\n");
         await chronik.OutputAsync("produce accounts -K : -H chronik.version=2", "a:paid");
         Assert.Equal("opened\npaid\n", await chronik.OutputAsync("consume accounts"));
         Assert.Equal("paid\n", await chronik.OutputAsync("get accounts a --from-version 2"));
 
         await chronik.OutputAsync("produce accounts --json -H chronik.version=3", """{"key":"a","value":null}""");
-        await RefusedAsync("get accounts a", "is deleted");
+        await chronik.RefusedAsync("get accounts a", "is deleted");
         await chronik.OutputAsync("produce accounts -K : -H chronik.version=1", "a:opened\nb:opened");
     }
 
@@ -45,11 +45,11 @@ public sealed class KeyTests(BrokerFixture chronik) : IClassFixture<BrokerFixtur
     {
         await chronik.Broker.CreateTopicAsync("strict", 2, Versions, ("cleanup.policy", "compact"));
         foreach (string version in (string[])["0", "-1", "1.0", "one", "", "9223372036854775808", "1 -H chronik.version=1"])
-            await RefusedAsync($"produce strict -k a -H chronik.version={version}", "must appear once, with a decimal number");
-        await RefusedAsync("produce strict -H chronik.version=1", "does not accept .* key");
-        await RefusedAsync("produce strict -k a", "needs the header chronik.version");
-        await RefusedAsync("produce strict -k abc -p 0 -H chronik.version=1", "belongs in partition 1");
-        await RefusedAsync("topic config strict cleanup.policy=delete", "keeps its cleanup.policy");
+            await chronik.RefusedAsync($"produce strict -k a -H chronik.version={version}", "must appear once, with a decimal number");
+        await chronik.RefusedAsync("produce strict -H chronik.version=1", "does not accept .* key");
+        await chronik.RefusedAsync("produce strict -k a", "needs the header chronik.version");
+        await chronik.RefusedAsync("produce strict -k abc -p 0 -H chronik.version=1", "belongs in partition 1");
+        await chronik.RefusedAsync("topic config strict cleanup.policy=delete", "keeps its cleanup.policy");
         Assert.Equal("", await chronik.OutputAsync("consume strict"));
     }
 
@@ -66,12 +66,5 @@ public sealed class KeyTests(BrokerFixture chronik) : IClassFixture<BrokerFixtur
         Assert.Contains("of 10000 bytes (chronik.limits.key-index-memory)", refusal.Message, StringComparison.Ordinal);
         await small.ProduceAsync("many", "k0", "second");
         Assert.Equal("second\n", await chronik.OutputAsync($"get many k0 -b {small.BootstrapServers}"));
-    }
-
-    private async Task RefusedAsync(string command, string cause, string input = "value")
-    {
-        Answer answer = await chronik.RunAsync(command, input);
-        Assert.Matches(cause, answer.Errors);
-        Assert.Equal(1, answer.Code);
     }
 }

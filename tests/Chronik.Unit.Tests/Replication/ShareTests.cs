@@ -164,6 +164,27 @@ public sealed class ShareTests
     }
 
     [Fact]
+    public void Pauses_double_up_to_their_limit_and_the_last_delivery_leaves_a_dead_record()
+    {
+        _locks.Terms = new ShareTerms { BackoffMs = 100, BackoffMaxMs = 500, HasDeadLetters = true, MaxInFlight = 1 };
+        foreach (int pause in (int[])[100, 200, 400, 500])
+        {
+            Assert.Single(Acquire(One, [1]));
+            Assert.True(Acknowledge(One, 0, 1, AcknowledgeType.Release));
+            _locks.Expire(pause - 1);
+            Assert.Null(_locks.FindFree(At(2)));
+            _locks.Expire(pause);
+        }
+
+        Assert.Single(Acquire(One, [1]));
+        _locks.Release(One);
+        Assert.Equal(new ShareRange(At(0), At(1), 5, false) { Death = ShareDeath.Exhausted }, Assert.Single(_locks.TakeChanges()));
+        Assert.Null(_locks.FindFree(At(2)));
+        _locks.Finish([.. _locks.Dead]);
+        Assert.Equal(At(1), _locks.FindFree(At(2)));
+    }
+
+    [Fact]
     public void Random_histories_keep_the_promises()
     {
         for (int seed = 0; seed < 200; seed++) new ShareHistory(seed).Run(400);

@@ -1,0 +1,77 @@
+using Chronik.Cli.Tests;
+
+namespace Chronik.Schedules.Tests;
+
+public sealed class DeliveryTests(BrokerFixture chronik) : IClassFixture<BrokerFixture>
+{
+    private const string Now = "-H chronik.deliver.at=2020-01-01T00:00:00Z";
+
+    [Fact]
+    public async Task Records_outlast_retention_and_arrive_when_the_clock_is_advanced()
+    {
+        await CreateAsync("mail", "-c schedule.delay.ms=20d -c retention.ms=1");
+        foreach (string record in (string[])["id=a old", "id=b cancelled", "id=a new", "cancel=b -", "id=c third", "cancel.offset=4 -"])
+            await chronik.OutputAsync($"produce mail-later -k k -H chronik.schedule.{record.Split(' ')[0]}", record.Split(' ')[1]);
+        chronik.Broker.AdvanceTime(TimeSpan.FromDays(19));
+        await chronik.OutputAsync($"produce mail-later {Now}", "overdue");
+        await ArrivesAsync("mail", "overdue\n");
+
+        chronik.Broker.AdvanceTime(TimeSpan.FromDays(1));
+        await ArrivesAsync("mail", "overdue\nnew\n");
+        Assert.Contains("mail-later-0@2", await chronik.OutputAsync("consume mail --json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Records_wait_for_a_missing_target_and_an_operator_can_repeat_them()
+    {
+        await CreateAsync("lost", "-c retention.ms=-1");
+        await chronik.OutputAsync("topic delete lost");
+        await chronik.OutputAsync("produce lost-later", "a\nb\n");
+        await chronik.Broker.CreateTopicAsync("lost");
+        await ArrivesAsync("lost", "a\nb\n");
+        await chronik.OutputAsync("topic config lost-later schedule.resume.at=2020-01-01T00:00:00Z");
+        await ArrivesAsync("lost", "a\nb\na\nb\n");
+    }
+
+    [Fact]
+    public async Task What_could_not_be_delivered_is_refused_with_its_cause()
+    {
+        await CreateAsync("small", "-c schedule.delay.ms=30d", ("max.message.bytes", "500"), ("cleanup.policy", "compact"));
+        await chronik.RefusedAsync("produce small-later -H chronik.deliver.at=1801382400", "record 0 .* looks like seconds");
+        await chronik.RefusedAsync("produce small-later -H chronik.deliver.at=9000-01-01T00:00Z", "schedule.max.delay.ms = 2592000000");
+        await chronik.RefusedAsync($"produce small-later {Now} {Now}", "must appear once");
+        await chronik.RefusedAsync("produce small-later -H chronik.deliverAt=1", "is none of them");
+        await chronik.RefusedAsync($"produce small-later {Now} -H chronik.schedule.cancel=a", "no other header");
+        await chronik.RefusedAsync("produce small-later", "needs a key");
+        await chronik.RefusedAsync("produce small-later -k k", "record 1 .* max.message.bytes = 500", $"fits\n{new string('x', 450)}\n");
+        Assert.Equal("", await chronik.OutputAsync("consume small-later"));
+
+        await chronik.RefusedAsync("topic create x -c schedule.target=nowhere", "does not exist");
+        await chronik.RefusedAsync("topic create x -c schedule.target=__consumer_offsets", "is internal");
+        await chronik.RefusedAsync("topic create x -c schedule.target=small-later", "has a schedule.target itself");
+        await chronik.RefusedAsync("topic create x -c schedule.delay.ms=5", "needs schedule.target");
+        await chronik.RefusedAsync("topic config small-later cleanup.policy=compact", "needs cleanup.policy=delete");
+        await chronik.RefusedAsync("topic config small-later schedule.delay.ms=1", "when a topic is created");
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_full_schedule_still_takes_cancellations()
+    {
+        await CreateAsync("full", "-c schedule.delay.ms=30d -c schedule.max.records=1");
+        await chronik.OutputAsync("produce full-later", "waits");
+        await chronik.RefusedAsync("produce full-later --timeout 1", "schedule.max.records = 1");
+        await chronik.OutputAsync("produce full-later -H chronik.schedule.cancel.offset=0", "-");
+        await chronik.OutputAsync($"produce full-later {Now}", "fits");
+        await ArrivesAsync("full", "fits\n");
+    }
+
+    private async Task CreateAsync(string target, string settings, params (string, string)[] ofTarget)
+    {
+        await chronik.Broker.CreateTopicAsync(target, 1, ofTarget);
+        await chronik.OutputAsync($"topic create {target}-later -c schedule.target={target} {settings}");
+    }
+
+    private async Task ArrivesAsync(string topic, string expected) => Assert.Equal(
+        expected, await Eventually.GetAsync(() => chronik.OutputAsync($"consume {topic}"), text => text.Length >= expected.Length));
+}
