@@ -11,6 +11,9 @@ internal sealed record TopicInfo(string Name, int PartitionCount)
     /// <summary>The topic's max.message.bytes; null if it is unknown.</summary>
     public int? MaxMessageBytes { get; init; }
 
+    /// <summary>Whether the topic has the setting schedule.target; null if that is unknown.</summary>
+    public bool? HasScheduleTarget { get; init; }
+
     /// <summary>The leader of each partition, or -1. Null if the first broker forwards all requests (chronik.gateway.forward).</summary>
     public IReadOnlyDictionary<int, int>? Leaders { get; init; }
 }

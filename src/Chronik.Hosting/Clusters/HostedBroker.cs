@@ -93,8 +93,20 @@ internal sealed class HostedBroker : IExtension, IActorCluster
         return new TopicInfo(name, topic.Partitions.Length)
         {
             Id = topic.Id,
+            HasScheduleTarget = topic.Configs.GetValueOrDefault(Scheduling.Target) is { Length: > 0 },
             MaxMessageBytes = TopicConfigs.Parse(metadata, topic, Node.Id, Node.Settings).MaxMessageBytes,
         };
+    }
+
+    public Task<IReadOnlyDictionary<int, string?>> FindLeadersAsync(KafkaCluster connections, string name)
+    {
+        TopicInfo topic = FindTopic(name) ?? throw Refusal.Of(name, KafkaError.UnknownTopicOrPartition);
+        IReadOnlyDictionary<int, string?> leaders = Enumerable.Range(0, topic.PartitionCount).ToDictionary(number => number, AddressOf);
+        return Task.FromResult(leaders);
+
+        string? AddressOf(int partition) => Node.Locate(topic.Id, partition) is { Leader: var leader }
+            ? _dialer.AddressOf(leader.Value, Node.Metadata.Brokers.GetValueOrDefault(leader))
+            : null;
     }
 
     public async Task<string> FindCoordinatorAsync(string group)

@@ -42,6 +42,10 @@ internal interface IActorCluster
     /// <param name="connections">The caller's connections. They learn the addresses of the topic's leaders.</param>
     Task<TopicInfo?> FindTopicAsync(KafkaCluster connections, string name);
 
+    /// <summary>The address of each partition's leader, for <see cref="Dialer"/>; null for a partition without one.</summary>
+    /// <exception cref="ClientException">The topic does not exist.</exception>
+    Task<IReadOnlyDictionary<int, string?>> FindLeadersAsync(KafkaCluster connections, string name);
+
     /// <summary>The address of a group's coordinator, for <see cref="Dialer"/>.</summary>
     /// <exception cref="ClientException">The group has no coordinator at the moment.</exception>
     Task<string> FindCoordinatorAsync(string group);

@@ -78,6 +78,14 @@ internal sealed class RemoteCluster(string bootstrapServers, RemoteChronikOption
         }
     }
 
+    public async Task<IReadOnlyDictionary<int, string?>> FindLeadersAsync(KafkaCluster connections, string name)
+    {
+        MetadataResponse answer = await connections.MetadataAsync([name]).ConfigureAwait(false);
+        Refusal.Require(name, answer.Topics[0].ErrorCode);
+        Dictionary<int, string> brokers = answer.Brokers.ToDictionary(b => b.NodeId, b => Dialer.AddressOf(b.NodeId, b.Host, b.Port));
+        return answer.Topics[0].Partitions.ToDictionary(one => one.PartitionIndex, one => brokers.GetValueOrDefault(one.LeaderId));
+    }
+
     public async Task<string> FindCoordinatorAsync(string group)
     {
         using KafkaCluster connections = new(Dialer, IActorCluster.AnswerTimeout, CancellationToken.None);

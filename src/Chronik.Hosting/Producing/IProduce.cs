@@ -9,6 +9,14 @@ internal interface IProduce<T>
 
     DateTimeOffset? Timestamp { get; }
 
+    DateTimeOffset? DeliverAt => null;
+
+    string? ScheduleId => null;
+
+    string? CancelScheduleId => null;
+
+    bool IsForSchedule => DeliverAt is not null || ScheduleId is not null || CancelScheduleId is not null;
+
     ActivityContext TraceContext { get; }
 
     (byte[]? Key, byte[]? Value) Serialize(RecordFormat format);

@@ -18,12 +18,22 @@ public sealed record Produce<T>(string? Key, T? Value) : IProduce<T>
     /// <summary>The record's time, from 1970 on, in whole milliseconds; null for the time of writing.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
+    /// <summary>When the broker copies the record to the topic's schedule.target. Fails for a topic without that setting.</summary>
+    public DateTimeOffset? DeliverAt { get; init; }
+
+    /// <summary>Names a scheduled record. It replaces the waiting record with the same id and key.</summary>
+    public string? ScheduleId { get; init; }
+
+    /// <summary>Cancels the waiting record with this id and the same key. The cancellation itself is not delivered.</summary>
+    public string? CancelScheduleId { get; init; }
+
     /// <summary>The parent of the producer's span. By default, Activity.Current when this message is created.</summary>
     [IgnoreDataMember]
     public ActivityContext TraceContext { get; init; } = Traces.Current;
 
     /// <summary>Compares all but the trace.</summary>
     public bool Equals(Produce<T>? other) => other is not null
+        && (DeliverAt, ScheduleId, CancelScheduleId) == (other.DeliverAt, other.ScheduleId, other.CancelScheduleId)
         && (Key, Value, Timestamp).Equals((other.Key, other.Value, other.Timestamp)) && Headers.SequenceEqual(other.Headers);
 
     /// <inheritdoc/>
@@ -48,12 +58,22 @@ public sealed record Produce<TKey, T>(TKey? Key, T? Value) : IProduce<T>
     /// <summary>The record's time, from 1970 on, in whole milliseconds; null for the time of writing.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
+    /// <summary>When the broker copies the record to the topic's schedule.target. Fails for a topic without that setting.</summary>
+    public DateTimeOffset? DeliverAt { get; init; }
+
+    /// <summary>Names a scheduled record. It replaces the waiting record with the same id and key.</summary>
+    public string? ScheduleId { get; init; }
+
+    /// <summary>Cancels the waiting record with this id and the same key. The cancellation itself is not delivered.</summary>
+    public string? CancelScheduleId { get; init; }
+
     /// <summary>The parent of the producer's span. By default, Activity.Current when this message is created.</summary>
     [IgnoreDataMember]
     public ActivityContext TraceContext { get; init; } = Traces.Current;
 
     /// <summary>Compares all but the trace.</summary>
     public bool Equals(Produce<TKey, T>? other) => other is not null
+        && (DeliverAt, ScheduleId, CancelScheduleId) == (other.DeliverAt, other.ScheduleId, other.CancelScheduleId)
         && (Key, Value, Timestamp).Equals((other.Key, other.Value, other.Timestamp)) && Headers.SequenceEqual(other.Headers);
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Clients;
@@ -85,12 +86,15 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         {
             IReadOnlyList<RecordHeader> headers = record.Headers;
             if (headers.Any(header => header?.Name is null)) throw new InvalidOperationException($"{_topic}: a header has no name.");
+            headers = Scheduling.HeadersOf(record);
             long? time = record.Timestamp?.ToUnixTimeMilliseconds();
             if (time < 0) throw new InvalidOperationException($"{_topic}: the timestamp {record.Timestamp:O} is before 1970.");
             asker = asker with { Span = Traces.StartSend(_topic, record.TraceContext, ref headers) };
             (byte[]? key, byte[]? value) = record.Serialize(_format);
             KeyValuePair<string, byte[]?>[] pairs = [.. headers.Select(header => KeyValuePair.Create(header.Name, header.Value))];
-            _arrived.Enqueue(new WaitingRecord(new NewRecord(MemoryOf(key), MemoryOf(value), pairs, time), asker));
+            NewRecord written = new(MemoryOf(key), MemoryOf(value), pairs, time);
+            byte[]? id = (record.ScheduleId ?? record.CancelScheduleId) is { } text ? Encoding.UTF8.GetBytes(text) : null;
+            _arrived.Enqueue(new WaitingRecord(written, asker, key ?? id, record.IsForSchedule));
         }
         catch (Exception e)
         {
@@ -125,7 +129,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
     {
         TopicInfo? topic = await _cluster.FindTopicAsync(connections, _topic).ConfigureAwait(false);
         if (topic is not { MaxMessageBytes: null }) return topic;
-        return topic with { MaxMessageBytes = await Producer.MaxMessageBytesAsync(connections, _topic).ConfigureAwait(false) };
+        return await Scheduling.WithSettingsAsync(connections, topic).ConfigureAwait(false);
     }
 
     private void SendTo(TopicInfo? topic)
@@ -139,7 +143,8 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         KafkaCluster connections = _connections!;
         IdempotentProducer producer = _producer ??= new IdempotentProducer(connections, topic, Options);
         producer.Update(topic);
-        AssignPartitions(topic.PartitionCount);
+        AssignPartitions(topic);
+        if (_partitions.Count == 0) return;
         foreach ((int number, PartitionQueue partition) in _partitions)
         {
             while (partition.Waiting.TryPeek(out WaitingRecord? next) && producer.TryAdd(number, next.Record, next.ArrivedAt))
@@ -158,11 +163,18 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
             Self, success: results => new Sent(producer, results), failure: reason => new SendFailed(connections, reason));
     }
 
-    private void AssignPartitions(int count)
+    private void AssignPartitions(TopicInfo topic)
     {
+        int count = topic.PartitionCount;
         while (_arrived.TryDequeue(out WaitingRecord? next))
         {
-            int number = next.Record.Key is { } key ? Partitioner.PartitionOf(key.Span, count) : (int)(_turn % (uint)count);
+            if (next.IsForSchedule && topic.HasScheduleTarget != true)
+            {
+                Fail(next.Asker, Scheduling.RefusalOf(topic));
+                continue;
+            }
+
+            int number = next.PartitionKey is { } key ? Partitioner.PartitionOf(key, count) : (int)(_turn % (uint)count);
             if (!_partitions.TryGetValue(number, out PartitionQueue? partition)) _partitions[number] = partition = new PartitionQueue();
             partition.Waiting.Enqueue(next);
         }
@@ -230,7 +242,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         }
     }
 
-    private sealed record WaitingRecord(NewRecord Record, Asker Asker)
+    private sealed record WaitingRecord(NewRecord Record, Asker Asker, byte[]? PartitionKey, bool IsForSchedule)
     {
         public long ArrivedAt { get; } = Stopwatch.GetTimestamp();
     }

@@ -29,6 +29,7 @@ internal sealed class MessageFactory<T> : MessageFactory
         {
             Headers = record.Headers,
             Timestamp = record.Timestamp,
+            DeliveryCount = record.DeliveryCount,
             TraceContext = trace,
         };
 }
@@ -44,6 +45,7 @@ internal sealed class MessageFactory<TKey, T> : MessageFactory
         {
             Headers = record.Headers,
             Timestamp = record.Timestamp,
+            DeliveryCount = record.DeliveryCount,
             TraceContext = trace,
         };
     }

@@ -16,6 +16,15 @@ public sealed record Received<T>(string Topic, int Partition, long Offset, strin
     /// <summary>The answer that requests the next record.</summary>
     public Ack Ack => new(Partition, Offset);
 
+    /// <summary>Only in a share group: the answer that has the record delivered again.</summary>
+    public RetryRecord Retry => new(Partition, Offset);
+
+    /// <summary>Only in a share group: the answer that gives up. The record goes to the group's dead-letter topic, if it has one.</summary>
+    public RejectRecord Reject => new(Partition, Offset);
+
+    /// <summary>How often a share group has delivered the record, from 1 on; null in a consumer group.</summary>
+    public int? DeliveryCount { get; init; }
+
     /// <summary>The record's headers, in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
 
@@ -47,6 +56,15 @@ public sealed record Received<TKey, T>(string Topic, int Partition, long Offset,
 {
     /// <summary>The answer that requests the next record.</summary>
     public Ack Ack => new(Partition, Offset);
+
+    /// <summary>Only in a share group: the answer that has the record delivered again.</summary>
+    public RetryRecord Retry => new(Partition, Offset);
+
+    /// <summary>Only in a share group: the answer that gives up. The record goes to the group's dead-letter topic, if it has one.</summary>
+    public RejectRecord Reject => new(Partition, Offset);
+
+    /// <summary>How often a share group has delivered the record, from 1 on; null in a consumer group.</summary>
+    public int? DeliveryCount { get; init; }
 
     /// <summary>The record's headers, in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];

@@ -38,6 +38,8 @@ internal sealed class SubscriptionActor : GroupActor
             Timers.StartSingleTimer(nameof(RetryDeadLetter), new RetryDeadLetter(), Pause);
         });
         Receive<RetryDeadLetter>(_ => WriteDeadLetter(_unacknowledged!));
+        Receive<object>(answer => answer is RetryRecord or RejectRecord, _ =>
+            Log.Error("{0}: Retry and Reject need a ChronikShareSubscription. This subscription still waits for the record's Ack", Topic));
     }
 
     private FailedRecords Failures => Cluster.Subscriptions.Failures;

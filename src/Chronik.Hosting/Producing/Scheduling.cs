@@ -1,0 +1,60 @@
+using System.Globalization;
+using Chronik.Clients;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Hosting;
+
+/// <summary>What a producer needs for scheduled records.</summary>
+internal static class Scheduling
+{
+    public const string Target = "schedule.target";
+
+    /// <summary>The record's own headers, and those that its properties ask for.</summary>
+    public static IReadOnlyList<RecordHeader> HeadersOf<T>(IProduce<T> record)
+    {
+        if (!record.IsForSchedule) return record.Headers;
+
+        // The broker would refuse the whole batch, with the records of other senders.
+        if (record.ScheduleId is "" || record.CancelScheduleId is "")
+            throw new InvalidOperationException("A schedule id must not be empty.");
+        if (record is { CancelScheduleId: not null } and ({ DeliverAt: not null } or { ScheduleId: not null }))
+            throw new InvalidOperationException("A record with CancelScheduleId must have no DeliverAt and no ScheduleId.");
+        List<RecordHeader> headers =
+            [.. record.Headers.Where(one => one.Name is not (ScheduleHeaders.DeliverAt or ScheduleHeaders.Id or ScheduleHeaders.Cancel))];
+        if (record.DeliverAt is { } time) headers.Add(RecordHeader.Of(ScheduleHeaders.DeliverAt, MillisecondsOf(time)));
+        if (record.ScheduleId is { } id) headers.Add(RecordHeader.Of(ScheduleHeaders.Id, id));
+        if (record.CancelScheduleId is { } cancelled) headers.Add(RecordHeader.Of(ScheduleHeaders.Cancel, cancelled));
+        return headers;
+    }
+
+    /// <summary>Adds what the topic's settings say. A user may be allowed to write to a topic, but not to read those.</summary>
+    public static async Task<TopicInfo> WithSettingsAsync(KafkaCluster connections, TopicInfo topic)
+    {
+        try
+        {
+            IReadOnlyList<SettingRow> settings = await TopicSettings.ReadAsync(connections, topic.Name).ConfigureAwait(false);
+            string? limit = settings.FirstOrDefault(one => one.Name == "max.message.bytes")?.Value;
+            return topic with
+            {
+                MaxMessageBytes = int.TryParse(limit, CultureInfo.InvariantCulture, out int bytes) ? bytes : null,
+                HasScheduleTarget = settings.Any(one => one is { Name: Target, Value.Length: > 0 }),
+            };
+        }
+        catch (ClientException e) when (e.Error != KafkaError.None)
+        {
+            return topic;
+        }
+    }
+
+    public static InvalidOperationException RefusalOf(TopicInfo topic) => new(topic.HasScheduleTarget is null
+        ? $"{topic.Name}: the setting {Target} cannot be read. Scheduled records need the permission DescribeConfigs on the topic."
+        : $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a topic that has it.");
+
+    // Rounds up, so that a record is never early.
+    private static string MillisecondsOf(DateTimeOffset time)
+    {
+        long rounded = time.ToUnixTimeMilliseconds() + Math.Sign(time.UtcTicks % TimeSpan.TicksPerMillisecond);
+        return Math.Max(0, rounded).ToString(CultureInfo.InvariantCulture);
+    }
+}
