@@ -142,6 +142,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
         ImmutableArray<AbortedTransaction> aborted = [.. view.Transactions.AbortedBetween(view.LogStartOffset, view.HighWatermark)];
         view.Log.Walk(view.LogStartOffset, view.HighWatermark, 64 << 10, (in batch) =>
         {
+            if (Batches.IsMoved(batch.Bytes)) return; // Its records have the numbers of another partition.
             if (!batch.IsTransactional)
             {
                 // Compaction turns committed records into ordinary ones.

@@ -78,6 +78,17 @@ public sealed class PlantTests
         { "ReadBeforeIndexed", 1, 200 },
         { "KeepStaleKeys", 12, 200 },
         { "IndexAborted", 13, 200 },
+        { "MoveBeforeCommit", 2, 200 },
+        { "RenumberMove", 1, 200 },
+        { "ForgetOpenMove", 1, 200 },
+        { "DropRefusedMove", 1, 200 },
+        { "DeliverEarly", 1, 200 },
+        { "DeliverBeforeRead", 3, 200 },
+        { "DeliverAborted", 13, 200 },
+        { "SkipBehind", 3, 200 },
+        { "DeleteWaiting", 2, 200 },
+        { "FinishDeadApart", 31, 200 },
+        { "SkipPause", 1, 200 },
     };
 
     [Theory]
