@@ -26,9 +26,9 @@ def measure(options: Namespace, work: str, brokers: list[Broker], table: Table) 
     Cluster(OURS, nodes).start()
     lateness(options, table)
     burst(options, nodes, table)
+    idle(options, nodes, table)
     for count in (100_000, 1_000_000):
         failover(options, nodes, count, table)
-    idle(nodes, table)
     for node in nodes:
         node.stop(signal.SIGKILL)
 
@@ -130,9 +130,10 @@ def failover(options: Namespace, nodes: list[Broker], count: int, table: Table) 
     Cluster(OURS, nodes).start()
 
 
-def idle(nodes: list[Broker], table: Table) -> None:
+def idle(options: Namespace, nodes: list[Broker], table: Table) -> None:
+    fill(create(options, "idle", 0), 1_000, time.time() + 3_600)
     counts = []
     for _ in range(2):
         time.sleep(5)
         counts.append(sum(metric(node, "chronik_raft_append_entries") for node in nodes))
-    table.add("Raft appends in 5 s, while 1.1 million records wait", "messages", OURS, counts[1] - counts[0])
+    table.add("Raft appends in 5 s, while records wait", "messages", OURS, counts[1] - counts[0])

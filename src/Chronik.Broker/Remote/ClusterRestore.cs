@@ -71,7 +71,11 @@ public sealed class ClusterRestore
                     Name = restored.Topic.Name,
                     PartitionCount = restored.Topic.Partitions,
                     ReplicationFactor = restored.Topic.ReplicationFactor,
-                    Configs = [.. restored.Topic.Configs.Select(config => new KeyValuePair<string, string?>(config.Key, config.Value))],
+                    Configs =
+                    [
+                        .. restored.Topic.Configs.Where(config => config.Key != ScheduleConfigs.ResumeAt) // It was for an earlier loss.
+                            .Select(config => new KeyValuePair<string, string?>(config.Key, config.Value)),
+                    ],
                 })),
             ],
             plan.Epoch, plan.NextProducerId, validateOnly);

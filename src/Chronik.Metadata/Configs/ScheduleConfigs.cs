@@ -60,9 +60,9 @@ internal static class ScheduleConfigs
     public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
     {
         (ScheduleConfig? old, ScheduleConfig? wanted) = (Parse(before), Parse(after));
-        if ((old?.Target, old?.DelayMs) != (wanted?.Target, wanted?.DelayMs))
-            return $"{Target} and {Delay} are chosen when a topic is created, and stay: its records depend on them. Create another topic.";
-        return wanted?.ResumeAtMs < old?.ResumeAtMs ? $"{ResumeAt} can only be set to a later time than {before[ResumeAt]}." : null;
+        return (old?.Target, old?.DelayMs) == (wanted?.Target, wanted?.DelayMs)
+            ? null
+            : $"{Target} and {Delay} are chosen when a topic is created, and stay: its records depend on them. Create another topic.";
     }
 
     /// <summary>Only for a new topic. A restored one waits for its target.</summary>

@@ -7,6 +7,12 @@ internal interface IMoveSource
 {
     long Waiting { get; }
 
+    /// <summary>The topic that the settings name now; null for none.</summary>
+    string? Topic { get; }
+
+    /// <summary>True if the records are no longer wanted anywhere.</summary>
+    bool IsGivenUp => false;
+
     /// <summary>Zero if records can be taken now; null if no time would change that.</summary>
     TimeSpan? DueIn();
 

@@ -56,7 +56,7 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     public bool IsReadyToSend =>
         _stage == Stage.Committing && (group.Core.AppliedIndex >= _openedAt || group.Has(ReplicaFault.MoveBeforeCommit));
 
-    private string Subject => name == MoveChange.Schedule ? "scheduled records" : $"the dead letters of {name}";
+    private string Subject => name == MoveChange.Schedule ? "the scheduled records" : $"the dead letters of {name}";
 
     /// <summary>Does the next step. Returns when to call again; null if only a commit, an answer or new records change anything.</summary>
     public TimeSpan? Run()
@@ -71,7 +71,8 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
             case Stage.Committing when IsReadyToSend:
                 return Send();
             case Stage.Unnumbered:
-                Renumber();
+                group.Effects.Log($"{group.Name}: {_open!.Target} may have lost some of {Subject}, as in a take-over");
+                Readdress(_open.Target);
                 return null;
             default:
                 return null;
@@ -103,19 +104,17 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
 
     private MoveBatch NewBatch(MoveTarget topic)
     {
-        TopicPartition target = new(topic.Topic, group.Name.Partition % topic.Partitions);
+        TopicPartition target = PartitionIn(topic);
         (_, long id, int sequence) = _producer is { } known && known.Target == target ? known : (target, NewProducerId(), 0);
         return new MoveBatch(target, topic.Config!, group.Node.NowMs, id, sequence);
     }
 
-    /// <summary>
-    /// The target has lost earlier batches, as after a take-over. A former leader may also get here, but cannot commit the new number.
-    /// </summary>
-    private void Renumber()
+    /// <summary>Opens the move again, with a new producer id. A former leader may also get here, but cannot commit that.</summary>
+    private void Readdress(TopicPartition target)
     {
         byte[] batch = [.. _open!.Batch];
         RecordBatchStamp.SetFirstOfProducer(batch, NewProducerId());
-        Propose(new MoveChange(name, _open with { Batch = batch }));
+        Propose(new MoveChange(name, new RecordMove(target, batch)));
     }
 
     /// <summary>No leader goes on with the id of another. So the target never takes new records for a batch that it has.</summary>
@@ -143,7 +142,9 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     {
         if (source.Find(_open!.Target.Topic).Problem is { } problem)
         {
-            Fail(problem);
+            if (source.IsGivenUp) Propose(new MoveChange(name, null));
+            else if (FindSuccessor() is { } successor) Readdress(PartitionIn(successor));
+            else Fail(problem);
             return Pause;
         }
 
@@ -151,6 +152,12 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         group.Effects.Send(_open);
         return null;
     }
+
+    /// <summary>The topic that an operator has named in place of one that refuses.</summary>
+    private MoveTarget? FindSuccessor() =>
+        source.Topic is { } topic && topic != _open!.Target.Topic && source.Find(topic) is { Problem: null } found ? found : null;
+
+    private TopicPartition PartitionIn(MoveTarget topic) => new(topic.Topic, group.Name.Partition % topic.Partitions);
 
     private void Fail(string problem) => (_stage, _failedAt, Problem) = (Stage.Failed, group.Node.Time.GetTimestamp(), problem);
 }

@@ -13,6 +13,7 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
     private readonly HashSet<long> _wanted = [.. wanted];
     private readonly Dictionary<long, Range> _copies = [];
     private long _budget = 4L * scanBytes;
+    private long _copiedBytes;
 
     /// <summary>False if the record must wait for the next move.</summary>
     /// <param name="found">Null if the log has no such record, or no copy was made.</param>
@@ -33,16 +34,19 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
     private void ReadBatchOf(long offset) =>
         log.WalkWhile(() => _wanted.Contains(offset), new KafkaOffset(offset), log.NextOffset, maxBytes: 1, (in batch) =>
         {
-            if (batch is { RecordCount: > 0, IsControl: false }) Read(batch);
+            if (batch is { RecordCount: > 0, IsControl: false }) Read(batch, offset);
             _wanted.Remove(offset);
         });
 
-    private void Read(in RecordBatchView batch)
+    private void Read(in RecordBatchView batch, long needed)
     {
         foreach (RecordView record in batch.Records())
         {
             _budget -= record.Bytes;
-            if (_wanted.Remove(record.Offset.Value) && copy(record) is { } made) _copies[record.Offset.Value] = made;
+            bool hasRoom = _copiedBytes < scanBytes || record.Offset.Value == needed;
+            if (!hasRoom || !_wanted.Remove(record.Offset.Value) || copy(record) is not { } made) continue;
+            _copies[record.Offset.Value] = made;
+            _copiedBytes += record.Bytes;
         }
     }
 }

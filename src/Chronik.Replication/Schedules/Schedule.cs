@@ -10,6 +10,10 @@ namespace Chronik.Replication;
 /// </summary>
 internal sealed class Schedule(GroupContext group, StateMachine machine) : IMoveSource
 {
+    private const string Restored = "the topic was restored. Set schedule.resume.at to the time in the past from which to deliver";
+    private const string ClockWentBack = "the clock has gone back. Until it catches up, new records go by offset, and may be late";
+    private const long ClockSlackMs = 60_000;
+
     private readonly KeyHash _hash = KeyHash.New();
     private WaitingRecords _waiting = new();
     private ScheduleCursor? _cursor; // With the proposed moves. Null until the schedule begins to read.
@@ -17,9 +21,9 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IMove
 
     public long Waiting => _waiting.Count;
 
-    public string? Problem => AwaitsResume
-        ? "the topic was restored, so it is unknown which records were delivered. Set schedule.resume.at to the time to deliver from"
-        : null;
+    public string Topic => Config.Target;
+
+    public string? Problem => AwaitsResume ? Restored : _cursor?.Last.DueMs > group.Node.NowMs + ClockSlackMs ? ClockWentBack : null;
 
     /// <summary>Retention must keep the records from here on.</summary>
     public KafkaOffset Oldest => new(_waiting.FindOldest() ?? _read.Value);
@@ -28,7 +32,7 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IMove
 
     private bool HasLostCursor => machine.Moves.Cursor is null && group.Name.Partition < group.Config.RestoredPartitions;
 
-    private bool AwaitsResume => HasLostCursor && Config.ResumeAtMs == 0;
+    private bool AwaitsResume => HasLostCursor && _cursor is null && (Config.ResumeAtMs == 0 || Config.ResumeAtMs > group.Node.NowMs);
 
     private KafkaOffset Stable => machine.Producers.Transactions.StableBelow(machine.Log.NextOffset);
 
@@ -42,7 +46,7 @@ internal sealed class Schedule(GroupContext group, StateMachine machine) : IMove
     {
         if (AwaitsResume) return false;
         if (_cursor is null) ReadAgain(HasLostCursor ? AllDueSoFar() : machine.Moves.Cursor ?? ScheduleCursor.Start);
-        if (Config.ResumeAtMs > _cursor!.ResumedAtMs) ReadAgain(_cursor.BackTo(Config.ResumeAtMs));
+        if (Config.ResumeAtMs != _cursor!.ResumedAtMs && Config.ResumeAtMs != 0) ReadAgain(_cursor.BackTo(Config.ResumeAtMs));
         if (Oldest < machine.Log.LogStartOffset) ReadAgain(_cursor); // An operator has deleted waiting records.
         long budget = group.Node.ScanBytes;
         machine.Log.WalkWhile(() => budget > 0, _read, Stable, group.Node.ScanBytes, (in batch) =>

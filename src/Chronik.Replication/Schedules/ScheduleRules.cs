@@ -8,6 +8,8 @@ internal static class ScheduleRules
 {
     private const int SourceBytes = 80; // The header that the copy gets, without the topic's name, and the lengths of the record's parts.
 
+    private const int Expansion = 16; // Each move of a record expands its whole batch again.
+
     /// <param name="waiting">The records that wait in the partition.</param>
     public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, long waiting)
     {
@@ -15,10 +17,14 @@ internal static class ScheduleRules
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
         int added = MoveBatch.Overhead + SourceBytes + group.Name.Topic.Length;
+        long room = (long)Expansion * group.Config.MaxMessageBytes;
         (int number, bool adds) = (-1, false);
         foreach (RecordView record in batch.Records())
         {
             number++;
+            room -= record.Bytes;
+            if (room < 0)
+                return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
             if (headers.Flaw is { } flaw) return BatchRefusal.Of(number, flaw);
             if (headers.IsCancellation) continue;

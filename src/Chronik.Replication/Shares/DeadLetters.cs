@@ -6,6 +6,15 @@ namespace Chronik.Replication;
 /// <summary>Makes a letter for each dead record of one share group (KIP-1191).</summary>
 internal sealed class DeadLetters(GroupContext group, StateMachine machine, ShareDelivery shares, string groupId) : IMoveSource
 {
+    /// <summary>A new leader's metadata may not have the group's setting yet.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly long _begunAt = group.Node.Time.GetTimestamp();
+
+    public string? Topic => ConfigOf(group, groupId)?.Topic;
+
+    public bool IsGivenUp => Topic is null && group.Node.Time.GetElapsedTime(_begunAt) > Patience;
+
     public long Waiting => shares.DeadOf(groupId).Sum(range => range.Next - range.First);
 
     /// <summary>Null if the group writes no letters for this topic. A letter never gets a letter in its own topic.</summary>
@@ -20,6 +29,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
     {
         if (ConfigOf(group, groupId) is not { } config)
         {
+            if (!IsGivenUp) return (null, "the group has no errors.deadletterqueue.topic.name");
             group.Effects.Log($"{group.Name}: {groupId} has no topic for dead letters any more, so {Waiting} records get none");
             shares.FinishDead(groupId, [.. shares.DeadOf(groupId)]);
             return default;

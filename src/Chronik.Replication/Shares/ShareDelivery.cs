@@ -43,6 +43,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             return;
         }
 
+        NoteDeadLetters(records);
         Take(input, records);
         AfterChange(records);
     }
@@ -63,6 +64,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         long now = NowMs;
         foreach (GroupDelivery records in _groups.Values)
         {
+            NoteDeadLetters(records);
             records.Locks.Expire(now);
             AfterChange(records);
         }
@@ -143,12 +145,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         if (records.Locks.NextDueMs is { } due) ExpireAt(due, NowMs);
         records.SearchAgain();
-        if (records.Locks.HasChanges)
-        {
-            _changed.Add(records);
-            ProposeSoon();
-        }
-
+        if (records.Locks.HasChanges) ProposeSoon(records);
         Offer(records);
     }
 
@@ -156,8 +153,11 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     {
         MaxDeliveries = group.Has(ReplicaFault.ArchiveAtOnce) ? 1 : wait.Terms.MaxDeliveries,
         BackoffMs = group.Has(ReplicaFault.SkipPause) ? 0 : wait.Terms.BackoffMs,
-        HasDeadLetters = DeadLetters.ConfigOf(group, wait.GroupId) is not null,
     };
+
+    /// <summary>The setting also counts for the records that members hold already.</summary>
+    private void NoteDeadLetters(GroupDelivery records) =>
+        records.Locks.Terms = records.Locks.Terms with { HasDeadLetters = DeadLetters.ConfigOf(group, records.GroupId) is not null };
 
     private void Take(ShareInput input, GroupDelivery records)
     {
@@ -219,6 +219,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
             KafkaOffset start = request.Start == KafkaOffset.Unknown ? machine.Log.NextOffset : request.Start;
             if (known is not null)
             {
+                if (known.Locks.Dead.Any()) group.Effects.Log($"{group.Name}: {known.GroupId} loses its unwritten dead letters");
                 known.Refuse(KafkaError.NotLeaderOrFollower); // Its readers ask again.
                 _changed.Remove(known);
                 _groups.Remove(request.GroupId);
@@ -283,13 +284,19 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void Offer(GroupDelivery records)
     {
         if (!records.IsAwaited || !group.Node.Storage.HasRoom) return;
-        if (records.Locks.MoveLogStart(machine.LogStartOffset)) records.SearchAgain();
+        if (records.Locks.MoveLogStart(machine.LogStartOffset))
+        {
+            records.SearchAgain();
+            if (machine.Shares.WithDead.Contains(records.GroupId)) ProposeSoon(records); // Deleted ones would hold up retention.
+        }
+
         KafkaOffset end = machine.Log.NextOffset;
         records.Offer(records.Locks.Terms.ReadsCommitted ? machine.Producers.Transactions.StableBelow(end) : end);
     }
 
-    private void ProposeSoon()
+    private void ProposeSoon(GroupDelivery? changed = null)
     {
+        if (changed is not null) _changed.Add(changed);
         if (_isProposing || _awaitsTransfer) return;
         _isProposing = true;
         group.Effects.Schedule(ReplicaTask.ProposeShares);

@@ -9,13 +9,14 @@ namespace Chronik.Hosting.Tests;
 [Collection(nameof(RemoteApplications))]
 public sealed class QueueTests(RemoteFixture remote)
 {
+    private const string LetterTopic = "errors.deadletterqueue.topic.name";
+
     [Fact]
     public async Task A_retried_record_comes_again_and_a_rejected_or_unreadable_one_becomes_one_letter()
     {
         await remote.Broker.CreateTopicAsync("dlq.jobs", 1, ("errors.deadletterqueue.group.enable", "true"));
         await using RemoteApp app = await remote.StartAsync("jobs");
-        await ConfigureAsync(
-            app, ("errors.deadletterqueue.topic.name", "dlq.jobs"), ("errors.deadletterqueue.copy.record.enable", "true"));
+        await ConfigureAsync(app, (LetterTopic, "dlq.jobs"), ("errors.deadletterqueue.copy.record.enable", "true"));
         RecordHeader header = RecordHeader.Of("correlation-id", "7f3a");
         await app.WriteAsync(Tea(1) with { Headers = [header] });
         await remote.Broker.ProduceAsync("jobs", null, "no JSON");
@@ -28,6 +29,31 @@ public sealed class QueueTests(RemoteFixture remote)
         app.Subscribe(ChronikSubscription.Props<Order>("dlq.jobs", "letters"));
         Assert.Contains(header, (await app.NextAsync<Received<Order>>()).Headers);
         Assert.Equal(1, (await app.NextAsync<Unreadable>()).Offset);
+    }
+
+    [Fact]
+    public async Task A_letter_waits_while_its_topic_refuses_and_names_the_limit_if_its_record_is_too_large()
+    {
+        const string Consent = "errors.deadletterqueue.group.enable";
+        await remote.Broker.CreateTopicAsync("dlq.small", 1, (Consent, "true"), ("max.message.bytes", "600"));
+        await using RemoteApp app = await remote.StartAsync("large-jobs");
+        Exception refused = await Assert.ThrowsAsync<ClientException>(() => ConfigureAsync(app, (LetterTopic, "large-jobs")));
+        Assert.Contains("does not begin with \"dlq.\"", refused.Message, StringComparison.Ordinal);
+        await ConfigureAsync(app, (LetterTopic, "dlq.small"), ("errors.deadletterqueue.copy.record.enable", "true"));
+        using KafkaCluster cluster = new(IActorCluster.Of(app.System).Dialer, Eventually.Timeout, CancellationToken.None);
+        SettingsOwner letters = new(ConfigResourceKind.Topic, "dlq.small");
+        await letters.AlterAsync(cluster, [(Consent, "false")]);
+        await app.WriteAsync(new Produce<Order>(null, new Order(new string('x', 600), 1)));
+        await app.WriteAsync(Tea(2));
+        Join(app, "large-jobs");
+        Assert.Equal((1, 1), await AnswerAsync(app, record => record.Reject));
+        Assert.Equal((2, 1), await AnswerAsync(app, record => record.Ack));
+
+        await letters.AlterAsync(cluster, [(Consent, "true")]);
+        app.Subscribe(ChronikSubscription.Props<Order>("dlq.small", "small-letters"));
+        Received<Order> letter = await app.NextAsync<Received<Order>>();
+        Assert.Null(letter.Value);
+        Assert.EndsWith("max.message.bytes of dlq.small is 600.", letter.Headers[^1].Text, StringComparison.Ordinal);
     }
 
     [Fact]
