@@ -17,6 +17,8 @@ internal static class ProgramHelp
           consume         Reads and searches records
           get             Reads the records of one key
           group           Shows and moves consumer groups
+          schedule        Lists and cancels records that wait for their time
+          dead-letter     Lists failed records, and sends them back
           schema          Lists, checks and registers schemas
           user            Manages users and their passwords
           acl             Manages permissions, and says why a user is refused

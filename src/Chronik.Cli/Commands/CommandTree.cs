@@ -61,7 +61,8 @@ internal static class CommandTree
         Command[] others =
         [
             TopicCommands.Create(run), ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
-            new GetCommand(run).Create(), new SchemaCommands(run).Create(),
+            new GetCommand(run).Create(), ScheduleCommands.Create(run), new DeadLetterCommands(run).Create(),
+            new SchemaCommands(run).Create(),
             .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal),
         ];
         foreach (Command command in others)

@@ -40,6 +40,9 @@ internal static class GroupCommands
         {
             List<GroupDetails> groups = [];
             foreach (string name in session.Get(names)) groups.Add(await GroupDescription.OfAsync(session.Cluster, name));
+            foreach (GroupDetails group in groups)
+                foreach (string problem in await Backlogs.LetterProblemsAsync(session.Cluster, group))
+                    session.Note($"{group.Group}: {problem}");
             if (session.IsJson)
             {
                 session.Show(groups, Json.Default.IReadOnlyListGroupDetails, _ => new Table());

@@ -36,9 +36,10 @@ internal static class ProduceCommand
         Option<int?> partition = new("--partition", "-p") { Description = "Write all records to this partition, not by their keys" };
         Option<string> compression = new("--compression", "-z") { Description = "How to compress", DefaultValueFactory = _ => "none" };
         compression.AcceptOnlyFromAmong("none", "gzip", "snappy", "lz4", "zstd");
+        DeliverAtOption deliverAt = new();
         Command command = new("produce", "Writes each line of the input as a record; with --json, each object of `consume --json`")
         {
-            topic, file, key, separator, headers, partition, compression,
+            topic, file, key, separator, headers, partition, compression, deliverAt,
         };
         RegistryOption registry = new();
         (EncodingOptions keyEncoding, EncodingOptions valueEncoding) = (new(isKey: true), new(isKey: false));
@@ -58,6 +59,7 @@ internal static class ProduceCommand
             RecordReader reader = session.IsJson
                 ? new JsonReader()
                 : new LineReader(session.Get(separator) is { Length: > 0 } between ? Separator.Parse(between) : null);
+            Func<NewRecord, NewRecord> stamp = await deliverAt.StamperAsync(session, session.Get(topic));
             int? number = session.Get(partition);
             await using Stream input = session.Get(file) is { } named ? Open(named) : session.Terminal.Input;
             SchemaEncoder? keys = await keyEncoding.EncoderAsync(session, registry, session.Get(topic));
@@ -75,7 +77,7 @@ internal static class ProduceCommand
                 await reader.ReadAsync(lines, producer, async record =>
                 {
                     NewRecord whole = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. all] };
-                    await producer.AddAsync(await EncodeAsync(whole), number);
+                    await producer.AddAsync(await EncodeAsync(stamp(whole)), number);
                     progress.Add(1);
                 }, session.Stop);
             }

@@ -17,6 +17,9 @@ internal sealed record TopicDetails(string Name, IReadOnlyList<PartitionRow> Par
 /// <param name="Lag">Null if it is unknown, or if the group has no offsets.</param>
 internal sealed record GroupRow(string Group, string State, long? Lag);
 
+/// <param name="Key">As text; null for none.</param>
+internal sealed record KeyedPlace(int Partition, long Offset, string? Key);
+
 /// <summary>The output of --json: names in camelCase, one document for each command.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(IReadOnlyList<TopicRow>))]
@@ -26,4 +29,6 @@ internal sealed record GroupRow(string Group, string State, long? Lag);
 [JsonSerializable(typeof(IReadOnlyList<GroupDetails>))]
 [JsonSerializable(typeof(IReadOnlyList<ResetRow>))]
 [JsonSerializable(typeof(FollowLine))]
+[JsonSerializable(typeof(WaitingList<KeyedPlace>))]
+[JsonSerializable(typeof(IReadOnlyList<DeadLetter>))]
 internal sealed partial class Json : JsonSerializerContext;

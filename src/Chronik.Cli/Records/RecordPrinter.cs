@@ -41,6 +41,9 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         ? string.Concat(text.Select(one => IsCommand(one) ? $"\\x{(int)one:x2}" : $"{one}"))
         : text;
 
+    /// <summary>A producer's text as one cell of a table.</summary>
+    public static string Cell(string? text) => Harmless(text ?? "-").ReplaceLineEndings(" ").Replace('\t', ' ');
+
     /// <param name="decoded">The record with JSON in place of data that has a schema. Programs get that only with a format.</param>
     public void Print(string topic, int partition, in RecordView record, in RecordView decoded)
     {

@@ -14,6 +14,10 @@ internal sealed record ClusterLevel(string Feature, int Level, int Newest)
     public static async Task<bool> IsChronikAsync(ClientConnection broker) =>
         (await FeaturesAsync(broker)).SupportedFeatures.Exists(one => one.Name == FeatureLevel.Name);
 
+    /// <summary>Whether the cluster is Chronik, at this level or a later one.</summary>
+    public static async Task<bool> HasAsync(ClientConnection broker, int level) =>
+        (await FeaturesAsync(broker)).FinalizedFeatures.Exists(one => one.Name == FeatureLevel.Name && one.MaxVersionLevel >= level);
+
     /// <exception cref="ClientException">The cluster has no level.</exception>
     public static async Task<ClusterLevel> ReadAsync(KafkaCluster cluster)
     {

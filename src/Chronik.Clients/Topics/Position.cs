@@ -44,14 +44,22 @@ internal readonly record struct Position
 
         if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number))
             return new() { Of = number < 0 ? Kind.Last : Kind.Offset, Value = Math.Abs(Math.Max(number, -long.MaxValue)) };
-        if (text.Length > 1 && UnitOf(text[^1]) is { } unit
-            && double.TryParse(text[..^1], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double ago)
-            && ago * unit.TotalDays < 36_500)
-            return At(now - ago * unit);
+        if (DurationOf(text) is { } ago) return At(now - ago);
         return LocalTime.TryParse(text, out DateTimeOffset time)
             ? At(time)
             : throw new ClientException($"{text} is not a position. Use {Forms}.") { IsMisuse = true };
     }
+
+    /// <summary>Before the last records of each partition.</summary>
+    public static Position Last(int count) => new() { Of = Kind.Last, Value = count };
+
+    /// <summary>Reads a text such as 15m; null if it is no duration.</summary>
+    public static TimeSpan? DurationOf(string text) =>
+        text.Length > 1 && UnitOf(text[^1]) is { } unit
+        && double.TryParse(text[..^1], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out double count)
+        && count * unit.TotalDays is >= 0 and < 36_500
+            ? count * unit
+            : null;
 
     /// <summary>Refuses an offset beyond the end of all partitions.</summary>
     /// <exception cref="ClientException">The offset is too large.</exception>

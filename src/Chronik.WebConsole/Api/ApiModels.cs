@@ -64,4 +64,6 @@ internal sealed record SessionAnswer(
 [JsonSerializable(typeof(SubjectPage))]
 [JsonSerializable(typeof(SubjectAnswer))]
 [JsonSerializable(typeof(KeyAnswer))]
+[JsonSerializable(typeof(WaitingList<ShownRecord>))]
+[JsonSerializable(typeof(LetterList))]
 internal sealed partial class ApiJson : JsonSerializerContext;

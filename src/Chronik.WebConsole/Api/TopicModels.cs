@@ -32,6 +32,12 @@ internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May
 {
     /// <summary>The setting key.index: off, on or versions.</summary>
     public required string KeyIndex { get; init; }
+
+    /// <summary>The setting schedule.target; null for none.</summary>
+    public string? ScheduleTarget { get; init; }
+
+    /// <summary>The setting errors.deadletterqueue.group.enable.</summary>
+    public bool TakesDeadLetters { get; init; }
 }
 
 /// <param name="Partitions">Null for the broker's default.</param>

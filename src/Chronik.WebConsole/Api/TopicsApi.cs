@@ -46,6 +46,8 @@ internal static class TopicsApi
         return new TopicAnswer(await SummarizeAsync(call, topic), call.OperationsOn(AclResource.Topic(topic.Name)))
         {
             KeyIndex = topic.Configs.GetValueOrDefault(TopicConfigs.KeyIndex, "off"),
+            ScheduleTarget = QueueSettings.ScheduleTargetOf(topic),
+            TakesDeadLetters = QueueSettings.TakesDeadLetters(topic),
         };
     }
 

@@ -9,6 +9,7 @@ import { GroupTable } from './groups.js';
 import { Keys } from './keys.js';
 import { TopicPartitions } from './partitions.js';
 import { Heading, Loaded, Pager, say } from './parts.js';
+import { DeadLetters, Waiting } from './queues.js';
 import { Records } from './records.js';
 import { SendDialog } from './send.js';
 import { Settings } from './settings.js';
@@ -44,6 +45,7 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
   const send = topic && may('Write') && !topic.isInternal ? setDraft : null;
   const tabs = () => [
     ['', 'Records'], answer.data.keyIndex !== 'off' && ['keys', 'Keys'],
+    answer.data.scheduleTarget && ['waiting', 'Waiting'], answer.data.takesDeadLetters && ['dead-letters', 'Dead letters'],
     ['partitions', 'Partitions'], ['groups', 'Groups'], ['settings', 'Settings'],
   ].filter(Boolean).map(([part, title]) =>
     html`<a href=${link(['topics', name, part].filter(Boolean))} aria-current=${tab === part ? 'page' : null}>${title}</a>`);
@@ -54,6 +56,8 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
   };
   const content = () => {
     if (tab === 'keys') return html`<${Keys} topic=${name} hasVersions=${answer.data.keyIndex === 'versions'} params=${params} />`;
+    if (tab === 'waiting') return html`<${Waiting} topic=${name} target=${answer.data.scheduleTarget} mayCancel=${may('Write')} />`;
+    if (tab === 'dead-letters') return html`<${DeadLetters} topic=${name} />`;
     if (tab === 'groups') return html`<${Readers} name=${name} params=${params} />`;
     if (tab === 'settings') return html`<${Settings} topic=${topic} may=${may} params=${params} />`;
     if (tab === 'partitions') {

@@ -35,9 +35,14 @@ internal static class GroupsApi
         LagVerdict? verdict = lag == 0 ? null : await call.Api.View.Groups.VerdictAsync(group.Group, call.Caller.SeesTopic);
         PartitionLag[] page = await WithAgesAsync(
             call, group.Kind, query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
+        Finding[] findings =
+        [
+            .. (await Backlogs.LetterProblemsAsync(call.Cluster, group)).Select(problem => new Finding("bad", problem)),
+            .. GroupFindings.Of(group, past, onlyMarkers, verdict),
+        ];
         return new GroupAnswer(
             group.Group, group.Kind, group.State, lag, [.. group.Partitions.Select(row => row.Topic).Distinct()],
-            GroupFindings.Of(group, past, onlyMarkers, verdict), group.Members.Count, [.. members], rows.Length, query.Offset, page, past,
+            findings, group.Members.Count, [.. members], rows.Length, query.Offset, page, past,
             call.OperationsOn(AclResource.Group(group.Group)))
         {
             Condition = lag == 0 ? LagCondition.Fine : verdict?.Condition,

@@ -1,0 +1,119 @@
+using Chronik.Protocol.Compression;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Clients;
+
+/// <summary>Writes the records of dead letters to their original partitions again, with the permissions of the caller.</summary>
+/// <remarks>A letter whose record cannot be found is skipped. A failure to write ends the run.</remarks>
+internal sealed class LetterResend
+{
+    public const string Consequences =
+        "Every group reads such a record again, not only the one that failed. The letter stays, so sending it twice writes two records.";
+
+    private const int LettersAtOnce = 64; // Their records are in memory together.
+    private const int CausesMax = 10;
+
+    private readonly KafkaCluster _cluster;
+    private readonly bool _isDry;
+    private readonly Dictionary<string, MetadataResponse.MetadataResponseTopic> _topics = [];
+    private readonly Dictionary<string, Producer> _producers = [];
+    private readonly SortedSet<string> _targets = new(StringComparer.Ordinal);
+    private readonly List<string> _causes = [];
+    private long _sent;
+    private long _skipped;
+
+    private LetterResend(KafkaCluster cluster, bool isDry) => (_cluster, _isDry) = (cluster, isDry);
+
+    public IReadOnlyCollection<string> Targets => _targets;
+
+    /// <summary>Such as "2 records back to orders". Names all topics, because whoever wrote the letters has chosen them.</summary>
+    public string Summary => $"{Words.Count(_sent, "record")} back to {string.Join(", ", _targets)}";
+
+    /// <summary>Why letters are skipped.</summary>
+    public IReadOnlyList<string> Refusals =>
+        _skipped > CausesMax ? [.. _causes, $"In all, {Words.Count(_skipped, "letter")} cannot be sent back."] : _causes;
+
+    /// <param name="isDry">True to find the records, but write nothing.</param>
+    /// <exception cref="ClientException">No letter can be sent back, or a broker refuses.</exception>
+    public static async Task<LetterResend> RunAsync(KafkaCluster cluster, LetterRange range, bool isDry)
+    {
+        LetterResend run = new(cluster, isDry);
+        try
+        {
+            await foreach (List<Item> page in range.ReadAsync(cluster, Read))
+                foreach (Item[] some in page.Chunk(LettersAtOnce))
+                    await run.SendAsync(some);
+        }
+        catch (ClientException e) when (run._producers.Count > 0)
+        {
+            string doubt = run._producers.Values.Sum(one => one.Doubtful) is > 0 and int more ? $"; {more} more may be written or not" : "";
+            string message = $"{e.Message.TrimEnd('.')}. Records written: {run._producers.Values.Sum(one => one.Written)}{doubt}.";
+            throw new ClientException(message) { Error = e.Error, IsTemporary = e.IsTemporary };
+        }
+
+        if (run._sent > 0) return run;
+        throw new ClientException(run._skipped > 0 ? string.Join('\n', run.Refusals) : $"{range.Topic} has no such dead letter.");
+
+        static Item Read(int partition, in RecordBatchView batch, in RecordView record) =>
+            new(DeadLetter.Read(partition, record), record.CopyWithout(DeadLetterHeaders.Prefix));
+    }
+
+    private async Task SendAsync(Item[] items)
+    {
+        foreach (IGrouping<LetterOrigin?, Item> same in items.GroupBy(one => one.Letter.Origin is { } at ? at with { Offset = 0 } : null))
+        {
+            if (same.Key is { } origin) await WriteAsync(origin, await FindRecordsAsync(origin, [.. same]));
+            else Skip(same, "its headers name no origin.");
+        }
+
+        foreach (Producer producer in _producers.Values) await producer.FlushAsync();
+    }
+
+    private async Task<List<NewRecord>> FindRecordsAsync(LetterOrigin origin, Item[] items)
+    {
+        Dictionary<long, NewRecord> originals;
+        try
+        {
+            if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await _cluster.TopicAsync(origin.Topic);
+            _topics[origin.Topic].Choose([origin.Partition]);
+            PartitionReader<NewRecord> reader =
+                new(_cluster, origin.Topic, origin.Partition, (_, in _, in record) => record.CopyWithout(DeadLetterHeaders.Prefix));
+            originals = await reader.PickAsync(items.Where(one => !one.Letter.HasCopy).Select(one => one.Letter.Origin!.Offset));
+        }
+        catch (ClientException e) when (!e.IsTemporary)
+        {
+            Skip(items, e.Message);
+            return [];
+        }
+
+        List<NewRecord> records = [];
+        foreach (Item item in items)
+        {
+            if (item.Letter.HasCopy) records.Add(item.Content);
+            else if (originals.TryGetValue(item.Letter.Origin!.Offset, out NewRecord original)) records.Add(original);
+            else Skip([item], $"it has no copy of the record, and {item.Letter.Origin} is deleted.");
+        }
+
+        return records;
+    }
+
+    private async Task WriteAsync(LetterOrigin origin, List<NewRecord> records)
+    {
+        if (records.Count == 0) return;
+        _sent += records.Count;
+        _targets.Add(origin.Topic);
+        if (_isDry) return;
+        if (!_producers.TryGetValue(origin.Topic, out Producer? producer))
+            _producers[origin.Topic] = producer = await Producer.OpenAsync(_cluster, _topics[origin.Topic], CompressionType.None);
+        foreach (NewRecord record in records) await producer.AddAsync(record, origin.Partition);
+    }
+
+    private void Skip(IEnumerable<Item> items, string cause)
+    {
+        foreach ((DeadLetter letter, _) in items)
+            if (++_skipped <= CausesMax) _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {cause}");
+    }
+
+    private sealed record Item(DeadLetter Letter, NewRecord Content);
+}

@@ -1,0 +1,94 @@
+using System.Text;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Compression;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Clients;
+
+/// <param name="Due">In milliseconds since 1970.</param>
+internal sealed record WaitingRow<T>(long Due, string? Id, T Record);
+
+/// <param name="Total">All records that wait.</param>
+/// <param name="Rows">The next ones, earliest first.</param>
+/// <param name="Problems">Why records are not delivered at the moment.</param>
+internal sealed record WaitingList<T>(long Total, IReadOnlyList<WaitingRow<T>> Rows, IReadOnlyList<string> Problems);
+
+/// <summary>Lists and cancels the records that wait in a topic with schedule.target.</summary>
+internal static class Schedules
+{
+    public const int ListedMax = 10_000;
+    public const string TooLate = "A cancellation has no effect on a record that is delivered already.";
+
+    /// <summary>In any other topic, the headers of schedules would be ignored. Needs Read or DescribeConfigs.</summary>
+    /// <exception cref="ClientException">The topic has no schedule.target, or the caller may not know.</exception>
+    public static async Task RequireAsync(KafkaCluster cluster, string topic)
+    {
+        await cluster.TopicAsync(topic);
+        if (await Backlogs.AreKnownAsync(cluster) && await HasTargetAsync(cluster, topic)) return;
+        throw new ClientException(
+            $"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. "
+            + $"`chronik topic create NAME -c {ScheduleConfigs.Target}={topic}` creates a topic that delivers to it.");
+    }
+
+    public static async Task<WaitingList<T>> ListAsync<T>(KafkaCluster cluster, string topic, int count, RecordMapper<T> map)
+    {
+        await RequireAsync(cluster, topic);
+        List<DescribeWaitingResponse.Backlog> all = (await Backlogs.ListAsync(cluster, topic, count)).FindAll(one => one.GroupId is "");
+        ILookup<int, DescribeWaitingResponse.DueRecord> next = all.SelectMany(one => one.Next, (one, due) => (one.Partition, Due: due))
+            .OrderBy(one => one.Due.DueMs).Take(count).ToLookup(one => one.Partition, one => one.Due);
+        List<WaitingRow<T>> rows = [];
+        foreach (IGrouping<int, DescribeWaitingResponse.DueRecord> same in next)
+        {
+            Dictionary<long, long> times = same.ToDictionary(one => one.Offset, one => one.DueMs);
+            PartitionReader<WaitingRow<T>> reader = new(cluster, topic, same.Key, (partition, in batch, in record) =>
+                new(times[record.Offset.Value], record.HeaderText(ScheduleHeaders.Id), map(partition, batch, record)));
+            rows.AddRange((await reader.PickAsync(times.Keys)).Values);
+        }
+
+        IEnumerable<string> problems = all.Where(one => one.Problem is not null)
+            .GroupBy(one => one.Problem, one => $"{topic}-{one.Partition}")
+            .Select(same => $"Nothing is delivered from {Words.Some(same)}: {same.Key}");
+        return new(all.Sum(one => one.Waiting), [.. rows.OrderBy(row => row.Due)], [.. problems]);
+    }
+
+    /// <param name="partition">Null for all: the producer has chosen the partition, and an id counts only there.</param>
+    public static async Task CancelIdAsync(KafkaCluster cluster, string topic, int? partition, string id)
+    {
+        await RequireAsync(cluster, topic);
+        await WriteAsync(cluster, topic, partition is { } one ? [one] : null, ScheduleHeaders.Cancel, id);
+    }
+
+    public static async Task CancelOffsetAsync(KafkaCluster cluster, string topic, int partition, long offset, bool isDry = false)
+    {
+        await RequireAsync(cluster, topic);
+        int[] one = (await cluster.TopicAsync(topic)).Choose([partition]);
+        long end = (await PartitionOffsets.ListAsync(cluster, topic, one, PartitionOffsets.End))[partition];
+        if (offset >= end) throw new ClientException($"{topic}-{partition} has no offset {offset}: it ends at {end}.");
+        if (!isDry) await WriteAsync(cluster, topic, one, ScheduleHeaders.CancelOffset, $"{offset}");
+    }
+
+    private static async Task<bool> HasTargetAsync(KafkaCluster cluster, string topic)
+    {
+        DescribeWaitingResponse answer = await cluster.AskAnyAsync(new DescribeWaitingRequest { Topic = topic }, Backlogs.Version);
+        if (answer.ErrorCode == 0) return answer.IsSchedule;
+        try
+        {
+            return (await TopicSettings.ReadAsync(cluster, topic)).Any(row => row is { Name: ScheduleConfigs.Target, Value.Length: > 0 });
+        }
+        catch (ClientException e) when (e.Error == KafkaError.TopicAuthorizationFailed)
+        {
+            throw Refusal.Of(topic, e.Error, $"checking for {ScheduleConfigs.Target} needs the permission Read or DescribeConfigs");
+        }
+    }
+
+    private static async Task WriteAsync(KafkaCluster cluster, string topic, int[]? partitions, string header, string value)
+    {
+        MetadataResponse.MetadataResponseTopic described = await cluster.TopicAsync(topic);
+        Producer producer = await Producer.OpenAsync(cluster, described, CompressionType.None);
+        NewRecord cancellation = new(Key: null, Value: null, [new(header, Encoding.UTF8.GetBytes(value))], Timestamp: null);
+        foreach (int partition in described.Choose(partitions)) await producer.AddAsync(cancellation, partition);
+        await producer.FlushAsync();
+    }
+}
