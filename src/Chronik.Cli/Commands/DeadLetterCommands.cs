@@ -77,6 +77,7 @@ internal sealed class DeadLetterCommands(Runner run)
         }
 
         session.Say($"{(session.Get(_dry) ? "Would send" : "Sent")} {result.Summary}.\n{LetterResend.Consequences}");
+        await session.Terminal.Text.FlushAsync(session.Stop);
         CommandException.ThrowIfAny([.. result.Refusals.Select(RecordPrinter.Harmless)]);
     }
 }

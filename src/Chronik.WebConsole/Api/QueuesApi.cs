@@ -1,4 +1,5 @@
 using Chronik.Clients;
+using Chronik.Gateway.Access;
 using Chronik.Metadata;
 using static Chronik.Http.HttpAudience;
 

@@ -42,6 +42,7 @@ const keyColumns = (topic, hasVersions) => [
 /** @param {{topic: string, hasVersions: boolean, params: Record<string, string | undefined>}} props */
 function KeyRecords({ topic, hasVersions, params }) {
   const asked = { id: params.id, 'key-type': params.type, history: !!params.history, after: params.history && params.after };
+  /** @type {{data?: unknown, error?: {status: number, message: string}}} */
   const answer = usePolled(`${topicPath(topic)}/keys/-`, asked);
   if (answer.error?.status === 404) return html`<p class="card nothing">${answer.error.message}</p>`;
   return html`

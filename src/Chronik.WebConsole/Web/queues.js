@@ -61,7 +61,8 @@ const letterColumns = (topic, choose) => [
 export function Waiting({ topic, target, mayCancel }) {
   const path = `${topicPath(topic)}/waiting`;
   const answer = usePolled(path);
-  const [chosen, choose] = useState(null); // The dialog is outside the table, because its row may leave at any moment.
+  // The dialog is outside the table, because its row may leave at any moment.
+  const [chosen, choose] = useState(/** @type {string | null} */ (null));
   return html`
     <${Loaded} of=${answer}>${(/** @type {{total: number, rows: WaitingRow[], problems: string[]}} */ data) => html`
       ${data.problems.map(problem => html`<p class="notice bad">${problem}</p>`)}
@@ -81,7 +82,8 @@ export function Waiting({ topic, target, mayCancel }) {
 export function DeadLetters({ topic }) {
   const path = `${topicPath(topic)}/dead-letters`;
   const answer = usePolled(path);
-  const [chosen, choose] = useState(null); // The path of one letter; empty for all.
+  // The path of one letter; empty for all.
+  const [chosen, choose] = useState(/** @type {string | null} */ (null));
   return html`
     <${Loaded} of=${answer}>${(/** @type {{rows: LetterRow[], hasMore: boolean}} */ data) => html`
       ${data.rows.length > 0 && html`<div class="tools"><button onClick=${() => choose('')}>Send all back</button></div>`}

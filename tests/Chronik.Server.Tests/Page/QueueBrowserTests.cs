@@ -40,17 +40,17 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
     {
         await PrepareAsync(name, copies);
         await RejectAsync(name);
-        await UntilAsync($"dead-letter list {name}-dead", $"\t0\t0\t{name}-1@0\t{name}\t1\tRejected");
+        await UntilAsync($"dead-letter list dlq.{name}", $"\t0\t0\t{name}-1@0\t{name}\t1\tRejected");
         string original = (await RunAsync($"consume {name} -p 1 -K : --headers"))[2..^1];
-        Assert.StartsWith("2 ", await RunAsync($"dead-letter resend {name}-dead"));
-        Assert.StartsWith("0 Would send 1 record", await RunAsync($"dead-letter resend {name}-dead --all --dry-run"));
-        await RunAsync($"produce {name}-dead", "no letter");
-        Assert.Matches("(?s)^1 Sent 1 record.*0@1 .*no origin", await RunAsync($"dead-letter resend {name}-dead --all"));
+        Assert.StartsWith("2 ", await RunAsync($"dead-letter resend dlq.{name}"));
+        Assert.StartsWith("0 Would send 1 record", await RunAsync($"dead-letter resend dlq.{name} --all --dry-run"));
+        await RunAsync($"produce dlq.{name}", "no letter");
+        Assert.Matches("(?s)^1 Sent 1 record.*0@1 .*no origin", await RunAsync($"dead-letter resend dlq.{name} --all"));
         Assert.Equal($"0 {original}{original}|", await RunAsync($"consume {name} -p 1 -K : --headers"));
 
         await RunAsync($"topic empty {name}");
-        Assert.Matches(copies ? "^0 Sent 1 record" : "^1 .*no copy", await RunAsync($"dead-letter resend {name}-dead -p 0 -o 0"));
-        string missing = $"topics/{name}-dead/dead-letters/0/9/resend";
+        Assert.Matches(copies ? "^0 Sent 1 record" : "^1 .*no copy", await RunAsync($"dead-letter resend dlq.{name} -p 0 -o 0"));
+        string missing = $"topics/dlq.{name}/dead-letters/0/9/resend";
         Assert.Contains("no such dead letter", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", missing, new { }));
     }
 
@@ -58,7 +58,7 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
     public async Task A_group_says_why_its_letters_cannot_be_written()
     {
         await PrepareAsync("barred", copies: false);
-        Assert.StartsWith("0 ", await RunAsync($"topic config barred-dead {Consent}=false"));
+        Assert.StartsWith("0 ", await RunAsync($"topic config dlq.barred {Consent}=false"));
         await RejectAsync("barred");
         const string Cause = $"1 dead letter for barred cannot be written: .*{Consent}";
         await UntilAsync("group describe barred", Cause);
@@ -76,16 +76,14 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
         await tab.ClickAsync("Waiting");
         await tab.ShowsAsync("2 records to deliver", "soon");
         Assert.Empty(await tab.FindingsAsync());
-        await tab.Page.ScreenshotAsync(new() { Path = "/tmp/con-w.png" });
         await tab.ClickAsync("Cancel 1@0");
         await tab.ClickAsync("Do not deliver");
         await tab.ShowsAsync("1 record to deliver");
 
-        await tab.GoAsync("#/topics/parcels-dead");
+        await tab.GoAsync("#/topics/dlq.parcels");
         await tab.ClickAsync("Dead letters");
         await tab.ShowsAsync("parcels-1@0", "Rejected", "broken");
         Assert.Empty(await tab.FindingsAsync());
-        await tab.Page.ScreenshotAsync(new() { Path = "/tmp/con-d.png" });
         await tab.ClickAsync("Send back 0@0");
         await tab.ShowsAsync("Send 1 record back to parcels", "Every group");
         await tab.ClickAsync("Send");
@@ -105,9 +103,9 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
     private async Task PrepareAsync(string name, bool copies)
     {
         await broker.CreateAsync(name, 2);
-        await broker.CreateAsync($"{name}-dead", 1, (Consent, "true"));
+        await broker.CreateAsync($"dlq.{name}", 1, (Consent, "true"));
         Assert.StartsWith("0 ", await RunAsync(
-            $"group config {name} share.auto.offset.reset=earliest errors.deadletterqueue.topic.name={name}-dead "
+            $"group config {name} share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.{name} "
             + $"errors.deadletterqueue.copy.record.enable={(copies ? "true" : "false")}"));
         await RunAsync($"produce {name} -p 1 -k key -H trace=7", "broken");
     }
