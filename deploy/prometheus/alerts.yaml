@@ -26,6 +26,14 @@ groups:
           summary: 'The storage of {{ $labels.instance }} failed: nothing is written there until it is started again'
           runbook: docs/troubleshooting.md#the-storage-has-failed
 
+      - alert: ChronikDeliveriesBlocked
+        expr: chronik_deliveries_blocked > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'Scheduled records or dead letters on {{ $labels.instance }} cannot reach their topic'
+          runbook: docs/troubleshooting.md#scheduled-records-or-dead-letters-do-not-arrive
+
       - alert: ChronikProduceRefused
         expr: chronik_storage_refusing == 1
         for: 1m

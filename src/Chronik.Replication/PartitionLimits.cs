@@ -60,8 +60,8 @@ public sealed record PartitionLimits
     /// </summary>
     public long CompactionMemory { get; init; } = 128L << 20;
 
-    /// <summary>Bytes of all key indexes of a node. Key: chronik.limits.key-index-memory.</summary>
-    public long KeyIndexMemory { get; init; } = 1L << 30;
+    /// <summary>Bytes of all key indexes of a node; 0: a quarter of the process's. Key: chronik.limits.key-index-memory.</summary>
+    public long KeyIndexMemory { get; init; }
 
     /// <summary>Bytes a second that compaction reads; 0: no limit. Key: chronik.compaction.rate.</summary>
     public long CompactionRate { get; init; } = 32 << 20;

@@ -30,7 +30,8 @@ internal sealed record ReplicaServices(
 
     public IMoveTargets Targets { get; init; } = new NoMoveTargets();
 
-    public KeyMemory KeyMemory { get; } = new(Limits.KeyIndexMemory);
+    public KeyMemory KeyMemory { get; } =
+        new(Limits.KeyIndexMemory > 0 ? Limits.KeyIndexMemory : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
 
     /// <summary>In milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -45,6 +45,8 @@ internal sealed class DeadLetterCommands(Runner run)
         IReadOnlyList<DeadLetter> all = await (await RangeAsync(session))
             .ReadAsync(session.Cluster, (partition, in _, in record) => DeadLetter.Read(partition, record))
             .SelectMany(page => page).ToListAsync(session.Stop);
+        if (all.Count > 0 && all.All(letter => letter.Origin is null))
+            throw new CommandException($"{session.Get(_topic)} has no letters. Name the group's errors.deadletterqueue.topic.name");
         session.Show(all, Json.Default.IReadOnlyListDeadLetter, letters =>
         {
             Table table = new("TIME", "PARTITION", "OFFSET", "ORIGIN", "GROUP", "DELIVERIES", "CAUSE");

@@ -305,7 +305,8 @@ internal sealed class ProduceOperation(
 
     private void LogIfFatal(ProduceRequest.TopicProduceData topic, int index, ProduceSlot slot)
     {
-        if (!FatalAnswer.IsFatal(slot.Result.Error)) return;
+        bool isBadRecord = slot.Result is { Error: KafkaError.InvalidRecord, BadRecord: not null }; // librdkafka may not show the cause.
+        if (!isBadRecord && !FatalAnswer.IsFatal(slot.Result.Error)) return;
         TopicPartition partition = new(ImageOf(topic)?.Name ?? topic.Name, index);
         FatalAnswer answer = new(slot.Result.Error, $"partition {partition}") { Message = slot.Result.Message };
 

@@ -7,7 +7,7 @@ namespace Chronik.Replication;
 internal static class ScheduleRules
 {
     private const int SourceBytes = 80; // The header that the copy gets, without the topic's name, and the lengths of the record's parts.
-
+    private const double DayMs = TimeSpan.MillisecondsPerDay;
     private const int Expansion = 16; // Each move of a record expands its whole batch again.
 
     /// <param name="waiting">The records that wait in the partition.</param>
@@ -30,7 +30,7 @@ internal static class ScheduleRules
             if (headers.IsCancellation) continue;
             adds = true;
             if (headers.AtMs > latestMs)
-                return BatchRefusal.Of(number, $"its time, {headers.AtMs} ms since 1970, is beyond {MaxDelay(schedule)}");
+                return BatchRefusal.Of(number, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
             if (record.IsKeyNull && target is { IsCompacted: true })
                 return BatchRefusal.Of(number, $"{schedule.Target} is compacted, and needs a key");
             if (record.Bytes + added > target?.MaxMessageBytes)
@@ -42,7 +42,8 @@ internal static class ScheduleRules
             : null;
     }
 
-    private static string MaxDelay(ScheduleConfig schedule) => $"schedule.max.delay.ms = {schedule.MaxDelayMs}";
+    private static string TooDistant(double delayMs, long maxMs) => FormattableString.Invariant(
+        $"it is due in {delayMs / DayMs:0.###} days, but schedule.max.delay.ms = {maxMs} ({maxMs / DayMs:0.###} days)");
 
     private static string MaxBytes(ScheduleConfig schedule, TopicConfig target) =>
         $"max.message.bytes = {target.MaxMessageBytes} of {schedule.Target}";

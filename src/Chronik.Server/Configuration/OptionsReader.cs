@@ -100,7 +100,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             {
                 PartitionInflightBytes = Size("chronik.limits.partition-inflight-bytes", MiB),
                 PartitionProducers = Int("chronik.limits.partition-producers", 1, int.MaxValue),
-                KeyIndexMemory = Size(KeyMemory.Key, 0) is > 0 and long bytes ? bytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4,
+                KeyIndexMemory = Size(KeyMemory.Key, 0),
                 ReadIndexTimeout = Duration("chronik.follower-read.read-index-timeout"),
                 ProducerExpiration = Duration("chronik.producer-expiration"),
                 RetentionCheckInterval = Duration("chronik.retention-check-interval"),

@@ -74,11 +74,14 @@ public sealed class MetricsTests
     {
         // A single node, whose disk fills up and then fails.
         MemoryDisk disk = new();
+        string before;
         await using (ChronikHost host = await ChronikHost.StartAsync(Alone(), TextWriter.Null, disk))
         {
             recorder.Observe();
             await host.Ready.WaitAsync(Eventually.Timeout);
             recorder.Observe();
+            await MovedRecords.CauseAsync(host, recorder);
+            before = (await Scrape.OfAsync(host)).Text;
             disk.Free = 1 << 20;
             await Eventually.TrueAsync(() => host.Remark is not null);
             recorder.Observe();
@@ -127,7 +130,7 @@ public sealed class MetricsTests
         await leader.Node!.Find(topic, 0)!.DeleteRecordsAsync(new KafkaOffset(1));
 
         // A node that stops, and returns with an empty disk.
-        string before = await ScrapeAsync(cluster);
+        before += await ScrapeAsync(cluster);
         int victim = cluster.Hosts.First(host => host != leader).Node!.Id.Value;
         await cluster.StopAsync(victim);
         await WorkAsync(leader, recorder);

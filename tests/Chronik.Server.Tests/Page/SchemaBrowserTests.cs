@@ -13,16 +13,16 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
     [Fact]
     public async Task Records_are_searched_as_JSON_and_exported_with_their_bytes()
     {
-        const string Send = "topics/decoded/records?value-schema=latest";
-        await broker.CreateAsync("decoded");
-        await RegisterAsync("decoded-value", Item);
+        const string Send = "topics/avro-orders/records?value-schema=latest";
+        await broker.CreateAsync("avro-orders");
+        await RegisterAsync("avro-orders-value", Item);
         foreach (string item in (string[])["tea", "rye"]) await broker.Api.CallAsync("POST", Send, new { value = new { item } });
         Assert.Contains("item", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", Send, new { value = new { item = 1 } }));
 
-        JsonElement found = Assert.Single((await broker.Api.SearchAsync("decoded", "filter=item%3Drye")).Records);
-        Assert.Equal("{\"item\": \"rye\"} 9 decoded-value", found.Texts("value.text", "value.bytes", "value.schema.subject"));
-        Assert.Equal("hex", (await broker.Api.GetAsync("topics/decoded/records/0/1?value=hex")).Text("value.format"));
-        JsonElement exported = await broker.Api.GetAsync("topics/decoded/export?filter=item%3Drye");
+        JsonElement found = Assert.Single((await broker.Api.SearchAsync("avro-orders", "filter=item%3Drye")).Records);
+        Assert.Equal("{\"item\": \"rye\"} 9 avro-orders-value", found.Texts("value.text", "value.bytes", "value.schema.subject"));
+        Assert.Equal("hex", (await broker.Api.GetAsync("topics/avro-orders/records/0/1?value=hex")).Text("value.format"));
+        JsonElement exported = await broker.Api.GetAsync("topics/avro-orders/export?filter=item%3Drye");
         Assert.DoesNotContain("item", exported.GetRawText());
     }
 

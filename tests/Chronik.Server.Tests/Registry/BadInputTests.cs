@@ -53,7 +53,7 @@ public sealed class BadInputTests(RestBroker broker)
     [InlineData("PROTOBUF", "message M {")]
     public async Task Endless_nesting_is_refused(string schemaType, string level)
     {
-        RestAnswer answer = await broker.SendAsync(Register, new { schemaType, schema = string.Concat(Enumerable.Repeat(level, 20_000)) });
+        RestAnswer answer = await broker.SendAsync(Register, new { schemaType, schema = string.Concat(Enumerable.Repeat(level, 2_000)) });
         Assert.Equal("42201", answer["error_code"]);
     }
 }

@@ -31,7 +31,7 @@ public class GoldenMessageTests
     [Fact]
     public void Every_message_of_Kafka_is_covered()
     {
-        Assert.Equal(MessageType.All.Select(type => type.Name), Lines().Select(line => line.Split(' ')[0]).Distinct());
+        Assert.Equal(KafkasMessages().Select(type => type.Name), Lines().Select(line => line.Split(' ')[0]).Distinct());
     }
 
     /// <summary>Only on request: writes the input of the Java program.</summary>
@@ -41,7 +41,7 @@ public class GoldenMessageTests
         string? path = Environment.GetEnvironmentVariable(InputVariable);
         if (path is null) return;
         using StreamWriter file = new(path);
-        foreach (MessageType type in MessageType.All)
+        foreach (MessageType type in KafkasMessages())
         {
             for (short version = type.MinVersion; version <= type.MaxVersion; version++)
             {
@@ -53,6 +53,9 @@ public class GoldenMessageTests
             }
         }
     }
+
+    private static IEnumerable<MessageType> KafkasMessages() => MessageType.All.ExceptBy(
+        ["ReadKeyRequest", "ReadKeyResponse", "DescribeWaitingRequest", "DescribeWaitingResponse"], type => type.Name);
 
     private static string[] Lines() => File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "messages.txt"));
 

@@ -40,7 +40,7 @@ public class WalDamageTests
         StorageException e = Assert.Throws<StorageException>(() => Make.Open(disk, pool: _pool));
         Assert.Contains(First, e.Message.WithSlashes());
         Assert.Contains(found, e.Message);
-        Assert.Contains("this program reads types to 6, kinds to 5, version 0", e.Message);
+        Assert.Contains("this program reads types to 6, kinds to 6, version 0", e.Message);
         Assert.False(e.IsDamage); // An intact folder is never set aside.
     }
 
