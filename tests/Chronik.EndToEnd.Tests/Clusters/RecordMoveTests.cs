@@ -64,11 +64,7 @@ public sealed class RecordMoveTests(ITestOutputHelper output)
             return [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(' '))];
         }
 
-        async Task ProgressAsync()
-        {
-            int before = (await ReadAsync("dlq.jobs")).Length;
-            await Eventually.TrueAsync(async () => (await ReadAsync("dlq.jobs")).Length > before + 20);
-        }
+        Task ProgressAsync() => Shell.RunAsync("kcat", "-C", "-b", producers.Brokers, "-t", "dlq.jobs", "-o", "end", "-c", "20");
     }
 
     private async Task WriteAsync(Func<HeaderRecord, Task<string>> send, int client)
