@@ -5,13 +5,14 @@ import { inLanes, shapeOf } from '../../src/Chronik.WebConsole/Web/arrows.js';
 import { findings } from '../../src/Chronik.WebConsole/Web/outage.js';
 
 const noController = 'No controller is known: nothing can be created or changed. This node cannot reach 2, 3.';
+const noLeader = { problem: '1 of 72 partitions have no leader', symptom: 'leaderless' };
 
 /** Three nodes with 72 partitions, seen by node 1. */
-const cluster = ({ down = [], problem, controller = 1, ...counts }) => ({
+const cluster = ({ down = [], problem, symptom, controller = 1, ...counts }) => ({
   self: 1,
   controller,
   partitions: { all: 72, leaderless: 0, underMinIsr: 0, underReplicated: 0, moving: 0, starting: 0, ...counts },
-  nodes: [1, 2, 3].map(id => down.includes(id) ? { id, state: 'down', heardAt: 1000 } : { id, state: 'up', report: { problem } }),
+  nodes: [1, 2, 3].map(id => down.includes(id) ? { id, state: 'down', heardAt: 1000 } : { id, state: 'up', report: { problem, symptom } }),
 });
 
 function only(report) {
@@ -31,14 +32,15 @@ test('a lost node is one message, and clients go on', () => {
 });
 
 test('the advice does not remove a node that has the only replica', () => {
-  const { leaderless, clients, command } = only(cluster({ down: [3], leaderless: 1, problem: '1 of 72 partitions have no leader' }));
+  const { leaderless, clients, command } = only(cluster({ down: [3], leaderless: 1, ...noLeader }));
   assert.deepEqual([leaderless, command], [1, 'status']);
   assert.doesNotMatch(clients, /go on/);
 });
 
 test('without a majority, nothing says that clients go on', () => {
+  const symptom = 'no-controller';
   for (const leaderless of [0, 40, 72]) {
-    const { what, more, clients } = only(cluster({ down: [2, 3], controller: -1, leaderless, problem: noController }));
+    const { what, more, clients } = only(cluster({ down: [2, 3], controller: -1, leaderless, problem: noController, symptom }));
     assert.match(what, /^Nodes 2 and 3 have been unreachable/);
     assert.match(more, /^The majority is gone: only 1 of 3 nodes is up\. There is no controller\./);
     assert.doesNotMatch(clients, /go on|partitions work/);

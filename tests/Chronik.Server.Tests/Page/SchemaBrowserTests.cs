@@ -30,12 +30,12 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
     [Trait("Tier", "2")]
     public async Task JSON_is_sent_as_Avro_and_leads_to_the_differences_of_its_schema()
     {
-        await broker.CreateAsync("typed");
-        await RegisterAsync("typed-value", Item);
-        await RegisterAsync("typed-value", Item + """,{"name":"amount","type":"int","default":1}""");
-        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/typed");
+        await broker.CreateAsync("receipts");
+        await RegisterAsync("receipts-value", Item);
+        await RegisterAsync("receipts-value", Item + """,{"name":"amount","type":"int","default":1}""");
+        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics/receipts");
         await tab.Page.Locator(".heading button").ClickAsync();
-        await tab.ShowsAsync("Write the value as Avro: typed-value, version 2");
+        await tab.ShowsAsync("Write the value as Avro: receipts-value, version 2");
         await tab.Page.Locator("textarea[name=value]").FillAsync("""{"item": "tea"}""");
         List<string> findings = [.. await tab.FindingsAsync()];
         await tab.ReviewAsync("--value-schema 2");
@@ -43,11 +43,11 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
         await tab.ShowsAsync("""{"item": "tea", "amount": 1}""");
 
         await tab.Page.Locator("td.time a").ClickAsync();
-        await tab.ClickAsync("typed-value, version 2");
+        await tab.ClickAsync("receipts-value, version 2");
         await tab.UntilAsync("() => [...document.querySelectorAll('ins')].some(line => line.textContent.includes('amount'))");
         findings.AddRange(await tab.FindingsAsync());
         await tab.GoAsync("#/schemas");
-        await tab.ShowsAsync("Latest version", "typed-value", "BACKWARD");
+        await tab.ShowsAsync("Latest version", "receipts-value", "BACKWARD");
         findings.AddRange(await tab.FindingsAsync());
         Assert.True(findings.Count == 0, string.Join('\n', findings));
     }
