@@ -73,7 +73,7 @@ internal sealed class ProtoComparison(Comparison comparison)
         {
             Visit(reader.Message, writer.Message!);
         }
-        else if (reader.IsNumeric && reader.Label != writer.Label && (reader.Label, writer.Label) is ( > ProtoLabel.None, > ProtoLabel.None))
+        else if (reader.IsNumeric && reader.Label != writer.Label && reader.Label > ProtoLabel.None && writer.Label > ProtoLabel.None)
         {
             string problem = Differs("field", ProtoScalars.Keyword(reader.Label), ProtoScalars.Keyword(writer.Label));
             Report("FIELD_NUMERIC_LABEL_CHANGED", place, problem, "Keep the old label, or add a field with a new number.");
