@@ -73,19 +73,23 @@ public sealed class FollowerReadTests
         NodeProcess follower = cluster.Nodes.First(node => node.Id != leader);
         for (int i = 0; i < 20; i++) _end = await WriteAsync(cluster, cluster.Nodes, $"{i}") + 1;
         string broker = $"{cluster[leader].Kafka.Host}:{cluster[leader].Kafka.Port}";
-        string options = $"-b {broker} -C -t {Topic} -p 0 -o beginning -u -c 40 -X client.rack=rack-{follower.Id}";
+        string options = $"-b {broker} -C -t {Topic} -p 0 -o beginning -u -X client.rack=rack-{follower.Id}";
         ProcessStartInfo kcat = new("kcat", options) { RedirectStandardOutput = true };
         using Process consumer = Process.Start(kcat)!;
         try
         {
-            for (int i = 0; i < 40; i++)
+            // The leader names a follower only once that has caught up, which a node that has just started may not have.
+            int next = 0;
+            await Eventually.TrueAsync(async () =>
             {
-                string? line = await consumer.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60));
-                Assert.Equal($"{i}", line);
-                if (i >= 19 && i < 39) await WriteAsync(cluster, cluster.Nodes, $"{i + 1}");
-            }
+                for (int end = next + 40; next < end; next++)
+                {
+                    Assert.Equal($"{next}", await consumer.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(60)));
+                    if (next >= 19) await WriteAsync(cluster, cluster.Nodes, $"{next + 1}");
+                }
 
-            Assert.True(Metrics.Value(await follower.MetricsAsync(), "chronik_follower_reads_total") > 0, "the consumer never came");
+                return Metrics.Value(await follower.MetricsAsync(), "chronik_follower_reads_total") > 0;
+            });
         }
         catch (Exception e)
         {
