@@ -28,9 +28,9 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Pa
         {
             return SchemaPage.Read(view, read.From);
         }
-        catch (StorageException failure)
+        catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
-            if (failure.IsDamage) partition.ReportDamage(failure.Message);
+            if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
             return SchemaPage.Failed(failure.Message);
         }
     }

@@ -45,9 +45,9 @@ internal sealed class ReadKeyHandler(GatewayServices services) : ApiHandler<Read
             KeyQuery query = new(body.Key, body.FromOffset, fromVersion, Math.Clamp(body.MaxRecords, 1, RecordsMax));
             return await ReadAsync(partition.Published, query).ConfigureAwait(false);
         }
-        catch (StorageException failure)
+        catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
-            if (failure.IsDamage) partition.ReportDamage(failure.Message);
+            if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
             return Refused(KafkaError.KafkaStorageError, null);
         }
     }
