@@ -52,7 +52,7 @@ internal sealed class EventReader(JournalTopic topic)
         KeyPage? page = null;
         do
         {
-            // Each page takes a connection anew, so that a long history or a slow query does not delay other recoveries.
+            // The connection is released after each page, so that a long history or a slow query does not delay other recoveries.
             (int, long)? after = page?.Next is { } next ? (page.Partition, next) : null;
             page = await topic.ReadAsync(keys => keys.HistoryAsync(key, version, after).FirstAsync(cancel).AsTask());
             List<StoredEvent> events = [];

@@ -62,7 +62,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
     /// <param name="describe">The line for the audit log.</param>
     public async Task<T> ChangeAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, Func<T, string> describe)
     {
-        // A change goes on when its client hangs up, so that the audit log gets it.
+        // A disconnect does not cancel the change, so that the audit log records it.
         RegistryChange<T>? last = null;
         T answer = await node.ChangeAsync(image => last = decide(image), CancellationToken.None).ConfigureAwait(false);
         if (last!.Records.Count > 0) audit.Changed(HttpCaller.Of(http).Client, describe(answer));

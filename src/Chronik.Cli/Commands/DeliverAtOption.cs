@@ -17,7 +17,7 @@ internal sealed class DeliverAtOption : Option<string?>
         HelpName = "TIME";
     }
 
-    /// <summary>Returns what adds the header. A duration begins anew for each record, because input may arrive for hours.</summary>
+    /// <summary>Returns a function that adds the header. A duration counts from each record, as input may arrive for hours.</summary>
     public async Task<Func<NewRecord, NewRecord>> StamperAsync(Session session, string topic)
     {
         if (session.Get(this) is not { } text) return record => record;

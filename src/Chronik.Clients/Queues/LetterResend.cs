@@ -27,7 +27,7 @@ internal sealed class LetterResend
 
     public IReadOnlyCollection<string> Targets => _targets;
 
-    /// <summary>Such as "2 records back to orders". Names all topics, because whoever wrote the letters has chosen them.</summary>
+    /// <summary>Such as "2 records back to orders". Names all topics, because the headers of letters can name any topic.</summary>
     public string Summary => $"{Words.Count(_sent, "record")} back to {string.Join(", ", _targets)}";
 
     /// <summary>Why letters are skipped.</summary>

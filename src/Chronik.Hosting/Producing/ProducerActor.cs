@@ -231,7 +231,7 @@ internal sealed class ProducerActor<T> : ReceiveActor, IWithTimers
         else asker.Actor.Tell(new Status.Failure(reason));
     }
 
-    /// <param name="Actor">The actor that gets the answer; ActorRefs.Nobody if the record did not come from an actor.</param>
+    /// <param name="Actor">The record's sender; ActorRefs.Nobody if the record did not come from an actor.</param>
     private readonly record struct Asker(IActorRef Actor, Activity? Span)
     {
         public void Confirm(Produced written)

@@ -60,7 +60,7 @@ internal static class Traces
     private static Activity? Start(string operation, ActivityKind kind, string topic, ActivityContext parent)
     {
         Activity? current = Activity.Current;
-        Activity.Current = null; // Whatever the actor's thread has is not the record's parent.
+        Activity.Current = null; // A span left on the actor's thread is not the record's parent.
         Activity? span = Source.StartActivity($"{operation} {topic}", kind, parent)
             ?.SetTag("messaging.system", "kafka")
             .SetTag("messaging.operation.name", operation)

@@ -6,7 +6,7 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Hosting;
 
 /// <summary>
-/// Reads the partitions that the consumer group assigns to it, and commits what is done. A subclass delivers the records, and fetches when
+/// A group member: reads its partitions, and commits acknowledged offsets. A subclass delivers the records, and fetches when
 /// it needs more. A rebalance may change the partitions at any time.
 /// </summary>
 internal abstract class GroupActor : ReceiveActor, IWithTimers

@@ -117,7 +117,7 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         Propose(new MoveChange(name, new RecordMove(target, batch)));
     }
 
-    /// <summary>No leader goes on with the id of another. So the target never takes new records for a batch that it has.</summary>
+    /// <summary>Each leader uses its own producer id, so the target never mistakes a new batch for a duplicate.</summary>
     private long NewProducerId()
     {
         byte[] unique = SHA256.HashData(Encoding.UTF8.GetBytes($"{group.Seed} {group.Id} {group.Core.Term} {group.Core.LastIndex}"));
