@@ -105,11 +105,12 @@ internal sealed class NodeParts : IDisposable
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
-        _moves = new MoveRouter(Node, Partitions, Locator, calls);
+        LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, calls.AskAsync);
+        _moves = new MoveRouter(Node, Partitions, leaders);
         Node.SendMove = _moves.SendAsync;
-        _schemaLog = new SchemaLog(Node, Partitions, Locator, calls);
+        _schemaLog = new SchemaLog(Node, Partitions, leaders);
         Schemas = new(() => new NodeSchemas(
-            new SchemaFollower(Node, _schemaLog, metadata, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
+            new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
             () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time));
         Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
         Published.Changed += Readiness.Check;

@@ -30,6 +30,9 @@ internal sealed record ReplicaServices(
 
     public IMoveTargets Targets { get; init; } = new NoMoveTargets();
 
+    /// <summary>The hash decides how much memory an index needs, so the simulator takes its secret from the seed.</summary>
+    public Func<KeyHash> NewKeyHash { get; init; } = KeyHash.New;
+
     public KeyMemory KeyMemory { get; } =
         new(Limits.KeyIndexMemory > 0 ? Limits.KeyIndexMemory : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
 

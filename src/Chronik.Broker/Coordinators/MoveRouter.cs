@@ -13,13 +13,13 @@ internal sealed record AppendMove(Guid Topic, int Partition, byte[] Batch) : IRp
 internal sealed record MoveAppended(KafkaError Error, string? Message) : IRpcMessage;
 
 /// <summary>Brings the batch of a <see cref="RecordMover"/> to its target's leader, on any node. Thread-safe.</summary>
-internal sealed class MoveRouter(NodeContext node, LocalPartitions partitions, PartitionLocator locator, NodeRpcClient calls)
+internal sealed class MoveRouter(NodeContext node, LocalPartitions partitions, LeaderCalls leaders)
 {
     private static readonly MoveAppended NoLeader = new(KafkaError.NotLeaderOrFollower, "no leader answers");
 
     public async Task<MoveSent> SendAsync(RecordMove move)
     {
-        MoveAppended answer = await AppendAsync(move).ConfigureAwait(false) ?? NoLeader;
+        MoveAppended answer = await AppendAsync(move) ?? NoLeader;
         return new MoveSent(move, answer.Error, answer.Message);
     }
 
@@ -28,7 +28,7 @@ internal sealed class MoveRouter(NodeContext node, LocalPartitions partitions, P
         if (partitions.Find(new PartitionId(new TopicId(append.Topic), append.Partition)) is not { } partition) return NoLeader;
         if (append.Batch.Length < RecordBatchView.HeaderSize || !new RecordBatchView(append.Batch).IsIntact)
             return new MoveAppended(KafkaError.CorruptMessage, "the batch was damaged on its way");
-        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(append.Batch)).ConfigureAwait(false);
+        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(append.Batch));
         return new MoveAppended(result.Error, result.Message);
     }
 
@@ -38,9 +38,6 @@ internal sealed class MoveRouter(NodeContext node, LocalPartitions partitions, P
         if (move.Target.Partition >= topic.Partitions.Length)
             return new MoveAppended(KafkaError.UnknownTopicOrPartition, "the topic has no such partition; add it");
         AppendMove append = new(topic.Id.Value, move.Target.Partition, move.Batch);
-        NodeId leader = locator.LeaderOf(new PartitionId(topic.Id, append.Partition));
-        return leader == node.Self
-            ? await AppendHereAsync(append).ConfigureAwait(false)
-            : await calls.AskAsync(leader, append).ConfigureAwait(false) as MoveAppended;
+        return await leaders.AskAsync(new PartitionId(topic.Id, append.Partition), append, AppendHereAsync);
     }
 }

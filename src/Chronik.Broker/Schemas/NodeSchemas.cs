@@ -22,12 +22,12 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
 
     /// <summary>Answers from an image with every change that any node has answered before this call.</summary>
     public Task<T> ReadAsync<T>(Func<RegistryImage, T> read, CancellationToken stop) =>
-        WithinTimeoutAsync(async attempts => read((await CurrentAsync(attempts).ConfigureAwait(false)).Image), stop);
+        WithinTimeoutAsync(async attempts => read((await CurrentAsync(attempts)).Image), stop);
 
     /// <summary>As <see cref="ReadAsync"/>. But while _schemas has no leader, a read that succeeds in memory is answered.</summary>
     public Task<T> FindAsync<T>(Func<RegistryImage, T> find, CancellationToken stop) => WithinTimeoutAsync(async attempts =>
     {
-        bool isCurrent = await follower.CatchUpAsync().WaitAsync(attempts.Stop).ConfigureAwait(false) is null;
+        bool isCurrent = await follower.CatchUpAsync().WaitAsync(attempts.Stop) is null;
         try
         {
             if (follower.State is { } known) return find(known.Image);
@@ -37,7 +37,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             // Only a current image can tell that something does not exist.
         }
 
-        return find((await CurrentAsync(attempts).ConfigureAwait(false)).Image);
+        return find((await CurrentAsync(attempts)).Image);
     }, stop);
 
     /// <summary>An image that is at most a second old while _schemas has a leader. For callers that ask for each batch.</summary>
@@ -49,15 +49,15 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     public Task<T> ChangeAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, CancellationToken stop) =>
         WithinTimeoutAsync(async attempts =>
         {
-            await _changing.WaitAsync(attempts.Stop).ConfigureAwait(false);
+            await _changing.WaitAsync(attempts.Stop);
             try
             {
                 while (true)
                 {
-                    RegistryState state = await CurrentAsync(attempts).ConfigureAwait(false);
+                    RegistryState state = await CurrentAsync(attempts);
                     RegistryChange<T> change = decide(state.Image);
                     if (change.Records.Count == 0) return change.Answer;
-                    if (await TryWriteAsync(state, change.Records, attempts).ConfigureAwait(false)) return change.Answer;
+                    if (await TryWriteAsync(state, change.Records, attempts)) return change.Answer;
                 }
             }
             finally
@@ -71,8 +71,8 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     {
         if (state.Topic is not { } topic)
         {
-            await createTopic().WaitAsync(attempts.Stop).ConfigureAwait(false);
-            await attempts.PauseAsync("it cannot be created. It needs as many live nodes as __consumer_offsets").ConfigureAwait(false);
+            await createTopic().WaitAsync(attempts.Stop);
+            await attempts.PauseAsync("it cannot be created. It needs as many live nodes as __consumer_offsets");
             return false;
         }
 
@@ -81,7 +81,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
         AppendSchemas append = new(topic.Id.Value, state.End, records);
         for (bool mayBeWritten = false; ;)
         {
-            SchemasAppended result = await log.AppendAsync(append).WaitAsync(attempts.Stop).ConfigureAwait(false);
+            SchemasAppended result = await log.AppendAsync(append).WaitAsync(attempts.Stop);
             if (result.Error == KafkaError.None) return true;
             if (result.Error == KafkaError.MessageTooLarge)
                 throw new RegistryException(RegistryErrors.SchemaTooLarge, $"The topic {topic.Name} refuses: {result.Message}.");
@@ -89,16 +89,16 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             // An answer may be lost although the records are committed. The records that have got the offset tell.
             mayBeWritten |= result.Error != KafkaError.OffsetOutOfRange;
             ReadSchemas read = new(append.Topic, append.Offset);
-            SchemaPage page = await log.ReadAsync(read).WaitAsync(attempts.Stop).ConfigureAwait(false);
+            SchemaPage page = await log.ReadAsync(read).WaitAsync(attempts.Stop);
             if (page.End > append.Offset) return mayBeWritten && append.IsIn(page);
-            await attempts.PauseAsync(result.Message ?? $"{result.Error}").ConfigureAwait(false);
+            await attempts.PauseAsync(result.Message ?? $"{result.Error}");
         }
     }
 
     private async Task<RegistryState> CurrentAsync(Attempts attempts)
     {
-        while (await follower.CatchUpAsync().WaitAsync(attempts.Stop).ConfigureAwait(false) is { } failure)
-            await attempts.PauseAsync(failure).ConfigureAwait(false);
+        while (await follower.CatchUpAsync().WaitAsync(attempts.Stop) is { } failure)
+            await attempts.PauseAsync(failure);
         return follower.State!;
     }
 
@@ -109,7 +109,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
         Attempts attempts = new(time, either.Token);
         try
         {
-            return await work(attempts).ConfigureAwait(false);
+            return await work(attempts);
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {

@@ -1,5 +1,4 @@
 using Akka.Event;
-using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -12,7 +11,8 @@ namespace Chronik.Broker.Schemas;
 internal sealed record RegistryState(RegistryImage Image, TopicImage? Topic, long End);
 
 /// <summary>Keeps this node's copy of the registry. It reads only when asked, so an idle registry wakes nothing. Thread-safe.</summary>
-internal sealed class SchemaFollower(NodeContext node, SchemaLog log, MetadataReader metadata, ILoggingAdapter logger)
+/// <param name="readMetadata">Returns all committed metadata; null without a controller.</param>
+internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<MetadataImage?>> readMetadata, ILoggingAdapter logger)
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
 
@@ -42,9 +42,9 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, MetadataRe
 
     private async Task<string?> RunAfterAsync(Task earlier)
     {
-        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | Awaiting.Later);
         lock (_lock) _waitingRound = null;
-        string? failure = await ReadAsync().ConfigureAwait(false);
+        string? failure = await ReadAsync();
         Volatile.Write(ref _triedAt, node.Time.GetTimestamp());
         return failure;
     }
@@ -59,9 +59,9 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, MetadataRe
         }
 
         // Another node may have created the topic a moment ago.
-        if (!image.Topics.ContainsKey(TopicNames.Schemas)) image = await metadata.ReadAsync().ConfigureAwait(false);
+        if (!image.Topics.ContainsKey(TopicNames.Schemas)) image = await readMetadata();
         if (image is null) return "the cluster has no controller";
-        if (image.Topics.TryGetValue(TopicNames.Schemas, out TopicImage? topic)) return await ReadAsync(topic).ConfigureAwait(false);
+        if (image.Topics.TryGetValue(TopicNames.Schemas, out TopicImage? topic)) return await ReadAsync(topic);
         _state = new RegistryState(RegistryImage.Empty, null, 0);
         return null;
     }
@@ -72,7 +72,7 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, MetadataRe
         long reportedAt = node.Time.GetTimestamp();
         while (true)
         {
-            SchemaPage page = await log.ReadAsync(new ReadSchemas(_reader.Topic, _reader.Next)).ConfigureAwait(false);
+            SchemaPage page = await log.ReadAsync(new ReadSchemas(_reader.Topic, _reader.Next));
             if (page.Failure is not null) return page.Failure;
             if (_reader.Take(page)) break;
             if (node.Time.GetElapsedTime(reportedAt) < ProgressInterval) continue;

@@ -1,4 +1,3 @@
-using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
@@ -8,25 +7,27 @@ using Chronik.Storage;
 namespace Chronik.Broker.Schemas;
 
 /// <summary>Reads and appends the records of _schemas at its leader, on any node. Thread-safe.</summary>
-internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, PartitionLocator locator, NodeRpcClient calls)
+internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, LeaderCalls leaders)
 {
     private const string NoLeader = "it has no leader. `chronik cluster status` shows which nodes are missing";
 
+    public int PageBytes { get; init; } = SchemaPage.UsualBytes;
+
     public async Task<SchemaPage> ReadAsync(ReadSchemas read) =>
-        await AskLeaderAsync(read.Topic, read, ReadHereAsync).ConfigureAwait(false) ?? SchemaPage.Failed(NoLeader);
+        await leaders.AskAsync(PartitionOf(read.Topic), read, ReadHereAsync) ?? SchemaPage.Failed(NoLeader);
 
     public async Task<SchemasAppended> AppendAsync(AppendSchemas append) =>
-        await AskLeaderAsync(append.Topic, append, AppendHereAsync).ConfigureAwait(false) ?? new(KafkaError.RequestTimedOut, NoLeader);
+        await leaders.AskAsync(PartitionOf(append.Topic), append, AppendHereAsync) ?? new(KafkaError.RequestTimedOut, NoLeader);
 
     /// <summary>The page's end covers everything that was committed before the call.</summary>
     public async Task<SchemaPage> ReadHereAsync(ReadSchemas read)
     {
         if (partitions.Find(PartitionOf(read.Topic)) is not { } partition) return SchemaPage.Failed(NoLeader);
-        bool isCurrent = await partition.ConfirmReadAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        bool isCurrent = await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later);
         if (!isCurrent || partition.Published is not { IsLeader: true } view) return SchemaPage.Failed(NoLeader);
         try
         {
-            return SchemaPage.Read(view, read.From);
+            return SchemaPage.Read(view, read.From, PageBytes);
         }
         catch (Exception failure) when (failure is IOException or ObjectDisposedException)
         {
@@ -42,19 +43,9 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Pa
         int limit = partition.View.Config.MaxMessageBytes;
         if (bytes.Length > limit)
             return new(KafkaError.MessageTooLarge, $"the change has {bytes.Length} bytes, and its max.message.bytes is {limit}");
-        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(bytes), new(append.Offset)).ConfigureAwait(false);
+        AppendResult result = await AwaitedAppend.RunAsync(partition, node.Buffers.Copy(bytes), new(append.Offset));
         return new SchemasAppended(result.Error, result.Message);
     }
 
     private static PartitionId PartitionOf(Guid topic) => new(new TopicId(topic), 0);
-
-    private async Task<TAnswer?> AskLeaderAsync<TRequest, TAnswer>(Guid topic, TRequest request, Func<TRequest, Task<TAnswer>> answerHere)
-        where TRequest : IRpcMessage
-        where TAnswer : class
-    {
-        NodeId leader = locator.LeaderOf(PartitionOf(topic));
-        return leader == node.Self
-            ? await answerHere(request).ConfigureAwait(false)
-            : await calls.AskAsync(leader, request).ConfigureAwait(false) as TAnswer;
-    }
 }

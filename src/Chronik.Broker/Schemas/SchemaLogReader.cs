@@ -2,7 +2,7 @@ using Chronik.Schemas;
 
 namespace Chronik.Broker.Schemas;
 
-/// <summary>Builds the registry's image from the pages of _schemas. Pure, so that the simulator runs it.</summary>
+/// <summary>Builds the registry's image from the pages of _schemas.</summary>
 /// <param name="warn">Gets a line for a record that is skipped.</param>
 internal sealed class SchemaLogReader(Guid topic, Action<string> warn)
 {

@@ -18,14 +18,13 @@ internal readonly record struct KeyLookup(KafkaOffset End, long Version, Indexed
 /// <summary>
 /// The offsets and the version of each key in a partition's log. Only the replica changes it (<see cref="KeyIndexer"/>); any thread reads.
 /// </summary>
-internal sealed class KeyIndex(KeyMemory memory)
+internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
 {
     /// <summary>Growing or sweeping a small table holds the replica up for milliseconds; one large table would for a second.</summary>
     public const int Tables = 64;
 
     private const int SlotBytes = 52; // An entry of a table, with its bucket.
 
-    private readonly KeyHash _hash = KeyHash.New();
     private readonly Dictionary<KeyId, KeyEntry>?[] _tables = new Dictionary<KeyId, KeyEntry>?[Tables];
     private readonly Lock _lock = new();
     private long _bytes;
@@ -38,7 +37,7 @@ internal sealed class KeyIndex(KeyMemory memory)
 
     public KeyId IdOf(ReadOnlySpan<byte> key)
     {
-        (ulong low, ulong high) = _hash.Compute(key);
+        (ulong low, ulong high) = hash.Compute(key);
         return new KeyId(low, high);
     }
 

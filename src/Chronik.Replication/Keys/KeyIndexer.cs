@@ -24,7 +24,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     public void Configure()
     {
         if (group.Config.KeyIndex == KeyIndexMode.Off) End();
-        else machine.Keys ??= new KeyIndex(group.Node.KeyMemory);
+        else machine.Keys ??= new KeyIndex(group.Node.KeyMemory, group.Node.NewKeyHash());
     }
 
     public void End()

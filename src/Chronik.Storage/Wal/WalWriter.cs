@@ -87,14 +87,15 @@ internal sealed class WalWriter
         CloseCleanly();
     }
 
+    /// <summary>Returns false if there was no work, or if the work waits for space.</summary>
     public bool WriteQueued()
     {
+        bool any = _taken.Count > 0;
+        if (!TryWriteTaken()) return false;
         _queue.Take(ref _taken);
         _direct.Route(_taken);
-        _takenNext = 0;
-        bool any = _taken.Count > 0;
-        while (_takenNext < _taken.Count) WriteGroup();
-        _taken.Clear();
+        any |= _taken.Count > 0;
+        if (!TryWriteTaken()) return false;
         return (!_options.OwnThreads && _syncs.RunQueued()) || any;
     }
 
@@ -138,19 +139,30 @@ internal sealed class WalWriter
         ShortageChanged?.Invoke(stall);
     }
 
-    private void WriteGroup()
+    /// <summary>The WAL's thread waits here for space. Storage without threads returns false, and its next run goes on.</summary>
+    private bool TryWriteTaken()
     {
-        TakeGroup();
+        while (_group.Count > 0 || _takenNext < _taken.Count)
+        {
+            if (_group.Count == 0) TakeGroup();
+            if (!TryEndGroup() && !_options.OwnThreads) return false;
+        }
+
+        _taken.Clear();
+        _takenNext = 0;
+        return true;
+    }
+
+    /// <summary>Writes the group, or fails its writes. Returns false if the group waits for space.</summary>
+    private bool TryEndGroup()
+    {
         bool written = false;
         Exception? failure = _latch.Failure;
         if (failure is null)
         {
             try
             {
-                while (!TryWriteAndSync())
-                {
-                }
-
+                if (!TryWriteAndSync()) return false;
                 written = true;
             }
             catch (Exception e)
@@ -166,12 +178,13 @@ internal sealed class WalWriter
         for (int i = 0; i < _group.Count; i++) Complete(_group[i], failure ?? _refusals[i]);
         foreach (PartitionId wanted in _wanted) CheckpointWanted?.Invoke(wanted);
         _wanted.Clear();
+        _group.Clear();
         if (_folder.NeedsFill) MaintenanceWanted?.Invoke();
+        return true;
     }
 
     private void TakeGroup()
     {
-        _group.Clear();
         _refusals.Clear();
         long bytes = 0;
         for (; _takenNext < _taken.Count; _takenNext++)
@@ -205,13 +218,13 @@ internal sealed class WalWriter
             ShortageChanged?.Invoke(null);
             return true;
         }
-        catch (StorageException shortage) when (shortage.IsShortage && _options.OwnThreads)
+        catch (StorageException shortage) when (shortage.IsShortage)
         {
             _encoder.Reset();
-            if (_ballast.Release()) return false;
+            if (_ballast.Release()) return TryWriteAndSync();
             if (!_isShort) ShortageChanged?.Invoke(shortage.Message);
             _isShort = true;
-            if (!_queue.Pause(ShortagePause)) throw; // The waiting appends fail.
+            if (!_queue.Pause(_options.OwnThreads ? ShortagePause : TimeSpan.Zero)) throw; // The waiting appends fail.
             return false;
         }
     }
