@@ -1,11 +1,12 @@
 using Chronik.Metadata;
 using Chronik.Security;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
 /// <summary>Administrators who change ACLs, users and quotas at random.</summary>
-internal sealed class AclClient(Simulation sim, SimRandom random)
+internal sealed class AclClient(Simulation sim, SimRandom random) : IWorkload
 {
     private static readonly string[] Hosts = ["*", "10.0.0.1"];
 
@@ -22,6 +23,8 @@ internal sealed class AclClient(Simulation sim, SimRandom random)
     });
 
     public void Stop() => _stopped = true;
+
+    public void Check() => Checker.Finish();
 
     private MetadataCommand Next()
     {

@@ -3,6 +3,7 @@ using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -64,6 +65,7 @@ internal static class ClientAppends
             append.Batch?.Answered(result.BaseOffset);
         }
 
+        host.LastRefusal = result.Message;
         if (host.Metadata is not null) host.Commands.Appended();
     }
 
@@ -102,14 +104,14 @@ internal static class ClientAppends
     {
         byte[] bytes = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(bytes, key);
-        if (host.Sim.Versions is not null)
+        if (host.Group.Topic == Topics.Events)
         {
             host.Check.Records.WithOwnKey.Add(key);
             builder.Add(host.Sim.Now / 1000, bytes, value, new KeyValuePair<string, byte[]?>(VersionHeader.Name, [(byte)'1']));
             return;
         }
 
-        if (!host.IsCompacted)
+        if (host.Group.SharedKeys == 0)
         {
             builder.Add(host.Sim.Now / 1000, bytes, value);
             return;
@@ -123,7 +125,7 @@ internal static class ClientAppends
     private static void RequireStored(this ReplicaHost host, ClientAppend append, KafkaOffset end)
     {
         int wanted = append.Acks == RequiredAcks.All && host.Metadata is null
-            ? Math.Min(host.Sim.Config.MinInsyncReplicas, host.Core.Membership.Voters.Length) : 1;
+            ? Math.Min(host.Sim.Parameters.MinInsyncReplicas, host.Core.Membership.Voters.Length) : 1;
         int found = host.Sim.Nodes.Count(node => node.Writes.OnDisk(host.Index) >= end && !host.Sim.IsStandby(node)
             && (append.Acks == RequiredAcks.All || node == host.Node));
         if (found >= wanted) return;

@@ -1,8 +1,6 @@
-using Chronik.Replication;
-
 namespace Chronik.Simulation;
 
-/// <summary>How a simulated client reaches a replica.</summary>
+/// <summary>How a simulated client reaches a replica, and when.</summary>
 internal static class ClientRequests
 {
     /// <summary>Reaches a node that leads, or still believes so, after a delay.</summary>
@@ -17,17 +15,26 @@ internal static class ClientRequests
             });
         });
 
-    /// <summary>Goes on once a read at this replica is linearizable.</summary>
-    public static void Confirm(this ReplicaHost host, Action confirmed)
+    /// <summary>Runs an action at random times until it is stopped; never if the mean interval is 0.</summary>
+    public static void Repeat(this Simulation sim, SimRandom random, long mean, Func<bool> isStopped, Action action)
     {
-        if (!host.HasEnded) host.Reads.Add(new Confirmation(confirmed));
+        if (mean > 0) sim.After(random.Exponential(mean), Again);
+
+        void Again()
+        {
+            if (isStopped()) return;
+            sim.After(random.Exponential(mean), Again);
+            action();
+        }
     }
 
-    private sealed class Confirmation(Action confirmed) : IReadSink
+    /// <summary>Repeats a request each second until it has succeeded. A stall fails the run.</summary>
+    public static void Retry(this Simulation sim, Action request, Func<bool> isDone, string what)
     {
-        public void Confirmed(bool isCurrent)
+        for (long end = sim.Now + sim.Parameters.ProgressWithin; !isDone(); sim.RunUntil(isDone, 1_000_000))
         {
-            if (isCurrent) confirmed();
+            if (sim.Now > end) throw new SimulationFailure($"{what} does not succeed after all faults have stopped");
+            request();
         }
     }
 }

@@ -15,25 +15,12 @@ internal sealed class Clients(Simulation sim, SimRandom random)
     private int _topics;
     private long _restUntil;
 
+    private List<Group> Partitions => sim.Topics.OfClients;
+
     public void Begin()
     {
         Repeat(sim.Parameters.ProduceEvery, Produce);
-        for (int group = 1; group < sim.Groups.Count; group++)
-        {
-            int first = (sim.Former?.Number ?? 0) * 2 * ShortLived; // A new cluster assigns new ids.
-            SimProducer producer = new(sim.Groups[group].Check, random, id: first + group);
-            int own = group;
-            Repeat(sim.Parameters.IdempotentEvery, () => Send(producer, own));
-
-            // Their records may be deleted long before their ids are forgotten.
-            SimProducer brief = new(sim.Groups[group].Check, random, id: first + ShortLived + group);
-            long end = random.Between(0, sim.Parameters.Duration / 4);
-            Repeat(sim.Parameters.IdempotentEvery, () =>
-            {
-                if (sim.Now < end) Send(brief, own);
-            });
-        }
-
+        sim.Topics.ForEach(BeginProducers);
         Repeat(sim.Parameters.ReadEvery, Read);
         Repeat(sim.Parameters.CommandEvery, Administer);
         Repeat(sim.Parameters.DeleteEvery, Delete);
@@ -53,8 +40,8 @@ internal sealed class Clients(Simulation sim, SimRandom random)
 
     public void Produce()
     {
-        if (sim.Groups.Count == 1) return;
-        int group = 1 + random.Next(sim.Groups.Count - 1);
+        if (Partitions.Count == 0) return;
+        int group = random.Pick(Partitions).Index;
         int records = (int)random.Between(1, sim.Parameters.RecordsMax);
         int bytes = (int)random.Between(8, sim.Parameters.ValueBytesMax);
         if (Someone(group) is { } replica) replica.Node.Do(() => replica.Produce(records, bytes));
@@ -63,8 +50,8 @@ internal sealed class Clients(Simulation sim, SimRandom random)
     /// <summary>Writes a batch to a partition that a node leads. The replica proposes it before this returns.</summary>
     public void ProduceAtOnce(Node node)
     {
-        if (_stopped || sim.Now < _restUntil || sim.Groups.Count == 1) return;
-        if (node.Replicas[1 + random.Next(sim.Groups.Count - 1)] is not { IsLeading: true, IsHanging: false } replica) return;
+        if (_stopped || sim.Now < _restUntil || Partitions.Count == 0) return;
+        if (node.Replicas[random.Pick(Partitions).Index] is not { IsLeading: true, IsHanging: false } replica) return;
         replica.Produce(1, (int)random.Between(8, sim.Parameters.ValueBytesMax));
         replica.Input(() => replica.Replica.TaskDue(ReplicaTask.Propose));
     }
@@ -72,7 +59,23 @@ internal sealed class Clients(Simulation sim, SimRandom random)
     /// <summary>Deletes all records, which is the usual way to make room on a full disk.</summary>
     public void DeleteAll()
     {
-        for (int group = 1; group < sim.Groups.Count; group++) Delete(group, part: 1);
+        foreach (Group group in Partitions) Delete(group.Index, part: 1);
+    }
+
+    private void BeginProducers(Group group)
+    {
+        if (sim.Parameters.IdempotentEvery == 0 || !Partitions.Contains(group)) return;
+        int id = ((sim.Former?.Number ?? 0) * 2 * ShortLived) + group.Index; // A new cluster assigns new ids.
+        SimProducer producer = new(group.Check, random, id);
+        Repeat(sim.Parameters.IdempotentEvery, () => Send(producer, group.Index));
+
+        // Its records may be deleted long before its id is forgotten.
+        SimProducer brief = new(group.Check, random, id + ShortLived);
+        long end = random.Between(0, sim.Parameters.Duration / 4);
+        Repeat(sim.Parameters.IdempotentEvery, () =>
+        {
+            if (sim.Now < end) Send(brief, group.Index);
+        });
     }
 
     private void Send(SimProducer producer, int group)
@@ -84,19 +87,20 @@ internal sealed class Clients(Simulation sim, SimRandom random)
 
     private void Read()
     {
-        int group = random.Next(sim.Groups.Count);
+        int group = random.Pick(sim.Topics.Living).Index;
         if (Someone(group, anybodyChance: 0.7) is { } replica) replica.Node.Do(replica.Read);
     }
 
     /// <summary>Deletes some of a partition's first records.</summary>
     private void Delete()
     {
-        if (sim.Groups.Count > 1) Delete(1 + random.Next(sim.Groups.Count - 1), random.Unit());
+        if (Partitions.Count > 0) Delete(random.Pick(Partitions).Index, random.Unit());
     }
 
     private void Delete(int group, double part)
     {
-        if (!_stopped && Someone(group) is { IsShownAsLeader: true } replica) replica.Node.Do(() => replica.DeleteRecords(part));
+        if (_stopped || sim.Groups[group].Topic == TopicNames.ConsumerOffsets) return;
+        if (Someone(group) is { IsShownAsLeader: true } replica) replica.Node.Do(() => replica.DeleteRecords(part));
     }
 
     private void Administer()
@@ -138,19 +142,11 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         return null;
     }
 
-    private void Repeat(long mean, Action action)
+    private void Repeat(long mean, Action action) => sim.Repeat(random, mean, () => _stopped, () =>
     {
-        if (mean == 0) return;
-        sim.After(random.Exponential(mean), Again);
-
-        void Again()
-        {
-            if (_stopped) return;
-            sim.After(random.Exponential(mean), Again);
-            if (sim.Now < _restUntil) return;
-            action();
-            // All clients pause now and then, so that groups fall asleep.
-            if (sim.Parameters.RestMax > 0 && random.Chance(0.003)) _restUntil = sim.Now + random.Between(0, sim.Parameters.RestMax);
-        }
-    }
+        if (sim.Now < _restUntil) return;
+        action();
+        // All clients pause now and then, so that groups fall asleep.
+        if (sim.Parameters.RestMax > 0 && random.Chance(0.003)) _restUntil = sim.Now + random.Between(0, sim.Parameters.RestMax);
+    });
 }

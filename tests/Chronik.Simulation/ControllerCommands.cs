@@ -12,6 +12,8 @@ internal sealed class ControllerCommands(ReplicaHost host)
     private readonly Queue<MetadataCommand> _commands = new();
     private bool _isAppending; // A command's records are being appended.
 
+    public bool IsIdle => !_isAppending && _commands.Count == 0;
+
     /// <summary>Queues a command; false when this replica does not lead.</summary>
     public bool Submit(MetadataCommand command)
     {
@@ -30,7 +32,7 @@ internal sealed class ControllerCommands(ReplicaHost host)
         if (host.Sim.Trace.IsOn) host.Line($"balances: {string.Join(", ", moves)}");
         Submit(new AlterReassignments([.. moves.Select(move => new Reassignment(move.Topic, move.Partition, move.To))]));
         // Topics that clients create exist only in the metadata, so their moves are complete at once.
-        foreach (BalancerMove move in moves.Where(move => move.Topic != Simulation.TopicName))
+        foreach (BalancerMove move in moves.Where(move => !host.Sim.Topics.First.Topics.ContainsKey(move.Topic)))
         {
             TopicId topic = image.Topics[move.Topic].Id;
             Submit(new CompleteReassignment(topic, move.Partition, host.Core.Term.ToLeaderEpoch(), move.To));

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Chronik.Broker.Coordinators;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.RecordBatches;
@@ -10,12 +11,10 @@ namespace Chronik.Simulation;
 /// <summary>Runs a production coordinator without its actor, beside the replica that leads its log.</summary>
 internal abstract class CoordinatorHost(ReplicaHost replica)
 {
-    /// <summary>The partition that is the coordinator's log.</summary>
-    public const int LogGroup = 1;
-
     private const int Magic = 0x7478_6E21; // Marks the coordinator's records among those of other clients.
 
     private readonly Dictionary<object, Action<IResponseMessage>> _asked = [];
+    private readonly CoordinatorClock _clock = new(replica.Node.Context!.Time);
     private readonly Queue<Write> _writes = new();
 
     public ReplicaHost Replica => replica;
@@ -28,7 +27,7 @@ internal abstract class CoordinatorHost(ReplicaHost replica)
 
     protected Simulation Sim => replica.Sim;
 
-    protected long NowMs => replica.Node.Context!.NowMs;
+    protected long NowMs => _clock.NowMs;
 
     /// <summary>Reads a record of the coordinator; null for other records.</summary>
     public static (byte[] Key, byte[] Value)? Read(in RecordView record)

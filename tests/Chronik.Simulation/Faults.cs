@@ -2,6 +2,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -12,6 +13,7 @@ namespace Chronik.Simulation;
 internal sealed class Faults(Simulation sim, SimRandom random)
 {
     private readonly NetworkFaults _network = new(sim, random.Fork());
+    private readonly Shortages _shortages = new(sim, random);
     private bool _stopped;
 
     public void Begin()
@@ -24,7 +26,11 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Repeat(p.BitFlipEvery, FlipBit);
         Repeat(p.WipeEvery, Wipe);
         Repeat(p.CrashAllEvery, CrashAll);
-        Repeat(p.FullDiskEvery, FillDisk);
+        Repeat(p.FullDiskEvery, _shortages.FillDisk);
+        Repeat(p.ShortageEvery, _shortages.ReachReserve);
+        Repeat(2 * p.ShortageEvery, _shortages.FillWal);
+        Repeat(p.ShortageEvery, _shortages.FillIndexMemory);
+        Repeat(p.ClockStepEvery, StepClock);
         Repeat(p.SlowDiskEvery, SlowDiskDown);
         Repeat(p.PartitionEvery, _network.Cut);
         Repeat(p.DisconnectEvery, _network.Disconnect);
@@ -34,16 +40,17 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Repeat(p.PauseEvery, Pause);
         Repeat(p.HangEvery, Hang);
         // A node that returns to a group with an old log may have missed deletions of keys. In production it is restored; here it is not.
-        if (p.CompactEvery == 0 || p.IsPlaced) Repeat(p.MembershipEvery, ChangeMembers);
+        if (!sim.Groups.Exists(group => group.MayBeCompacted) || p.IsPlaced) Repeat(p.MembershipEvery, ChangeMembers);
         Repeat(p.TransferEvery, Transfer);
         Repeat(p.CheckpointEvery, Checkpoint);
         Repeat(p.PlannedStopEvery, StopAsPlanned);
         Repeat(p.RetentionEvery, ApplyRetention);
         Repeat(p.CompactEvery, Compact);
         if (p.Store is { } store) Repeat(store.AwayEvery, () => LoseStore(store));
-        if (!p.IsPlaced) return;
-        Repeat(p.MoveEvery, Move);
-        Repeat(p.LagEvery, Lag);
+        if (p.IsPlaced) Repeat(p.MoveEvery, Move);
+        if (p.IsPlaced || p.FollowsSettings) Repeat(p.LagEvery, Lag);
+        if (p.HasSchemas) Repeat(100_000, () => CompactOften(TopicNames.Schemas));
+        if (p.HasVersions) Repeat(100_000, () => CompactOften(Topics.Events));
     }
 
     public void Stop() => _stopped = true;
@@ -58,7 +65,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         {
             if (other == node) continue;
             if (other.Disk.IsSuspect) return false;
-            for (int group = 0; group < sim.Groups.Count; group++)
+            foreach (int group in sim.Topics.Living.Select(group => group.Index))
             {
                 // Where replicas move, a learner may be about to vote, even if its leader does not know yet.
                 if (other.Hosted.IsRecovering(group) && (sim.Parameters.IsPlaced || IsVoter(other, group))) return false;
@@ -153,19 +160,17 @@ internal sealed class Faults(Simulation sim, SimRandom random)
 
     private void Hang()
     {
-        int group = random.Next(sim.Groups.Count);
+        int group = AnyGroup();
         if ((random.Chance(0.7) ? sim.Leader(group) : random.Pick(sim.Nodes).Replicas[group]) is not { } replica) return;
         replica.Hang();
         sim.After(random.Between(10_000, sim.Parameters.HangMax), () => replica.Node.Do(replica.Resume));
     }
 
-    private void FillDisk()
+    private void StepClock()
     {
-        NodeSpace space = random.Pick(sim.Nodes).Disk.Space;
-        long micros = random.Between(100_000, sim.Parameters.FullDiskMax);
-        space.Fill(refusesCheckpoints: random.Chance(0.5), isKnown: random.Chance(0.3));
-        if (!sim.Parameters.KeepsRecords && random.Chance(0.7)) sim.After(random.Between(0, micros), sim.Clients.DeleteAll);
-        sim.After(micros, space.Free);
+        bool isFar = sim.Parameters.Known == KnownFault.ClockFarAhead;
+        sim.Clocks.Set(random.Pick(sim.Nodes), isFar ? 2 * TimeSpan.MicrosecondsPerHour : random.Between(-10_000_000, 10_000_000));
+        sim.Used.Add(Feature.ClockSteps);
     }
 
     private void SlowDiskDown()
@@ -177,7 +182,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
 
     private void ChangeMembers()
     {
-        int group = sim.Parameters.IsPlaced ? 0 : random.Next(sim.Groups.Count);
+        int group = sim.Parameters.IsPlaced ? 0 : AnyGroup();
         if (sim.Leader(group) is not { } leader) return;
         // With fewer than three voters, none of them may lose its disk.
         bool damages = sim.Parameters.WipeEvery > 0 || sim.Parameters.BitFlipEvery > 0;
@@ -205,7 +210,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
 
     private void Transfer()
     {
-        int group = random.Next(sim.Groups.Count);
+        int group = AnyGroup();
         if (sim.Leader(group) is null) return;
         Transfer(group, random.Chance(0.3) ? NodeId.None : new NodeId(random.Next(sim.Nodes.Count)));
     }
@@ -220,7 +225,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
     private void Checkpoint()
     {
         Node node = random.Pick(sim.Nodes);
-        int group = random.Next(sim.Groups.Count);
+        int group = AnyGroup();
         node.Do(() => node.Replicas[group]?.StartCheckpoint());
     }
 
@@ -231,6 +236,12 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         {
             foreach (ReplicaHost? replica in node.Replicas) replica?.Compact();
         });
+    }
+
+    /// <summary>The readers of these topics must notice when compaction overtakes them.</summary>
+    private void CompactOften(string topic)
+    {
+        if (sim.Topics.Of(topic) is [var group] && Anyone()?.Replicas[group.Index] is { } replica) replica.Node.Do(replica.Compact);
     }
 
     private void ApplyRetention()
@@ -262,22 +273,22 @@ internal sealed class Faults(Simulation sim, SimRandom random)
     /// <summary>An operator moves a partition, cancels a move, or balances the cluster.</summary>
     private void Move()
     {
-        if (sim.Groups.Count == 1) return;
+        if (sim.Topics.Living.Count == 1) return;
         if (random.Chance(0.25))
         {
             if (sim.Leader(0) is { } controller) controller.Node.Do(() => controller.Commands.Balance());
             return;
         }
 
-        int partition = random.Next(sim.Groups.Count - 1);
+        Group group = sim.Topics.Living[1 + random.Next(sim.Topics.Living.Count - 1)];
         NodeId[] nodes = [.. random.Shuffled(sim.Nodes.Count).Select(id => new NodeId(id))];
         // With fewer than three voters, none of them may lose its disk.
         bool damages = sim.Parameters.WipeEvery > 0 || sim.Parameters.BitFlipEvery > 0;
         int replicas = (int)random.Between(damages ? Math.Min(3, nodes.Length) : 1, nodes.Length);
         bool cancels = random.Chance(0.15);
         if (sim.Leader(0) is not { } leader) return;
-        Reassignment move = new(Simulation.TopicName, partition, cancels ? null : nodes[..replicas]);
-        if (sim.Trace.IsOn) leader.Line($"p{partition} shall go {(cancels ? "back" : $"to {string.Join(' ', move.Target!)}")}");
+        Reassignment move = new(group.Topic, group.Id.Partition, cancels ? null : nodes[..replicas]);
+        if (sim.Trace.IsOn) leader.Line($"{group.Check.Name} shall go {(cancels ? "back" : $"to {string.Join(' ', move.Target!)}")}");
         leader.Node.Do(() => leader.Commands.Submit(new AlterReassignments([move])));
     }
 
@@ -288,7 +299,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         long lag = random.Between(0, sim.Parameters.LagMax);
         node.Metadata.Lag(lag);
         sim.After(random.Between(0, sim.Parameters.LagMax), () => node.Metadata.Lag(0));
-        sim.After(random.Between(lag / 2, 2 * lag), () => Transfer(random.Next(sim.Groups.Count), node.Self));
+        sim.After(random.Between(lag / 2, 2 * lag), () => Transfer(AnyGroup(), node.Self));
     }
 
     private Node? Anyone()
@@ -297,16 +308,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         return node.IsUp ? node : null;
     }
 
-    private void Repeat(long mean, Action action)
-    {
-        if (mean == 0) return;
-        sim.After(random.Exponential(mean), Again);
+    private int AnyGroup() => random.Pick(sim.Topics.Living).Index;
 
-        void Again()
-        {
-            if (_stopped) return;
-            sim.After(random.Exponential(mean), Again);
-            action();
-        }
-    }
+    private void Repeat(long mean, Action action) => sim.Repeat(random, mean, () => _stopped, action);
 }

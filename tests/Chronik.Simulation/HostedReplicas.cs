@@ -8,20 +8,36 @@ namespace Chronik.Simulation;
 /// <summary>The replicas on a node, and which of them have lost data. This knowledge survives the loss of the node's disk.</summary>
 internal sealed class HostedReplicas(Simulation sim, Node node)
 {
-    private readonly bool[] _placed =
-        [.. sim.Groups.Select(group => !sim.Parameters.IsPlaced || group.First.Contains(new NodeId(node.Id)))];
+    private readonly bool[] _placed = new bool[sim.Topics.GroupsMax];
+    private readonly bool[] _known = new bool[sim.Topics.GroupsMax]; // Groups that the node's metadata have shown.
+    private readonly Membership[] _first = new Membership[sim.Topics.GroupsMax];
+    private readonly bool[] _recovering = new bool[sim.Topics.GroupsMax];
+    private readonly bool[] _dropping = new bool[sim.Topics.GroupsMax]; // Replicas whose files are being deleted.
 
-    private readonly Membership[] _first = [.. sim.Groups.Select(group => group.First)];
-    private readonly bool[] _recovering = new bool[sim.Groups.Count];
-    private readonly bool[] _dropping = new bool[sim.Groups.Count]; // Replicas whose files are being deleted.
+    /// <summary>A group has been created. Unless it is one of the first, its replica waits for <see cref="Learn"/>.</summary>
+    public void Add(Group group)
+    {
+        _placed[group.Index] = !sim.Parameters.IsPlaced || group.First.Contains(node.Self);
+        bool needsSettings = sim.Parameters.FollowsSettings && group.FirstConfig.RestoredEpoch > 0; // They have its first term.
+        _known[group.Index] = group.Index < sim.Topics.FirstGroups && !needsSettings;
+        _first[group.Index] = group.First;
+    }
+
+    /// <summary>The node's metadata show a group.</summary>
+    public void Learn(int group)
+    {
+        if (_known[group]) return;
+        _known[group] = true;
+        if (_placed[group]) Begin(group);
+    }
 
     /// <summary>Starts the assigned replicas, and deletes the files of others.</summary>
     public void Start()
     {
         Array.Clear(_dropping);
-        for (int group = 0; group < node.Replicas.Length; group++)
+        for (int group = 0; group < sim.Groups.Count; group++)
         {
-            if (_placed[group]) Begin(group);
+            if (_placed[group] && _known[group]) Begin(group);
             else if (node.Storage!.Recovered.ContainsKey(sim.Groups[group].Id)) Drop(group);
         }
     }
@@ -35,7 +51,7 @@ internal sealed class HostedReplicas(Simulation sim, Node node)
     /// <summary>The disk was replaced, so all promises on it may be forgotten.</summary>
     public void LoseAll()
     {
-        for (int group = 0; group < _recovering.Length; group++)
+        for (int group = 0; group < sim.Groups.Count; group++)
         {
             _recovering[group] = true;
             sim.Groups[group].Check.Damaged(node.Id);
@@ -69,7 +85,7 @@ internal sealed class HostedReplicas(Simulation sim, Node node)
     public void Remove(int group)
     {
         _placed[group] = false;
-        sim.Groups[group].Check.Deletes(node.Id);
+        if (!sim.Groups[group].IsDeleted) sim.Groups[group].Check.Deletes(node.Id);
         sim.Groups[group].Check.Damaged(node.Id);
         if (sim.Trace.IsOn) node.Log($"loses its replica of {sim.Groups[group].Check.Name}");
         node.Replicas[group]?.End();

@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -11,7 +12,9 @@ internal static class LogMaintenance
     {
         if (!host.IsLeading) return;
         long records = host.Replica.View.HighWatermark.Value - host.Log.LogStartOffset.Value;
-        host.Input(() => host.Replica.DeleteRecords(host.Log.LogStartOffset + (long)(records * part), result =>
+        KafkaOffset start = host.Log.LogStartOffset + (long)(records * part);
+        host.Group.GivenUpTo = Math.Max(host.Group.GivenUpTo, start.Value);
+        host.Input(() => host.Replica.DeleteRecords(start, result =>
         {
             if (result.Error == KafkaError.None && !host.HasEnded) host.Check.Deleted(result.LowWatermark);
         }));
@@ -22,7 +25,7 @@ internal static class LogMaintenance
     /// <summary>Compacts a small part of the log.</summary>
     public static void Compact(this ReplicaHost host)
     {
-        if (host.HasEnded || !host.IsCompacted || host.Replica.MayCompact() is not { } terms) return;
+        if (host.HasEnded || host.Replica.MayCompact() is not { } terms) return;
         if (host.Sim.Trace.IsOn) host.Line($"compacts; {host.Log.Cleaning}, tombstones may go to {terms.TombstonesTo}");
         using CleaningPass pass = host.Log.Clean(terms with { MemoryBytes = host.Sim.Random.Between(100, 10_000) });
         try
@@ -36,6 +39,7 @@ internal static class LogMaintenance
         }
 
         if (pass.Result is { } result) host.Input(() => host.Replica.CompactionEnded(result));
+        if (host.Log.Cleaning.CleanedTo > KafkaOffset.Zero && host.Group.SharedKeys > 0) host.Sim.Used.Add(Feature.Compaction);
         if (!host.Node.Disk.IsSuspect) host.CheckValues();
     }
 }

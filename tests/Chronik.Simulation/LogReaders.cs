@@ -36,7 +36,7 @@ internal static class LogReaders
     /// <summary>Every reader must find the last value of each key, also in a compacted log.</summary>
     public static void CheckValues(this ReplicaHost host)
     {
-        if (!host.IsCompacted) return;
+        if (host.Group.SharedKeys == 0) return;
         KafkaOffset start = host.Log.LogStartOffset;
         host.Check.Records.ShowsValues(host.Node.Id, start.Value, host.Log.NextOffset.Value, host.Sim.Parameters.Keys, host.ReadAll(start));
         if (!host.Sim.Parameters.HasTransactions || host.IsAhead) return;
@@ -49,7 +49,7 @@ internal static class LogReaders
     /// <summary>Readers with read_committed must skip aborted records. A compacted log has none.</summary>
     public static void CheckAborted(this ReplicaHost host)
     {
-        if (host.IsCompacted) return;
+        if (host.Group.MayBeCompacted) return;
         host.Check.Records.ShowsAborted(
             host.Node.Id, host.Log.LogStartOffset.Value, host.AppliedNext.Value, host.Replica.View.Transactions.IsAborted);
     }
@@ -129,7 +129,7 @@ internal static class LogReaders
             {
                 from = new RecordBatchView(rest).NextOffset;
                 if (Batches.IsControl(rest)) continue;
-                Batches.Read(rest, records);
+                host.Check.Records.Read(rest, records);
                 foreach ((long id, long offset) in records)
                 {
                     if (offset < start.Value || host.Check.Records.WithOwnKey.Contains(id)) continue;
@@ -186,7 +186,7 @@ internal static class LogReaders
     private static void Note(this ReplicaHost host, ReadOnlySpan<byte> batch, KafkaOffset start, Dictionary<int, long> last)
     {
         List<(long Id, long Offset)> records = [];
-        Batches.Read(batch, records);
+        host.Check.Records.Read(batch, records);
         foreach ((long id, long offset) in records)
             if (offset >= start.Value) last[Batches.KeyOf(id, host.Sim.Parameters.Keys)] = id;
     }

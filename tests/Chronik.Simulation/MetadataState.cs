@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -106,16 +105,9 @@ internal sealed class MetadataState
         if (!isNamed) records.Add(new ClusterFormed(_sim.ClusterId));
         if (_node.Storage!.Identity is { Predecessor: { } predecessor } heir && Image.ClusterId == predecessor)
             records.AddRange(TakenOver.Records(Image, heir.NodeId, heir.ClusterId));
-        if (_sim.Groups.Count > 1 && !Image.Topics.ContainsKey(Simulation.TopicName))
-        {
-            records.Add(new TopicCreated(
-                Simulation.TopicName,
-                Simulation.Topic,
-                [.. _sim.Groups.Skip(1).Select(group => new PartitionImage(group.First.Voters))],
-                ImmutableSortedDictionary<string, string>.Empty));
-        }
-
-        return records;
+        if (_next > KafkaOffset.Zero) return records;
+        if (_sim.Former is { } former) records.Add(new ProducerIdsAllocated(former.Plan.NextProducerId));
+        return [.. records, .. _sim.Topics.FirstRecords];
     }
 
     public IReadOnlyList<MetadataRecord> Decide(MetadataCommand command) =>

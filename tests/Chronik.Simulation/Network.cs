@@ -1,6 +1,5 @@
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
-using Chronik.Raft;
 using Chronik.Replication;
 
 namespace Chronik.Simulation;
@@ -14,9 +13,10 @@ internal sealed class Envelope
 
     public int Group { get; init; } = -1;
 
-    public RaftMessage Raft { get; init; }
+    public SentMessage? Raft { get; init; }
 
-    public bool HasRaft { get; init; }
+    /// <summary>A request of a service, or its answer.</summary>
+    public Action? Call { get; init; }
 
     public SnapshotMessage? Snapshot { get; init; }
 

@@ -3,6 +3,7 @@ using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.Services;
 using Chronik.Simulation.Store;
 using Chronik.Storage;
 
@@ -43,9 +44,9 @@ internal sealed class Node
         SlowDisk = new SlowDisk(sim, this);
         _slowness = 1 + ((random.Unit() - 0.5) * 2 * sim.Parameters.Skew);
         _tickMicros = (long)(sim.Parameters.TickMicros * _slowness);
-        Replicas = new ReplicaHost?[sim.Groups.Count];
+        Replicas = new ReplicaHost?[sim.Topics.GroupsMax];
         Writes = new NodeWrites(sim, this, random);
-        _lastMembers = new Membership?[sim.Groups.Count];
+        _lastMembers = new Membership?[sim.Topics.GroupsMax];
         Hosted = new HostedReplicas(sim, this);
         Metadata = new NodeMetadata(sim, this);
         Contacts = new NodeContacts(sim, this, random);
@@ -82,6 +83,10 @@ internal sealed class Node
     /// <summary>Shared by the node's replicas.</summary>
     public ReplicaServices? Context { get; private set; }
 
+    /// <summary>Null while the node is down.</summary>
+    public NodeServices? Services { get; private set; }
+
+    /// <summary>By the index of their group.</summary>
     public ReplicaHost?[] Replicas { get; }
 
     /// <summary>Copies records to the object store; null without a store, and while the node is down.</summary>
@@ -121,7 +126,8 @@ internal sealed class Node
 
             if (_sim.Standby is { IsAlone: false } other && other.Node == this) Storage.Owner.StandBy(true);
             Storage.CheckpointWanted += WantCheckpoint;
-            Context = NodeSettings.ContextOf(_sim, this, Storage);
+            Services = new NodeServices(_sim, this, Storage);
+            Context = NodeSettings.ContextOf(_sim, this, Services.Context);
             if (_sim.Store is not null) Store = new StoreWorker(_sim, this, _random.Fork());
             Contacts.Start();
             Metadata.Start();
@@ -226,7 +232,8 @@ internal sealed class Node
         Array.Clear(Replicas);
         Store?.Stop();
         Store = null;
-        Context?.Snapshots.Dispose();
+        Services?.Dispose();
+        Services = null;
         Context = null;
         Storage?.Dispose(); // Releases its memory; the disk accepts nothing now.
         Storage = null;
@@ -303,7 +310,7 @@ internal sealed class Node
     /// <summary>Reads from replicas that show themselves as leaders, before the node learns anything new.</summary>
     private void ReadLeaders()
     {
-        if (Replicas[_reads++ % Replicas.Length] is { } replica) replica.ReadAsLeader();
+        if (Replicas[_reads++ % _sim.Groups.Count] is { } replica) replica.ReadAsLeader();
     }
 
     private void WantCheckpoint(PartitionId id)

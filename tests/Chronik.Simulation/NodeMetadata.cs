@@ -1,6 +1,9 @@
+using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Replication;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -43,6 +46,16 @@ internal sealed class NodeMetadata(Simulation sim, Node node)
     /// <summary>Identifies this process.</summary>
     private Guid Process => new(node.Incarnation, (short)node.Id, 1, [0, 0, 0, 0, 0, 0, 0, 1]);
 
+    private PublishedMetadata Published => node.Services!.Context.Metadata;
+
+    /// <summary>A group's settings, as far as this node knows them.</summary>
+    public TopicConfig ConfigOf(Group group)
+    {
+        if (group.IsMetadata || !sim.Parameters.FollowsSettings) return group.FirstConfig;
+        TopicImage? topic = Published.Image.TopicsById.GetValueOrDefault(group.Id.Topic);
+        return topic is null ? GroupContext.UntilConfigured : sim.Topics.ConfigOf(Published.Image, topic);
+    }
+
     /// <summary>Call after a change of the image or of the metadata's leader. The change is processed after the current work.</summary>
     public void Changed()
     {
@@ -56,7 +69,6 @@ internal sealed class NodeMetadata(Simulation sim, Node node)
             KafkaOffset next = metadata.Metadata.Next;
             bool isLeading = metadata.IsLeading;
             Level = Math.Max(Level, image.Level);
-            node.Store?.Follow(image, next);
             _followsAt = Math.Max(_followsAt, sim.Now + _lag);
             if (_followsAt == sim.Now) Follow(image, next, isLeading);
             else node.Plan(_followsAt - sim.Now, () => Follow(image, next, isLeading));
@@ -104,24 +116,39 @@ internal sealed class NodeMetadata(Simulation sim, Node node)
 
     private void Follow(MetadataImage image, KafkaOffset next, bool isLeading)
     {
+        if (next < KnownTo) return; // The node's replica of the metadata is being filled again.
+        if (_lag > 0) sim.Used.Add(Feature.LateMetadata);
+        if (image.Security != MetadataImage.Empty.Security) sim.Used.Add(Feature.Acls);
         Followed = image;
         KnownTo = next;
         sim.Acls?.Checker.Require(node, image.Security, next);
         _isRegistered |= image.Brokers.GetValueOrDefault(node.Self)?.Incarnation == Process;
         _isLoaded |= isLeading || _isRegistered;
-        if (!_isLoaded || !sim.Parameters.IsPlaced) return;
-        for (int group = 1; group < node.Replicas.Length; group++)
-        {
-            if (image.Find(sim.Groups[group].Id) is not { } partition) continue;
-            bool isHere = partition.Replicas.Contains(node.Self);
-            if (isHere && !node.Hosted.Hosts(group)) node.Hosted.Place(group, partition);
-            if (!isHere && node.Hosted.Hosts(group)) node.Hosted.Remove(group);
-            if (!isHere) continue;
-            if (!partition.IsMoving) node.Hosted.BeginWith(group, new Membership(partition.Replicas));
-            node.Replicas[group]?.Want(partition);
-        }
+        if (!_isLoaded) return;
+        Published.Read = (image, next);
+        Published.Set(image, next);
+        if (!sim.Parameters.IsPlaced && !sim.Parameters.FollowsSettings) return;
+        for (int group = 1; group < sim.Groups.Count; group++) Follow(image, sim.Groups[group]);
+        if (sim.Parameters.IsPlaced) FollowedTo = next;
+    }
 
-        FollowedTo = next;
+    private void Follow(MetadataImage image, Group group)
+    {
+        if (group.DeletedAt < KnownTo && node.Hosted.Hosts(group.Index)) node.Hosted.Remove(group.Index);
+        if (image.Find(group.Id) is not { } partition) return;
+        node.Hosted.Learn(group.Index);
+        if (sim.Parameters.FollowsSettings) node.Replicas[group.Index]?.Configure(ConfigOf(group));
+        if (sim.Parameters.IsPlaced) Place(group.Index, partition);
+    }
+
+    private void Place(int group, PartitionImage partition)
+    {
+        bool isHere = partition.Replicas.Contains(node.Self);
+        if (isHere && !node.Hosted.Hosts(group)) node.Hosted.Place(group, partition);
+        if (!isHere && node.Hosted.Hosts(group)) node.Hosted.Remove(group);
+        if (!isHere) return;
+        if (!partition.IsMoving) node.Hosted.BeginWith(group, new Membership(partition.Replicas));
+        node.Replicas[group]?.Want(partition);
     }
 
     private RegisterBroker Registration() => new(node.Self, [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null)

@@ -1,34 +1,70 @@
 using Chronik.Broker.Partitions;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
 
-/// <summary>The settings of a node's replicas, from the run's parameters.</summary>
+/// <summary>The settings of a node, from the run's parameters.</summary>
 internal static class NodeSettings
 {
-    public static ReplicaServices ContextOf(Simulation sim, Node node, NodeStorage storage)
+    /// <summary>The brokers' defaults for topics.</summary>
+    public static BrokerSettings BrokerOf(Parameters parameters)
+    {
+        Dictionary<string, string> defaults = new()
+        {
+            ["log.retention.ms"] = "-1",
+            ["log.cleaner.delete.retention.ms"] = "100",
+            ["message.max.bytes"] = $"{Parameters.MaxMessageBytes}",
+            ["min.insync.replicas"] = $"{parameters.MinInsyncReplicas}",
+            ["durability"] = parameters.IsRelaxed ? "relaxed" : "fsync",
+        };
+        return new BrokerSettings(defaults) { HasObjectStore = parameters.Store is not null, HasRegistry = parameters.HasSchemas };
+    }
+
+    public static StorageOptions StorageOf(Parameters parameters, Plant plant) => new()
+    {
+        DataDirectory = Node.DataDirectory,
+        OwnThreads = false,
+        WalFileBytes = parameters.WalFileBytes,
+        WalQueueBytes = parameters.WalQueueBytes,
+        WalWriteBytes = parameters.WalFileBytes / 2,
+        WalMaxBytes = 4L * parameters.WalFileBytes,
+        WalMaxFiles = 6,
+        WalSpareFiles = 1,
+        WalFillAheadBytes = parameters.WalFillAheadBytes,
+        CheckpointBytes = parameters.CheckpointBytes,
+        DirectBytes = parameters.DirectBytes,
+        DirectQueueBytes = parameters.DirectQueueBytes,
+        ReserveBytes = NodeSpace.ReserveBytes,
+        PlantedFault = plant.Storage,
+    };
+
+    public static PartitionLimits LimitsOf(Parameters parameters) => new()
+    {
+        ReplicaLagMax = TimeSpan.FromMicroseconds(parameters.InSyncMicros),
+        PartitionProducers = 1_000,
+        ReadIndexTimeout = TimeSpan.FromMilliseconds(200), // Reads often give up before a late answer.
+        SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
+        KeyIndexMemory = parameters.Known == KnownFault.CompetingIndexes ? 64 << 10 : 64 << 20,
+    };
+
+    public static ReplicaServices ContextOf(Simulation sim, Node node, NodeContext context)
     {
         Parameters parameters = sim.Parameters;
-        NodeTime time = new(node);
-        PartitionLimits limits = new()
-        {
-            ReplicaLagMax = TimeSpan.FromMicroseconds(parameters.InSyncMicros),
-            PartitionProducers = 1_000,
-            ReadIndexTimeout = TimeSpan.FromMilliseconds(200), // Reads often give up before a late answer.
-            SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
-        };
-        return new ReplicaServices(storage, sim.Buffers, time, node.Contacts, new NoMeters(), limits)
+        return new ReplicaServices(context.Storage, sim.Buffers, context.Time, node.Contacts, new NoMeters(), context.Limits)
         {
             TickInterval = TimeSpan.FromMicroseconds(parameters.TickMicros),
             LeaseTimestamps = parameters.LeaseMicros,
             Level = () => node.Metadata.Level,
             Recorded = id => RecordedOf(sim, node, id),
-            Snapshots = new SnapshotTransfers(storage.Meters, limits, time),
+            Snapshots = context.Snapshots,
             SnapshotChunkBytes = parameters.ChunkBytes,
             ScanBytes = 256,
-            Targets = sim.Routes ?? (IMoveTargets)new NoMoveTargets(),
+            Targets = new NodeMoveTargets(context),
+            NewKeyHash = () => new KeyHash(parameters.Seed, (ulong)node.Id),
         };
     }
 
@@ -42,14 +78,4 @@ internal static class NodeSettings
     }
 
     private sealed class NoMeters : IReplicaMeters;
-
-    /// <summary>The node's clock, which may run wrong.</summary>
-    private sealed class NodeTime(Node node) : TimeProvider
-    {
-        public override long TimestampFrequency => 1_000_000;
-
-        public override long GetTimestamp() => node.Now;
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddYears(50).AddMicroseconds(node.Now);
-    }
 }

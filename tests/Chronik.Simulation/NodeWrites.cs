@@ -8,7 +8,7 @@ internal sealed class NodeWrites(Simulation sim, Node node, SimRandom random)
     private readonly List<Completion> _completions = [];
     private readonly List<Completion> _completing = [];
     // For each group, the end of the committed records that have reached the disk.
-    private readonly KafkaOffset[] _onDisk = new KafkaOffset[sim.Groups.Count];
+    private readonly KafkaOffset[] _onDisk = new KafkaOffset[sim.Topics.GroupsMax];
     private bool _isPlanned;
 
     public void Clear()

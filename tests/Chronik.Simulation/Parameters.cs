@@ -1,6 +1,7 @@
 using Chronik.Broker.Liveness;
 using Chronik.Model;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -9,11 +10,20 @@ namespace Chronik.Simulation;
 /// </summary>
 internal sealed record Parameters
 {
+    /// <summary>The brokers' default for max.message.bytes.</summary>
+    public const int MaxMessageBytes = 8_000;
+
     public required ulong Seed { get; init; }
+
+    /// <summary>An event that default runs leave out.</summary>
+    public KnownFault Known { get; init; }
+
+    /// <summary>The largest call between nodes. The largest move just fits, as base64.</summary>
+    public int FrameBytes => Known == KnownFault.LargeMove ? MaxMessageBytes * 9 / 8 : (MaxMessageBytes * 4 / 3) + 100;
 
     public int Nodes { get; init; } = 3;
 
-    /// <summary>Partitions in addition to the metadata group.</summary>
+    /// <summary>The partitions of the topic for ordinary clients. Features add their own topics.</summary>
     public int Partitions { get; init; } = 2;
 
     /// <summary>The first number of voters in each partition's group. The metadata group has all nodes.</summary>
@@ -81,6 +91,8 @@ internal sealed record Parameters
 
     public int WalFillAheadBytes { get; init; }
 
+    public long WalQueueBytes { get; init; } = 64 << 20;
+
     public int CheckpointBytes { get; init; } = 4 << 10;
 
     public int SegmentBytes { get; init; } = 16 << 10;
@@ -115,19 +127,14 @@ internal sealed record Parameters
 
     public long LagMax { get; init; } = 5_000_000;
 
-    /// <summary>True with a transactional producer. The first partition is its coordinator's log, and it writes to the others.</summary>
+    /// <summary>True with a transactional producer.</summary>
     public bool HasTransactions { get; init; }
 
     /// <summary>True with a share group that reads all partitions.</summary>
     public bool HasShares { get; init; }
 
-    /// <summary>True with the members of three kinds of groups. The first partition is their coordinator's log.</summary>
+    /// <summary>True with the members of three kinds of groups.</summary>
     public bool HasMembers { get; init; }
-
-    public bool HasCoordinator => HasTransactions || HasMembers;
-
-    /// <summary>True if a log holds state, so that no operator may delete its records.</summary>
-    public bool KeepsRecords => HasCoordinator || HasSchemas || HasMoves || KeyIndex == KeyIndexMode.Versions;
 
     /// <summary>True when ACLs, users and quotas change.</summary>
     public bool HasAcls { get; init; }
@@ -135,10 +142,24 @@ internal sealed record Parameters
     /// <summary>True if clients register and delete schemas.</summary>
     public bool HasSchemas { get; init; }
 
-    /// <summary>True if the last partition gets the dead letters of the share group, or else scheduled records.</summary>
-    public bool HasMoves { get; init; }
+    public bool HasSchedule { get; init; }
 
-    public KeyIndexMode KeyIndex { get; init; }
+    /// <summary>True if the share group has pauses and dead letters.</summary>
+    public bool HasLetters { get; init; }
+
+    /// <summary>True if topics have key.index=on.</summary>
+    public bool HasKeys { get; init; }
+
+    public bool HasVersions { get; init; }
+
+    /// <summary>Mean time between an operator's changes of the topics.</summary>
+    public long OperatorEvery { get; init; }
+
+    /// <summary>
+    /// True if replicas get their settings from their node's metadata, as in production. Otherwise they know them from the start, and so
+    /// also work while the metadata have no leader.
+    /// </summary>
+    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters;
 
     /// <summary>Null without an object store.</summary>
     public StoreParameters? Store { get; init; }
@@ -233,6 +254,11 @@ internal sealed record Parameters
 
     public long FullDiskEvery { get; init; }
 
+    /// <summary>Mean time between nodes that reach the disk's reserve, or the limit of the memory for indexes, or a full WAL.</summary>
+    public long ShortageEvery { get; init; }
+
+    public long ClockStepEvery { get; init; }
+
     public long MembershipEvery { get; init; }
 
     public long TransferEvery { get; init; }
@@ -290,41 +316,24 @@ internal sealed record Parameters
         };
     }
 
-    /// <summary>Adds a transactional producer, with at least two partitions for it. Its coordinator's log is never deleted.</summary>
-    public Parameters WithTransactions() =>
-        this with { HasTransactions = true, Partitions = Math.Max(3, Partitions), DeleteEvery = 0, RetentionEvery = 0 };
+    /// <summary>Adds a transactional producer, with at least two partitions for it.</summary>
+    public Parameters WithTransactions() => this with { HasTransactions = true, Partitions = Math.Max(2, Partitions) };
 
-    /// <summary>Adds groups with members. Their coordinator takes the place of that of transactions.</summary>
-    public Parameters WithMembers() =>
-        this with { HasMembers = true, HasShares = true, HasTransactions = false, DeleteEvery = 0, RetentionEvery = 0 };
+    public Parameters WithMembers() => this with { HasMembers = true, HasShares = true };
 
-    /// <summary>One log that holds state: it is compacted, never deleted, and has few records of other clients.</summary>
-    public Parameters WithStateLog() => this with
-    {
-        HasTransactions = false,
-        Partitions = 1,
-        ProduceEvery = 1_000_000,
-        IdempotentEvery = 0,
-        WorkDuringSyncs = 0,
-        DeleteEvery = 0,
-        RetentionEvery = 0,
-        CompactEvery = 100_000,
-        CheckpointEvery = 200_000,
-        SegmentBytes = Math.Min(SegmentBytes, 2 << 10),
-    };
+    /// <summary>Adds a schedule, and the retention that must spare its records.</summary>
+    public Parameters WithSchedule() => this with { HasSchedule = true, RetentionEvery = 500_000 };
 
-    /// <summary>Adds moves between partitions. A mover that waits for slow calls can only keep up with a few records.</summary>
-    public Parameters WithMoves() => this with
-    {
-        HasMoves = true,
-        Partitions = HasTransactions ? 3 : 2,
-        ProduceEvery = 300_000,
-        IdempotentEvery = 0,
-        WorkDuringSyncs = 0,
-        RecordsMax = 3,
-        CompactEvery = 0,
-        DeleteEvery = 0,
-    };
+    public Parameters WithLetters() => this with { HasLetters = true, HasShares = true };
+
+    /// <summary>Adds an operator who changes topics and deletes records, and nodes that hear of it late.</summary>
+    public Parameters WithOperator() =>
+        this with { OperatorEvery = 400_000, DeleteEvery = 3_000_000, LagEvery = 3_000_000, LagMax = 5_000_000 };
+
+    public Parameters WithLimits() => this with { ShortageEvery = 4_000_000, WalQueueBytes = 16 << 10 };
+
+    /// <summary>Leaves the processor and the logs to the clients of one feature.</summary>
+    public Parameters WithFewRecords() => this with { Partitions = 1, ProduceEvery = 300_000, IdempotentEvery = 0, WorkDuringSyncs = 0 };
 
     /// <summary>Adds a standby, which must continue alone at the end.</summary>
     public Parameters WithStandby() =>

@@ -38,6 +38,9 @@ internal enum ShellFault
 
     /// <summary>A node of the registry reads on, although compaction has removed tombstones that it has not seen.</summary>
     MissTombstones,
+
+    /// <summary>A replica answers reads by key without asking the leader.</summary>
+    SkipReadIndex,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -74,10 +77,25 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell == ShellFault.RememberDecisions ? RunKind.Acls
         : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas
         : Replica is >= ReplicaFault.IgnoreProposedVersions and <= ReplicaFault.KeepStaleKeys ? RunKind.Versions
+        : Shell == ShellFault.SkipReadIndex ? RunKind.Versions
         : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
         : Replica is >= ReplicaFault.MoveBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters
-        : RunKind.Usual;
+        : RunKind.Plain;
+
+    /// <summary>The first seed that fails with this fault, with its failure; null if none does.</summary>
+    /// <exception cref="SimulationFailure">That seed also fails without the fault, so it shows nothing about it.</exception>
+    public (ulong Seed, SimulationFailure Failure)? Search(RunKind kind, ulong first, ulong seeds)
+    {
+        for (ulong seed = first; seed < first + seeds; seed++)
+        {
+            if (kind.Run(seed, this, null).Failure is not { } found) continue;
+            if (kind.Run(seed, None, null).Failure is not { } own) return (seed, found);
+            throw new SimulationFailure($"seed {seed} {kind.Option} also fails without {Name}: {own.Message}", own);
+        }
+
+        return null;
+    }
 
     public static Plant? Find(string name) => All.FirstOrDefault(plant => plant.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 }

@@ -4,22 +4,53 @@ using Chronik.Model;
 
 namespace Chronik.Simulation;
 
-/// <summary>Stands for a replica's actor behind the production <see cref="Partition"/>, which checks the lease before requests.</summary>
-internal sealed class ReplicaGateway : MinimalActorRef
+/// <summary>Stands for a replica's actor behind the production <see cref="Partition"/>: the mailbox for the node's services.</summary>
+internal sealed class ReplicaGateway(ReplicaHost host) : MinimalActorRef
 {
-    private readonly ReplicaHost _host;
-
-    private ReplicaGateway(ReplicaHost host) => _host = host;
+    private readonly Queue<object> _waiting = new();
 
     public override ActorPath Path => ActorRefs.Nobody.Path;
 
     public override IActorRefProvider Provider => throw new NotSupportedException("The simulation has no actor system.");
 
-    public static Partition PartitionOf(ReplicaHost host) => new(
-        new TopicPartition(host.Check.Name, 0), host.Id, new ReplicaGateway(host), host.View, host.Replica.Lease, host.Replica.Statistics);
+    /// <summary>Refuses the waiting requests, because the replica has ended.</summary>
+    public void End()
+    {
+        while (_waiting.TryDequeue(out object? message))
+        {
+            (message as AppendRequest)?.Refuse(KafkaError.NotLeaderOrFollower, "the replica has ended");
+            (message as ConfirmRead)?.Reader.Confirmed(isCurrent: false);
+        }
+    }
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (message is TaskDue due) _host.Node.Plan(0, () => _host.Take(() => _host.Input(() => _host.Replica.TaskDue(due.Task))));
+        _waiting.Enqueue(message);
+        if (host.HasEnded) End();
+        else host.Node.Plan(0, () => host.Take(() => host.Input(TakeNext)));
+    }
+
+    private void TakeNext()
+    {
+        switch (_waiting.Dequeue())
+        {
+            case TaskDue due:
+                host.Replica.TaskDue(due.Task);
+                break;
+            case AppendRequest append:
+                host.Replica.Append(append);
+                break;
+            case ConfirmRead read when host.Sim.Plant.Shell == ShellFault.SkipReadIndex:
+                read.Reader.Confirmed(isCurrent: true);
+                break;
+            case ConfirmRead read:
+                host.Reads.Add(read.Reader);
+                break;
+            case ReportDamage damage:
+                host.Replica.ReportDamage(damage.Reason);
+                break;
+            case var unknown:
+                throw new SimulationFailure($"the simulator does not carry {unknown}");
+        }
     }
 }

@@ -25,6 +25,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     private ImmutableArray<NodeId> _others = [];
     private readonly Queue<(KafkaOffset End, bool Truncates)> _writes = new(); // The running writes, with the log's end after each.
     private readonly Partition? _partition; // As the gateway and the object store's worker see it.
+    private readonly ReplicaGateway _gateway;
     private readonly Action _tick;
     private Queue<Action>? _mailbox; // Set while the replica hangs.
     private bool _needsTicks;
@@ -44,6 +45,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         Leadership = new ReplicaLeadership(this);
         Snapshots = new ReplicaTransfers(this);
         Reads = new ReplicaReads(this);
+        _gateway = new ReplicaGateway(this);
         _tick = () =>
         {
             _hasTick = false;
@@ -57,8 +59,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         {
             if (info.IsMetadata) _metadata = new MetadataState(Log, sim, node);
             _replica.Start();
-            _partition = ReplicaGateway.PartitionOf(this);
-            node.Store?.Add(_partition);
+            _partition = new Partition(new TopicPartition(_check.Name, 0), _id, _gateway, View, _replica.Lease, _replica.Statistics);
+            node.Services!.Partitions.Add(_partition);
         }
         catch
         {
@@ -72,6 +74,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     public Node Node => _node;
 
     public int Index => _group;
+
+    public Group Group => _sim.Groups[_group];
 
     public PartitionId Id => _id;
 
@@ -106,6 +110,9 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     /// <summary>True when the gateway's check of the lease lets requests for a leader pass. Asking is such a request.</summary>
     public bool IsShownAsLeader => IsLeading && (!_sim.Parameters.HasLeases || _partition!.View.IsLeader);
 
+    /// <summary>Why the last batch of an ordinary producer was refused; null if it was not.</summary>
+    public string? LastRefusal { get; set; }
+
     public bool IsHanging => _mailbox is not null;
 
     /// <summary>True after the replica has left this node, or its process has ended.</summary>
@@ -118,12 +125,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     public PartitionView View => _replica.View;
 
-    /// <summary>
-    /// True when the records share keys and are compacted. A coordinator's log is not, because the coordinator reads all of it.
-    /// </summary>
-    public bool IsCompacted =>
-        _sim.Parameters.CompactEvery > 0 && _metadata is null
-        && !(_sim.Parameters.HasCoordinator && _group == CoordinatorHost.LogGroup);
+    public Partition Partition => _partition!;
 
     /// <summary>Queues an input for the replica.</summary>
     public void Take(Action input)
@@ -172,8 +174,13 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     public void Receive(Envelope envelope)
     {
-        if (envelope.HasRaft) Input(() => _replica.Receive(envelope.Raft));
+        if (envelope.Raft is { } frame) Input(() => frame.Deliver(_sim.Buffers, _replica));
         else Snapshots.Receive(envelope.From, envelope.Snapshot!);
+    }
+
+    public void Configure(TopicConfig config)
+    {
+        if (config != View.Config) Input(() => _replica.Configure(config));
     }
 
     public void StartCheckpoint() => Input(_replica.StartCheckpoint);
@@ -198,7 +205,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     {
         if (HasEnded) return;
         HasEnded = true;
-        _node.Store?.Remove(_id);
+        _node.Services!.Partitions.Remove(_id);
+        _gateway.End();
         Leadership.StopCoordinating();
         Snapshots.End();
         Reads.End();
@@ -249,7 +257,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
 
     void IReplicaEffects.Send(NodeId to, SnapshotMessage message) => Snapshots.Send(to, message);
 
-    void IReplicaEffects.Send(RecordMove move) => _sim.Routes!.Send(this, move);
+    void IReplicaEffects.Send(RecordMove move) => _sim.Moves.Send(this, move);
 
     void IReplicaEffects.LeadershipBegan(LeaderEpoch epoch, ImmutableArray<NodeId> inSync)
     {
@@ -285,7 +293,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     void IReplicaEffects.Write(WalWrite write)
     {
         _observer.Writes(write.Entries);
-        if (write.Entries is [{ Kind: EntryKind.Move }] && IsLeading) _sim.Routes!.MayKill(_node);
+        if (write.Entries is [{ Kind: EntryKind.Move }] && IsLeading) _sim.Moves.MayKill(_node);
         KafkaOffset end = write.Entries.Count > 0 ? write.Entries[^1].NextOffset : KafkaOffset.Zero;
         _writes.Enqueue((end, write.TruncateFrom.HasValue));
         if (write.HardState is not null && !write.Sync)
@@ -331,8 +339,7 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         if (HasEnded) return;
         Observe();
         _observer.Note(message);
-        foreach (LogEntry entry in message.Entries ?? []) _sim.Hold(entry.Payload);
-        _node.Contacts.Send(new Envelope { From = _node.Id, To = message.To.Value, Group = _group, Raft = message, HasRaft = true });
+        _node.Contacts.Send(new Envelope { From = _node.Id, To = message.To.Value, Group = _group, Raft = new SentMessage(message) });
     }
 
     void IReplicaEffects.Schedule(ReplicaTask task, TimeSpan delay)

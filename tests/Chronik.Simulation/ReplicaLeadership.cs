@@ -3,6 +3,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Simulation.Members;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -31,7 +32,7 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
     {
         (InSync, _claims, Completion) = (inSync, false, null);
         if (host.Sim.Trace.IsOn) host.Line("leads");
-        if (host.Sim.Parameters.HasCoordinator && host.Index == CoordinatorHost.LogGroup) host.Node.Plan(0, BeginCoordinating);
+        if (host.Group.Topic is Topics.GroupLog or Topics.TransactionLog) host.Node.Plan(0, BeginCoordinating);
         if (host.Metadata is null) return;
         host.Commands.Begin();
         host.Node.Metadata.Changed();
@@ -88,6 +89,7 @@ internal sealed class ReplicaLeadership(ReplicaHost host)
 
     private void BeginCoordinating()
     {
-        if (host.IsLeading) Coordinator = host.Sim.Members is { } members ? new GroupHost(host, members) : new TransactionHost(host);
+        if (!host.IsLeading) return;
+        Coordinator = host.Group.Topic == Topics.GroupLog ? new GroupHost(host, host.Sim.Members!) : new TransactionHost(host);
     }
 }

@@ -1,5 +1,7 @@
+using System.Buffers.Binary;
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -33,7 +35,13 @@ internal sealed class ReplicaObserver
 
     public void Writes(IReadOnlyList<LogEntry> entries)
     {
-        foreach (LogEntry entry in entries) _entries[entry.Index] = (entry, entry.Payload.Span.ToArray());
+        foreach (LogEntry entry in entries)
+        {
+            _entries[entry.Index] = (entry, entry.Payload.Span.ToArray());
+            if (entry.Kind != EntryKind.LogStart) continue;
+            _host.Group.ProposedStart = Math.Max(_host.Group.ProposedStart, BinaryPrimitives.ReadInt64LittleEndian(entry.Payload.Span));
+            _host.Sim.Used.Add(Feature.Deletion);
+        }
     }
 
     public void Writes(Checkpoint checkpoint) => _checkpoint = checkpoint;

@@ -20,8 +20,8 @@ internal static class ReplicaSettings
             Seed = parameters.Seed + ((ulong)index << 32) + (ulong)node.Incarnation,
             PlantedFault = sim.Plant.Core,
         };
-        TopicPartition name = new(group.Check.Name, Math.Max(0, index - 1));
-        TopicConfig config = sim.ConfigOf(index);
+        TopicPartition name = new(group.Topic, group.Id.Partition);
+        TopicConfig config = node.Metadata.ConfigOf(group);
         return new ReplicaOptions(name, group.Id, node.Hosted.First(index).Voters, config, raft)
         {
             Log = new LogOptions { IndexIntervalBytes = 256 },

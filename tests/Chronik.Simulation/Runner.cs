@@ -1,5 +1,6 @@
 using System.Globalization;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -11,10 +12,13 @@ namespace Chronik.Simulation;
 /// <param name="Fingerprint">A hash of all events.</param>
 internal sealed record Outcome(SimulationFailure? Failure, long Events, long Acknowledged, double VirtualSeconds, ulong Fingerprint)
 {
+    /// <summary>The features that had an effect.</summary>
+    public HashSet<Feature> Used { get; init; } = [];
+
     public string Describe(ulong seed) => string.Create(
         CultureInfo.InvariantCulture,
         $"seed {seed}: {(Failure is null ? "passed" : "FAILED: " + Failure.Message)}; {Events} events, {Acknowledged} records "
-        + $"acknowledged, {VirtualSeconds:F1} virtual seconds, fingerprint {Fingerprint:x16}"
+        + $"acknowledged, {VirtualSeconds:F1} virtual seconds, fingerprint {Fingerprint:x16}; {string.Join(' ', Used.Order())}"
         + $"{(Failure?.InnerException is { } inner ? "\n" + inner : "")}");
 }
 
@@ -42,7 +46,10 @@ internal static class Runner
 
             outcome = new Outcome(
                 next.Failure, outcome.Events + next.Events, outcome.Acknowledged + next.Acknowledged,
-                outcome.VirtualSeconds + next.VirtualSeconds, outcome.Fingerprint ^ next.Fingerprint);
+                outcome.VirtualSeconds + next.VirtualSeconds, outcome.Fingerprint ^ next.Fingerprint)
+            {
+                Used = [.. outcome.Used, .. next.Used],
+            };
         }
 
         return outcome;
@@ -69,6 +76,9 @@ internal static class Runner
         if (failure is null && simulation.Buffers.LentBytes != lent)
             failure = new SimulationFailure($"{simulation.Buffers.LentBytes - lent} bytes of buffers were never given back");
 
-        return new Outcome(failure, simulation.Events, simulation.Acknowledged, simulation.Now / 1e6, simulation.Trace.Fingerprint);
+        return new Outcome(failure, simulation.Events, simulation.Acknowledged, simulation.Now / 1e6, simulation.Trace.Fingerprint)
+        {
+            Used = simulation.Used,
+        };
     }
 }

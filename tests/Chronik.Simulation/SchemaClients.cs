@@ -1,22 +1,16 @@
 using System.Text.Json;
 using Chronik.Broker.Schemas;
-using Chronik.Model;
-using Chronik.Replication;
+using Chronik.Metadata;
 using Chronik.Schemas;
-using Chronik.Storage;
+using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
-/// <summary>
-/// Nodes of the schema registry, which register and delete schemas in one compacted log. Each reads it in small pages, pauses between
-/// reading and writing, and sometimes restarts.
-/// </summary>
-internal sealed class SchemaClients(Simulation sim, SimRandom random)
+/// <summary>Clients that register, delete and read schemas at the production registry of any node.</summary>
+internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkload
 {
-    private const int LogGroup = 1;
-
-    private readonly SchemaCache _cache = new(SchemaParser.Parse);
-    private readonly SchemaLogReader[] _readers = [NewReader(), NewReader(), NewReader()];
+    private readonly HashSet<NodeSchemas> _changing = []; // A second change would wait for a semaphore, which wakes the thread pool.
     private readonly Dictionary<int, string> _given = [];
     private readonly List<StoredSchema> _answered = [];
     private readonly HashSet<string> _deleting = [];
@@ -24,62 +18,60 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random)
     private int _subjects;
     private bool _stopped;
 
-    public void Begin() => sim.After(random.Exponential(60_000), () =>
+    public void Begin() => sim.Repeat(random, 60_000, () => _stopped, () =>
     {
-        if (_stopped) return;
-        Begin();
-        int node = random.Chance(0.02) ? 0 : 1 + random.Next(2); // The first one is idle for so long that it misses tombstones.
-        if (random.Chance(0.02)) _readers[node] = NewReader();
-        CatchUp(_readers[node], Change);
+        // The first node is idle for so long that it misses tombstones.
+        Node node = sim.Nodes[random.Chance(0.02) ? 0 : 1 + random.Next(sim.Nodes.Count - 1)];
+        Ask(node, async registry =>
+        {
+            await ReadAsync(registry);
+            if (!_stopped) await ChangeAsync(registry, deletes: random.Chance(0.6));
+        });
     });
 
     public void Stop() => _stopped = true;
 
-    /// <summary>Every node, and one that has just started, must know all that was answered.</summary>
+    /// <summary>The last changes may be lost, but their ids must not be given again.</summary>
+    public void TakenOver()
+    {
+        RaftGroupChecker log = sim.Topics.Of(TopicNames.Schemas)[0].Check;
+        if (log.CommittedEnd == log.Records.LostEnd) return;
+        _answered.Clear();
+        _deleted.Clear();
+    }
+
+    /// <summary>Every node must know all that was answered, and register a schema.</summary>
     public void Check()
     {
-        foreach (SchemaLogReader reader in _readers.Append(NewReader()))
+        foreach (Node node in sim.Nodes.Where(node => node.IsUp))
         {
-            bool isRead = false;
-            for (long end = sim.Now + sim.Parameters.ProgressWithin; !isRead; sim.RunUntil(() => isRead, 1_000_000))
+            bool isDone = false;
+            sim.Retry(() => Ask(node, ReadAndRegisterAsync), () => isDone, $"the registry of node {node.Id}");
+
+            async Task ReadAndRegisterAsync(NodeSchemas registry)
             {
-                if (sim.Now > end) throw new SimulationFailure("the registry cannot read its log");
-                CatchUp(reader, _ => isRead = true);
+                await ReadAsync(registry);
+                if (!isDone && await ChangeAsync(registry, deletes: false)) isDone = true;
             }
         }
     }
 
-    private static SchemaLogReader NewReader() => new(Guid.Empty, _ => { }); // The log also has the records of other clients.
-
-    private void CatchUp(SchemaLogReader reader, Action<SchemaLogReader> then)
-    {
-        (int answered, int deleted) = (_answered.Count, _deleted.Count);
-        sim.AtLeader(LogGroup, random, leader => leader.Confirm(() =>
-        {
-            if (!leader.IsLeading || ReadPage(leader, reader.Next) is not { } page) return;
-            if (!reader.Take(page))
-            {
-                CatchUp(reader, then);
-                return;
-            }
-
-            Verify(reader.Image, answered, deleted);
-            then(reader);
-        }));
-    }
-
-    private SchemaPage? ReadPage(ReplicaHost leader, long from)
+    private static void Ask(Node node, Func<NodeSchemas, Task> request) => node.Services?.Tasks.Run(async () =>
     {
         try
         {
-            SchemaPage page = SchemaPage.Read(leader.View, from, (int)random.Logarithmic(2_000, 100_000));
-            return sim.Plant.Shell == ShellFault.MissTombstones ? page with { TombstonesTo = 0 } : page;
+            await request(node.Services.Schemas);
         }
-        catch (StorageException damage) when (damage.IsDamage && leader.Node.Disk.IsSuspect)
+        catch (RegistryException)
         {
-            leader.Node.Plan(0, () => leader.Suspect(damage.Message));
-            return null;
+            // The node is starting, no leader answers in time, or another client has deleted the subject.
         }
+    });
+
+    private async Task ReadAsync(NodeSchemas registry)
+    {
+        (int answered, int deleted) = (_answered.Count, _deleted.Count);
+        Verify(await registry.ReadAsync(image => image, default), answered, deleted);
     }
 
     private void Verify(RegistryImage image, int answered, int deleted)
@@ -90,43 +82,40 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random)
             throw new SimulationFailure($"the subject {back} is still there after its hard delete");
     }
 
-    private void Change(SchemaLogReader reader)
+    /// <summary>False if the node is busy with another change.</summary>
+    private async Task<bool> ChangeAsync(NodeSchemas registry, bool deletes)
     {
-        RegistryImage image = reader.Image;
-        StoredSchema[] known = [.. image.InContext(SubjectName.DefaultContext)];
-        if (known.Length == 0 || random.Chance(0.4))
+        if (!_changing.Add(registry)) return false;
+        try
         {
-            string schema = $$"""{"type":"fixed","name":"Code","size":{{++_subjects}}}""";
-            SchemaRequest request = SchemaRequest.Read(JsonSerializer.SerializeToElement(new { schema }), normalizes: false);
-            Write(reader.Next, Registration.Register(image, _cache, $"s{_subjects}", request), Registers);
-            return;
+            await (deletes ? DeleteAsync(registry) : RegisterAsync(registry));
+            return true;
         }
-
-        StoredSchema victim = random.Chance(0.5) ? known.MaxBy(one => one.Id)! : random.Pick(known);
-        if (victim.IsDeleted) _deleting.Add(victim.Subject);
-        Write(reader.Next, Deletion.DeleteSubject(image, victim.Subject, isPermanent: victim.IsDeleted), _ =>
+        finally
         {
-            if (victim.IsDeleted) _deleted.Add(victim.Subject);
-        });
+            _changing.Remove(registry);
+        }
     }
 
-    private void Registers(StoredSchema schema)
+    private async Task RegisterAsync(NodeSchemas registry)
     {
-        if (!_given.TryAdd(schema.Id, schema.Subject))
-            throw new SimulationFailure($"id {schema.Id} is given to {_given[schema.Id]} and to {schema.Subject}");
-        _answered.Add(schema);
+        string subject = $"s{++_subjects}";
+        string schema = $$"""{"type":"fixed","name":"Code","size":{{_subjects}}}""";
+        SchemaRequest request = SchemaRequest.Read(JsonSerializer.SerializeToElement(new { schema }), normalizes: false);
+        StoredSchema stored = await registry.ChangeAsync(image => Registration.Register(image, registry.Cache, subject, request), default);
+        if (!_given.TryAdd(stored.Id, subject))
+            throw new SimulationFailure($"id {stored.Id} is given to {_given[stored.Id]} and {subject}");
+        _answered.Add(stored);
+        sim.Used.Add(Feature.Schemas);
     }
 
-    private void Write<T>(long offset, RegistryChange<T> change, Action<T> answered) => sim.AtLeader(LogGroup, random, leader =>
+    private async Task DeleteAsync(NodeSchemas registry)
     {
-        if (_stopped) return;
-        sim.Builder.Clear();
-        foreach (SchemaRecord record in change.Records) leader.AddKeyedRecord(record.Key, record.Value);
-        leader.AppendBuilt(
-            result =>
-            {
-                if (result.Error == KafkaError.None) answered(change.Answer);
-            },
-            (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { ExpectedOffset = new KafkaOffset(offset) });
-    });
+        StoredSchema[] known = [.. (await registry.RecentAsync(default)).InContext(SubjectName.DefaultContext).OrderBy(one => one.Id)];
+        if (known.Length == 0) return;
+        StoredSchema victim = random.Chance(0.5) ? known[^1] : random.Pick(known);
+        if (victim.IsDeleted) _deleting.Add(victim.Subject);
+        await registry.ChangeAsync(image => Deletion.DeleteSubject(image, victim.Subject, isPermanent: victim.IsDeleted), default);
+        if (victim.IsDeleted) _deleted.Add(victim.Subject);
+    }
 }

@@ -3,6 +3,7 @@ using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Moves;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -11,7 +12,7 @@ namespace Chronik.Simulation;
 /// A share group that reads every partition. Its members accept, reject, give back, keep records for too long, or are gone; at the end they
 /// accept everything that is left.
 /// </summary>
-internal sealed class ShareClient(Simulation sim, SimRandom random)
+internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 {
     public const string GroupId = "shared";
 
@@ -24,64 +25,79 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
         LockMs = 2_000,
         MaxInFlight = 100,
         ReadsCommitted = random.Chance(0.5),
-        BackoffMs = sim.Parameters.HasMoves ? 200 : 0,
+        BackoffMs = sim.Parameters.HasLetters ? 200 : 0,
         BackoffMaxMs = 1_000,
     };
 
-    private readonly LetterChecker[] _letters = [.. sim.Groups.Select(group => new LetterChecker(group.Check.Name))];
-    private readonly ShareChecker[] _checkers = [.. sim.Groups.Select(group => new ShareChecker(group.Check.Name))];
+    private readonly Dictionary<Group, LetterChecker> _letters = [];
+    private readonly Dictionary<Group, ShareChecker> _checkers = [];
     private long _connections;
     private bool _stopped;
 
     /// <summary>Accepted records, in all partitions.</summary>
-    public int Accepted => _checkers.Sum(checker => checker.Accepted);
+    public int Accepted => _checkers.Values.Sum(checker => checker.Accepted);
+
+    /// <summary>With a coordinator, the group reads only the topic that its members subscribe to.</summary>
+    private List<Group> Partitions => sim.Members is null ? sim.Topics.OfClients : sim.Topics.Of(Topics.Data);
 
     public void Begin()
     {
-        if (sim.Routes is not null)
-            foreach (LetterChecker letters in _letters) sim.Groups[sim.Routes.Target].Check.Records.Committed += letters.Arrives;
-        for (int i = 0; i < Members; i++) Go();
-
-        void Go() => sim.After(_random.Exponential(50_000), () =>
+        sim.Topics.ForEach(group => Watch(group, uncertainTo: 0));
+        sim.Moves.Arrived += (source, target, in batch) =>
         {
-            Go();
-            int group = 1 + _random.Next(sim.Groups.Count - 1);
-            if (sim.Members?.IsShared(sim.Groups[group].Id) == false) return;
-            ReplicaHost[] leaders =
-                [.. sim.Nodes.Select(node => node.Replicas[group]).Where(host => host is { IsShownAsLeader: true })!];
-            if (leaders.Length > 0) new Fetch(this, _random.Pick(leaders), new ShareMember("m", ++_connections)).Begin();
-        });
+            if (target.Topic != Topics.Data) _letters[source].Arrives(target, batch);
+        };
+        sim.Repeat(_random, 50_000 / Members, () => false, FetchAnywhere);
     }
 
     public void Stop() => _stopped = true;
 
+    public void TakenOver()
+    {
+        foreach (Group group in sim.Topics.OfClients) Watch(group, group.Check.Records.LostEnd);
+    }
+
     /// <summary>At the end: the group finishes everything, and its start has passed nothing else.</summary>
     public void Check()
     {
-        for (int i = 1; i < sim.Groups.Count; i++)
+        foreach (Group group in Partitions)
         {
-            int group = i;
-            bool isDone = sim.RunUntil(() => sim.Leader(group)?.View is { } view && view.Shares.Find(GroupId) is { } state
+            bool isDone = sim.RunUntil(() => sim.Leader(group.Index)?.View is { } view && view.Shares.Find(GroupId) is { } state
                 && state.CountOpen(view.LogStartOffset, view.LastStableOffset) == 0, sim.Parameters.ProgressWithin);
-            PartitionView view = sim.Leader(group)!.View;
             if (!isDone)
             {
-                ShareState? state = view.Shares.Find(GroupId);
+                PartitionView? view = sim.Leader(group.Index)?.View;
+                ShareState? state = view?.Shares.Find(GroupId);
                 throw new SimulationFailure(
-                    $"group {sim.Groups[group].Check.Name}: its share group stays at {state?.Start} of {view.HighWatermark}, "
-                    + $"ranges {string.Join(' ', state?.Ranges.Take(5) ?? [])}");
+                    $"group {group.Check.Name}: its share group stays at {state?.Start} of {view?.HighWatermark}, "
+                    + $"ranges {string.Join(' ', state?.Ranges.Take(5) ?? [])} {sim.Moves.ProblemsOf(group)}");
             }
 
-            if (group < sim.Routes?.Target) _letters[group].Finish(sim);
+            if (sim.Parameters.HasLetters && !Topics.Letters.Contains(group.Topic)) _letters[group].Finish();
         }
+    }
+
+    private void Watch(Group group, long uncertainTo)
+    {
+        _checkers[group] = new ShareChecker(group.Check.Name) { UncertainTo = uncertainTo };
+        _letters[group] = new LetterChecker(sim, group) { UncertainTo = uncertainTo };
+    }
+
+    private void FetchAnywhere()
+    {
+        if (Partitions is not [_, ..] partitions) return;
+        Group group = _random.Pick(partitions);
+        if (sim.Members?.IsShared(group.Id) == false) return;
+        ReplicaHost[] leaders = [.. sim.Nodes.Select(node => node.Replicas[group.Index]).Where(host => host is { IsShownAsLeader: true })!];
+        if (leaders.Length > 0) new Fetch(this, _random.Pick(leaders), new ShareMember("m", ++_connections)).Begin();
     }
 
     /// <summary>One request of a member: records, and what becomes of them.</summary>
     private sealed class Fetch(ShareClient client, ReplicaHost host, ShareMember member) : IShareReader
     {
         private readonly SimRandom _random = client._random;
-        private readonly ShareChecker _checker = client._checkers[host.Index];
-        private readonly LetterChecker _letters = client._letters[host.Index];
+        private readonly ShareChecker _checker = client._checkers[host.Group];
+        private readonly LetterChecker _letters = client._letters[host.Group];
         private IReadOnlyList<ShareRange> _taken = [];
 
         public void Begin()
@@ -105,11 +121,15 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
             {
                 PartitionView view = host.View;
                 KafkaOffset limit = client._terms.ReadsCommitted ? view.LastStableOffset : view.HighWatermark;
-                if (from >= view.Log.LogStartOffset && from < limit) view.Log.Walk(from, limit, 4 << 10, (in RecordBatchView batch) =>
+                if (from < view.Log.LogStartOffset) host.Sim.Store?.Check.Of(host.Group).ReadRange(from, Add);
+                else if (from < limit) view.Log.Walk(from, limit, 4 << 10, Add);
+
+                void Add(in RecordBatchView batch)
                 {
+                    if (batch.NextOffset <= from || batch.BaseOffset >= limit) return;
                     bool isAborted = client._terms.ReadsCommitted && view.Transactions.IsAborted(batch.ProducerId, batch.BaseOffset);
                     found.Add(new(batch.BaseOffset, batch.NextOffset, batch.RecordCount > 0 && !batch.IsControl && !isAborted));
-                });
+                }
             }
             catch (StorageException damage) when (damage.IsDamage && host.Node.Disk.IsSuspect)
             {
@@ -140,6 +160,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random)
             Send(new AcknowledgeShares(GroupId, member, all, error =>
             {
                 if (error != KafkaError.None || type == AcknowledgeType.Release || host.HasEnded) return;
+                host.Sim.Used.Add(Feature.Shares);
                 _checker.Finishes(all);
                 _letters.Acknowledges(all, isAnswered: true);
             }));

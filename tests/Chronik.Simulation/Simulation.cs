@@ -2,12 +2,13 @@ using Chronik.Broker.Liveness;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
-using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Members;
 using Chronik.Simulation.Moves;
+using Chronik.Simulation.Services;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -18,16 +19,10 @@ namespace Chronik.Simulation;
 /// </summary>
 internal sealed class Simulation
 {
-    /// <summary>The topic of all groups except the metadata's.</summary>
-    public const string TopicName = "data";
-
-    public static readonly TopicId Topic = new(new Guid(9, 9, 9, [0, 0, 0, 0, 0, 0, 0, 9]));
-
     [ThreadStatic]
     private static BufferPool? _threadBuffers; // Runs on other threads have their own.
 
     private readonly List<BufferSlice> _kept = [];
-    private readonly Dictionary<PartitionId, int> _indexes = [];
     private int _topicIds;
 
     /// <param name="parameters">The run's properties.</param>
@@ -44,64 +39,43 @@ internal sealed class Simulation
         Queue = new EventQueue();
         Network = new Network(Queue, parameters, Random.Fork());
         Time = new VirtualTime(Queue);
-        StorageOptions = new StorageOptions
-        {
-            DataDirectory = "/data",
-            OwnThreads = false,
-            WalFileBytes = parameters.WalFileBytes,
-            WalWriteBytes = parameters.WalFileBytes / 2,
-            WalMaxBytes = 4L * parameters.WalFileBytes,
-            WalMaxFiles = 6,
-            WalSpareFiles = 1,
-            WalFillAheadBytes = parameters.WalFillAheadBytes,
-            CheckpointBytes = parameters.CheckpointBytes,
-            DirectBytes = parameters.DirectBytes,
-            DirectQueueBytes = parameters.DirectQueueBytes,
-            ReserveBytes = 0,
-            PlantedFault = Plant.Storage,
-        };
+        Clocks = new WallClocks(this);
+        StorageOptions = NodeSettings.StorageOf(parameters, Plant);
         Decisions = new DecisionContext
         {
             Self = new NodeId(0),
-            Settings = new BrokerSettings(),
-            NewTopicId = () => new TopicId(new Guid(++_topicIds, 1, 2, [0, 0, 0, 0, 0, 0, 0, 3])),
+            Settings = NodeSettings.BrokerOf(parameters),
+            NewTopicId = () => new TopicId(new Guid(++_topicIds, (short)(former?.Number ?? 1), 2, [0, 0, 0, 0, 0, 0, 0, 3])),
         };
-        MetadataConfig = GroupContext.UntilConfigured with { SegmentBytes = parameters.SegmentBytes };
-        Config = MetadataConfig with
-        {
-            IsDeleted = true,
-            RetentionBytes = parameters.RetentionBytes,
-            DeleteRetentionMs = 100,
-            KeyIndex = parameters.KeyIndex,
-            VersionedPartitions = parameters.Partitions,
-            MinInsyncReplicas = parameters.MinInsyncReplicas,
-            Durability = parameters.IsRelaxed ? Durability.Relaxed : Durability.Fsync,
-            IsRemote = parameters.Store is not null,
-            LocalRetentionBytes = parameters.Store?.LocalBytes ?? -1,
-            RestoredEpoch = former?.Plan.Epoch ?? 0,
-            RestoredPartitions = former is null ? 0 : parameters.Partitions,
-        };
-        AddGroup(PartitionId.Metadata, "meta", parameters.VotingNodes);
-        for (int i = 0; i < parameters.Partitions; i++)
-            AddGroup(new PartitionId(Topic, i), $"p{i}", parameters.Replicas);
+        Topics = new Topics(this);
         if (parameters.Store is not null) Store = new SimulatedStore(this, former?.Bucket ?? new Bucket(), former?.Plan);
-        if (parameters.HasMoves) Routes = new MoveRoutes(this, new SimRandom(parameters.Seed ^ 0x62));
-        if (Routes is not null && !parameters.HasShares) Schedule = new ScheduleClient(this, Routes, new SimRandom(parameters.Seed ^ 0x63));
+        Calls = new NodeCalls(this, RandomOf(0x64));
+        Moves = new MoveTraffic(this, RandomOf(0x62));
         Processors? shared = parameters.Speed is { IsShared: true } speed ? new Processors(this, speed) : null;
         Nodes = [.. Enumerable.Range(0, parameters.Nodes).Select(id => new Node(this, id, Random.Fork(), shared))];
+        foreach (Node node in Nodes)
+        {
+            node.Hosted.Add(Groups[0]);
+            Topics.ForEach(node.Hosted.Add);
+        }
+
         Clients = new Clients(this, Random.Fork());
         Faults = new Faults(this, Random.Fork());
         Placement = new PlacementChecker(this);
         Recovery = new RecoveryChecker(this);
         Leases = new LeaseChecker(this);
-        if (parameters.HasStandby) Standby = new Standby(this, new SimRandom(parameters.Seed ^ 0x5B));
-        if (parameters.HasShares) Shares = new ShareClient(this, new SimRandom(parameters.Seed ^ 0x5C));
-        if (parameters.HasMembers) Members = new GroupClients(this, new SimRandom(parameters.Seed ^ 0x5E));
-        if (parameters.HasSchemas) Schemas = new SchemaClients(this, new SimRandom(parameters.Seed ^ 0x5F));
-        if (parameters.KeyIndex != KeyIndexMode.Off) Keys = new KeyChecker(this, new SimRandom(parameters.Seed ^ 0x60));
-        if (parameters.KeyIndex == KeyIndexMode.Versions) Versions = new VersionWriters(this, new SimRandom(parameters.Seed ^ 0x61));
-        if (parameters.HasAcls) Acls = new AclClient(this, new SimRandom(parameters.Seed ^ 0x5D));
-        if (parameters.HasTransactions) Transactions = new TransactionClient(this, new SimRandom(parameters.Seed ^ 0x7A));
+        if (parameters.HasStandby) Standby = new Standby(this, RandomOf(0x5B));
+        if (parameters.OperatorEvery > 0 || (parameters.HasSchedule && former is not null)) Operator = new Operator(this, RandomOf(0x65));
+        if (parameters.HasTransactions) Workloads.Add(Transactions = new TransactionClient(this, RandomOf(0x7A)));
+        if (parameters.HasMembers) Workloads.Add(Members = new GroupClients(this, RandomOf(0x5E)));
+        if (parameters.HasSchedule) Workloads.Add(new ScheduleClient(this, RandomOf(0x63)));
+        if (parameters.HasShares) Workloads.Add(Shares = new ShareClient(this, RandomOf(0x5C)));
+        if (parameters.HasSchemas) Workloads.Add(new SchemaClients(this, RandomOf(0x5F)));
+        if (parameters.HasVersions) Workloads.Add(new VersionWriters(this, RandomOf(0x61)));
+        if (parameters.HasKeys || parameters.HasVersions || Operator is not null) Workloads.Add(new KeyChecker(this, RandomOf(0x60)));
+        if (parameters.HasAcls) Workloads.Add(Acls = new AclClient(this, RandomOf(0x5D)));
+
+        SimRandom RandomOf(ulong part) => new(parameters.Seed ^ (part << 56));
     }
 
     public Parameters Parameters { get; }
@@ -136,12 +110,12 @@ internal sealed class Simulation
 
     public DecisionContext Decisions { get; }
 
-    /// <summary>The settings of every topic except the metadata's.</summary>
-    public TopicConfig Config { get; }
+    public WallClocks Clocks { get; }
 
-    public TopicConfig MetadataConfig { get; }
+    public Topics Topics { get; }
 
-    public List<Group> Groups { get; } = [];
+    /// <summary>By their index, with the deleted ones. The first is the metadata group.</summary>
+    public List<Group> Groups => Topics.All;
 
     public IReadOnlyList<Node> Nodes { get; }
 
@@ -167,29 +141,23 @@ internal sealed class Simulation
     /// <summary>Those who change ACLs, users and quotas, or null.</summary>
     public AclClient? Acls { get; }
 
-    /// <summary>The nodes of a schema registry, or null.</summary>
-    public SchemaClients? Schemas { get; }
+    public List<IWorkload> Workloads { get; } = [];
 
-    public KeyChecker? Keys { get; }
+    /// <summary>Null if the topics never change.</summary>
+    public Operator? Operator { get; }
 
-    public VersionWriters? Versions { get; }
+    public NodeCalls Calls { get; }
 
-    public MoveRoutes? Routes { get; }
+    public MoveTraffic Moves { get; }
 
-    public ScheduleClient? Schedule { get; }
+    /// <summary>The features that have had an effect.</summary>
+    public HashSet<Feature> Used { get; } = [];
 
     public RecordBatchBuilder Builder { get; } = new();
 
     public BufferPool Buffers { get; } = _threadBuffers ??= new BufferPool(256 << 20);
 
     public long Now => Queue.Now;
-
-    /// <summary>A group's settings. The log of a coordinator is neither copied nor deleted.</summary>
-    public TopicConfig ConfigOf(int group) => Groups[group].IsMetadata ? MetadataConfig
-        : group == Schedule?.Group ? Config with { Schedule = Schedule.Config, TimestampType = TimestampType.LogAppendTime }
-        : Parameters.HasCoordinator && group == CoordinatorHost.LogGroup
-            ? Config with { IsRemote = false, RetentionBytes = -1, KeyIndex = KeyIndexMode.Off }
-            : Config;
 
     /// <summary>After this silence, a peer counts as lost.</summary>
     public LivenessOptions Liveness => field ??= Parameters.Liveness();
@@ -221,14 +189,8 @@ internal sealed class Simulation
         Start();
         Clients.Begin();
         Faults.Begin();
-        Transactions?.Begin();
-        Shares?.Begin();
-        Members?.Begin();
-        Acls?.Begin();
-        Schemas?.Begin();
-        Keys?.Begin();
-        Versions?.Begin();
-        Schedule?.Begin();
+        foreach (IWorkload workload in Workloads) workload.Begin();
+        Operator?.Begin();
         Standby?.Begin();
         RunFor(Parameters.Duration);
         if (Parameters.Store is { LosesAllAtOnce: true } store)
@@ -240,16 +202,12 @@ internal sealed class Simulation
         }
 
         Faults.Stop();
-        if (Standby is not null && !TryTakeOver(Standby)) return;
-        Clients.Stop();
-        Transactions?.Stop();
-        Shares?.Stop();
-        Members?.Stop();
-        Acls?.Stop();
-        Schemas?.Stop();
-        Versions?.Stop();
-        Schedule?.Stop();
+
+        // After a take-over, a cluster copies nothing to its object store any more. So with a store, the standby only follows.
+        if (Store is null && Standby?.TryTakeOver() == false) return;
+        StopClients();
         Heal();
+        Operator?.Repair();
         if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");
         if (Store is not null) Store.IsAway = false;
@@ -259,20 +217,10 @@ internal sealed class Simulation
         Store?.Check.Finish();
     }
 
-    private bool TryTakeOver(Standby standby)
+    public void StopClients(IWorkload? but = null)
     {
-        bool isAll = Random.Chance(0.3);
-        if (isAll)
-        {
-            Clients.Stop();
-            Heal();
-            Recovery.RequireProgress("before a standby takes over");
-            Recovery.Finish();
-            if (!RunUntil(() => standby.HasAll, Parameters.ProgressWithin))
-                throw new SimulationFailure("the standby does not get everything");
-        }
-
-        return standby.TryTakeOver(isAll);
+        Clients.Stop();
+        foreach (IWorkload workload in Workloads.Where(workload => workload != but)) workload.Stop();
     }
 
     public void RunFor(long micros)
@@ -306,6 +254,7 @@ internal sealed class Simulation
             node.Resume();
             node.Do(() => Array.ForEach(node.Replicas, replica => replica?.Resume()));
             node.Metadata.Lag(0);
+            Clocks.Set(node, errorMicros: 0);
             node.Disk.Spare();
             node.SlowDisk.DelayMicros = 0;
             node.Disk.Space.Free();
@@ -340,9 +289,7 @@ internal sealed class Simulation
 
     public void After(long delay, Action action) => Queue.Plan(Now + delay, new Event(EventKind.Action, -1, 0, action));
 
-    public int IndexOf(PartitionId id) => _indexes[id];
-
-    public bool TryIndexOf(PartitionId id, out int index) => _indexes.TryGetValue(id, out index);
+    public int IndexOf(PartitionId id) => Topics.Find(id)!.Index;
 
     /// <summary>A buffer that lives until the run ends, so that references need not be counted.</summary>
     public BufferSlice Rent(ReadOnlySpan<byte> bytes)
@@ -379,15 +326,5 @@ internal sealed class Simulation
         if (next.Kind == EventKind.Action) ((Action)next.What!)();
         else if (next.Kind is EventKind.Disk or EventKind.Tick) Nodes[next.Node].Handle(next); // They need no processor.
         else Nodes[next.Node].Take(next);
-    }
-
-    private void AddGroup(PartitionId id, string name, int voters)
-    {
-        _indexes.Add(id, Groups.Count);
-        int shift = Groups.Count;
-        NodeId[] first = [.. Enumerable.Range(0, voters).Select(i => new NodeId((i + shift) % Parameters.VotingNodes))];
-        FormerRecords? records = id == PartitionId.Metadata || Former is null
-            ? null : new FormerRecords(Former.Checks[shift], Former.Plan.Epoch, Former.Plan.Find(id).End, Former.StartOf(shift));
-        Groups.Add(new Group(id, new RaftGroupChecker(name, Parameters.Nodes, records), new Membership([.. first])));
     }
 }

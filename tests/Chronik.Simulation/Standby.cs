@@ -1,7 +1,9 @@
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;
@@ -22,19 +24,16 @@ internal sealed class Standby(Simulation sim, SimRandom random)
 
     public void Begin()
     {
-        foreach (Group group in sim.Groups) group.Check.Standby = Node.Id;
+        sim.Groups[0].Check.Standby = Node.Id;
+        sim.Topics.ForEach(group => group.Check.Standby = Node.Id);
         sim.After(CheckMicros, Look);
     }
 
-    /// <summary>True when it has everything that was committed.</summary>
-    public bool HasAll => Enumerable.Range(0, sim.Groups.Count).All(group =>
-        Node.Replicas[group] is { } replica && replica.Core.DurableIndex.Value >= sim.Groups[group].Check.CommittedIndex);
-
-    /// <summary>
-    /// Loses all other nodes, and takes over. Without earlier faults no record is lost. False when the standby has no metadata yet.
-    /// </summary>
-    public bool TryTakeOver(bool isAll)
+    /// <summary>Loses all other nodes, and takes over. False when the standby has no metadata yet.</summary>
+    public bool TryTakeOver()
     {
+        bool isAll = random.Chance(0.3); // Then no record may be lost.
+        if (isAll || sim.Topics.Living.Exists(MustBeWhole)) AwaitCopies(isAll);
         IsAlone = true;
         foreach (Node node in sim.Nodes) node.Crash(random.Chance(0.5) ? CrashKind.PowerLoss : CrashKind.Kill);
         if (!TryLookAtCopies(isAll)) return false;
@@ -81,6 +80,28 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         if (written.Failure is { } failure) throw failure;
     }
 
+    /// <summary>The checks of these clients cannot tell what a lost end of the log has taken back.</summary>
+    private bool MustBeWhole(Group group) => group.Topic switch
+    {
+        Topics.GroupLog => true,
+        TopicNames.Schemas => sim.Parameters.Known != KnownFault.LostSchemas,
+        _ => group.IsMetadata && sim.Parameters is { OperatorEvery: > 0 } or { HasAcls: true } or { HasMembers: true },
+    };
+
+    private void AwaitCopies(bool isAll)
+    {
+        if (isAll) sim.StopClients(but: sim.Transactions);
+        sim.Heal();
+        sim.Operator?.Repair();
+        if (isAll) sim.Recovery.RequireProgress("before a standby takes over");
+        if (isAll) sim.Recovery.CompareReplicas();
+        if (!sim.RunUntil(() => sim.Topics.Living.TrueForAll(HasEnough), sim.Parameters.ProgressWithin))
+            throw new SimulationFailure("the standby does not get everything");
+
+        bool HasEnough(Group group) =>
+            Node.Replicas[group.Index]?.Core.DurableIndex.Value >= (isAll || MustBeWhole(group) ? group.Check.CommittedIndex : 1);
+    }
+
     /// <summary>The leader of each group adds the standby as a learner.</summary>
     private void Look()
     {
@@ -89,7 +110,12 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         for (int group = 0; group < sim.Groups.Count; group++)
         {
             if (sim.Leader(group) is not { } leader || leader.Core.Membership is not { IsJoint: false } members) continue;
-            if (members.Contains(Node.Self)) continue;
+            if (members.Contains(Node.Self))
+            {
+                sim.Used.Add(Feature.Standby);
+                continue;
+            }
+
             Membership target = new(members.Voters, learners: [.. members.Learners, Node.Self]);
             leader.Node.Do(() => leader.TryControl(RaftInput.ChangeMembership(target)));
         }
@@ -120,12 +146,12 @@ internal sealed class Standby(Simulation sim, SimRandom random)
                 check.TakenOver(first, entries, readsOn: group > 0 ? end : 0);
                 long lost = end - check.CommittedEnd;
                 if (sim.Trace.IsOn) Node.Log($"has {sim.Groups[group].Check.Name} but for {lost} records");
-                if (isAll && lost > 0)
+                if (isAll && lost > 0 && !sim.Groups[group].IsDeleted)
                     throw new SimulationFailure($"group {sim.Groups[group].Check.Name}: {lost} records are lost, and nothing was wrong");
             }
         }
 
-        sim.Transactions?.TakenOver();
+        foreach (IWorkload workload in sim.Workloads) workload.TakenOver();
         Node.Disk.Crash(CrashKind.Kill);
         return true;
     }

@@ -5,6 +5,7 @@ using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 using Chronik.Transactions;
 
@@ -14,11 +15,8 @@ namespace Chronik.Simulation;
 /// A producer that writes numbered transactions into several partitions, with lost, late and repeated requests. Each transaction must end
 /// the same way in all partitions, as its producer was told, and none may stay open.
 /// </summary>
-internal sealed class TransactionClient(Simulation sim, SimRandom random)
+internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWorkload
 {
-    /// <summary>The group of the coordinator's log. The producer writes to the groups after it.</summary>
-    public const int LogGroup = CoordinatorHost.LogGroup;
-
     private const string Id = "t";
     private const string Topic = "p";
     private const long RetryMicros = 300_000;
@@ -26,7 +24,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
     private readonly bool _raises = random.Chance(0.5); // True when epochs rise with each transaction (KIP-890).
     private readonly Dictionary<int, bool> _told = []; // For each transaction, true if its producer was told that it is committed.
     private readonly Dictionary<(int Group, long Record), int> _transactionOf = [];
-    private readonly int[] _sequences = new int[sim.Groups.Count];
+    private readonly int[] _sequences = new int[sim.Topics.GroupsMax];
     private readonly Dictionary<int, long> _loggedTo = []; // The end of the coordinator's log at that time.
     private long _lastProducerId = 100_000 + (1_000_000L * (sim.Former?.Number ?? 0));
     private int _lastLost; // The last transaction of a cluster that a standby has taken over.
@@ -35,6 +33,9 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
     private int _transaction;
     private int _unanswered;
     private bool _stopped;
+
+    /// <summary>The group of the coordinator's log.</summary>
+    public int LogGroup { get; } = sim.Topics.Of(Topics.TransactionLog)[0].Index;
 
     /// <summary>The numbers of transactions found committed and aborted.</summary>
     public (int Committed, int Aborted) Found { get; private set; }
@@ -52,11 +53,13 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
     public void Send(TransactionMarker marker, LeaderEpoch coordinatorEpoch, Action<TopicPartition, KafkaError> answered)
     {
         Decisions++;
+        sim.Used.Add(Feature.Transactions);
         foreach (TopicPartition at in marker.Partitions)
         {
-            if (sim.Leader(at.Partition) is not { } leader)
+            bool isDeleted = sim.Groups[at.Partition].IsDeleted;
+            if (isDeleted || sim.Leader(at.Partition) is not { } leader)
             {
-                sim.After(Delay(), () => answered(at, KafkaError.LeaderNotAvailable));
+                sim.After(Delay(), () => answered(at, isDeleted ? KafkaError.UnknownTopicOrPartition : KafkaError.LeaderNotAvailable));
                 continue;
             }
 
@@ -99,7 +102,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
     /// <summary>At the end: no transaction is open or divided, and readers with read_committed get exactly the committed records.</summary>
     public void Check()
     {
-        int[] groups = [.. Enumerable.Range(LogGroup + 1, sim.Groups.Count - LogGroup - 1)];
+        int[] groups = Partitions();
         if (!sim.RunUntil(() => groups.All(group => sim.Leader(group)?.View.Transactions.OpenCount == 0), sim.Parameters.ProgressWithin))
             throw new SimulationFailure("a transaction stays open for ever");
         Dictionary<int, bool> ends = [];
@@ -142,11 +145,10 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
         ImmutableArray<AbortedTransaction> aborted = [.. view.Transactions.AbortedBetween(view.LogStartOffset, view.HighWatermark)];
         view.Log.Walk(view.LogStartOffset, view.HighWatermark, 64 << 10, (in batch) =>
         {
-            if (Batches.IsMoved(batch.Bytes)) return; // Its records have the numbers of another partition.
             if (!batch.IsTransactional)
             {
                 // Compaction turns committed records into ordinary ones.
-                Batches.Read(batch.Bytes, records);
+                sim.Groups[group].Check.Records.Read(batch.Bytes, records);
                 foreach ((long record, _) in records)
                     if (_transactionOf.TryGetValue((group, record), out int committed)) Note(committed, isCommit: true);
                 return;
@@ -165,7 +167,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
             }
 
             if (!open.TryGetValue(producer, out HashSet<int>? transactions)) open.Add(producer, transactions = []);
-            Batches.Read(batch.Bytes, records);
+            sim.Groups[group].Check.Records.Read(batch.Bytes, records);
             foreach ((long record, _) in records)
                 if (_transactionOf.TryGetValue((group, record), out int one)) transactions.Add(one);
         });
@@ -177,6 +179,9 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
                 throw new SimulationFailure($"transaction {transaction} is torn");
         }
     }
+
+    /// <summary>A topic with versions takes no transactions.</summary>
+    private int[] Partitions() => [.. sim.Topics.OfClients.Where(group => group.Topic != Topics.Events).Select(group => group.Index)];
 
     private void Initialize()
     {
@@ -201,8 +206,9 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random)
         if (_stopped) return;
         int transaction = ++_transaction;
         _unanswered = 0;
-        int[] groups = [.. Enumerable.Range(LogGroup + 1, sim.Groups.Count - LogGroup - 1)];
-        if (_raises) WriteAll();
+        int[] groups = Partitions();
+        if (groups.Length == 0) sim.After(RetryMicros, Open);
+        else if (_raises) WriteAll();
         else
             Ask(Add(groups, _producerId, _epoch, verifies: false), 4, answer =>
             {

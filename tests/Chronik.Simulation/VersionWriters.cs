@@ -1,45 +1,54 @@
 using System.Text;
+using Chronik.Broker.Partitions;
 using Chronik.Model;
+using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
+using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
 /// <summary>Writers that race for the next versions of a few keys. They learn versions from answers and reads, and also guess.</summary>
-internal sealed class VersionWriters(Simulation sim, SimRandom random)
+internal sealed class VersionWriters(Simulation sim, SimRandom random) : IWorkload
 {
     public static readonly byte[][] Keys = [.. Enumerable.Range(0, 24).Select(key => new byte[] { 0, (byte)key })];
 
-    private const int Group = 1;
-
     private readonly long[] _known = new long[Keys.Length];
-    private readonly List<Write> _writes = [];
-    private KafkaOffset _seen; // An answer or a read has shown all records before this offset.
+    private readonly Dictionary<Group, VersionChecker> _checkers = [];
+    private long _reads;
     private bool _stopped;
 
-    public void Begin() => sim.After(random.Exponential(20_000), () =>
+    public void Begin()
     {
-        if (_stopped) return;
-        Begin();
-        int key = random.Next(random.Chance(0.7) ? 2 : Keys.Length); // The rare keys stay deleted for long.
-        long version = Math.Max(1, _known[key] + random.Pick<int>([0, 1, 1, 1, 2]));
-        for (int writer = random.Next(3); writer >= 0; writer--) sim.AtLeader(Group, random, leader => AppendSome(leader, key, version));
-        if (random.Pick(sim.Nodes).Replicas[Group] is { IsHanging: false } replica) replica.Node.Do(() => Read(replica, key));
-    });
+        sim.Topics.ForEach(group =>
+        {
+            if (group.Topic == Topics.Events) _checkers[group] = new VersionChecker(group);
+        });
+        sim.Repeat(random, 20_000, () => _stopped, Race);
+    }
 
     public void Stop() => _stopped = true;
 
-    /// <summary>In the order of the log, each record must have the next version of its key.</summary>
+    public void TakenOver()
+    {
+        foreach (VersionChecker checker in _checkers.Values) checker.TakenOver();
+    }
+
     public void Check()
     {
-        long[] versions = new long[Keys.Length];
-        Func<Write, long> offsetOf = write => sim.Groups[Group].Check.Records.Offsets[(int)write.Number];
-        foreach (Write write in _writes.Where(one => offsetOf(one) >= 0).OrderBy(offsetOf))
-        {
-            if (write.Version != versions[write.Key] + 1)
-                throw new SimulationFailure($"at {offsetOf(write)}, key {write.Key} has {write.Version} after {versions[write.Key]}");
-            versions[write.Key] = write.Leaves;
-        }
+        long reads = _reads;
+        int group = sim.Topics.Of(Topics.Events)[0].Index;
+        sim.Retry(() => sim.AtLeader(group, random, leader => Read(leader, key: 0)), () => _reads > reads, "a read by key");
+    }
+
+    private void Race()
+    {
+        if (sim.Topics.Of(Topics.Events) is not [{ Index: int group }]) return;
+        int key = random.Next(random.Chance(0.7) ? 2 : Keys.Length); // The rare keys stay deleted for long.
+        long version = Math.Max(1, _known[key] + random.Pick<int>([0, 1, 1, 1, 2]));
+        for (int writer = random.Next(3); writer >= 0; writer--) sim.AtLeader(group, random, leader => AppendSome(leader, key, version));
+        if (random.Pick(sim.Nodes).Replicas[group] is { } replica) Read(replica, key);
     }
 
     /// <summary>A leader without a lease gets a long run, which will mostly be lost with its term.</summary>
@@ -55,38 +64,36 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random)
         sim.Builder.Clear();
         byte[]? value = deletes ? null : new byte[100];
         KeyValuePair<string, byte[]?> header = new(VersionHeader.Name, Encoding.ASCII.GetBytes($"{version}"));
-        Write write = new(leader.AddKeyedRecord(Keys[key], value, header), key, version, value is null ? 0 : version);
-        _writes.Add(write);
+        long number = leader.AddKeyedRecord(Keys[key], value, header);
         leader.AppendBuilt(Answered, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { MayRead = true });
 
         void Answered(AppendResult result)
         {
-            if (result.Error == KafkaError.PolicyViolation) leader.Check.Records.Refused(write.Number, 1);
             if (long.TryParse(result.Message?.Split("which is at version ")[^1], out long current)) _known[key] = current;
+            if (result.Error == KafkaError.PolicyViolation)
+            {
+                leader.Check.Records.Refused(number, 1);
+                _checkers[leader.Group].Refused(leader);
+            }
+
             if (result.Error != KafkaError.None) return;
-            leader.Check.Acknowledges(result.BaseOffset, write.Number, 1);
-            Learn(key, write.Leaves, result.BaseOffset + 1);
+            leader.Check.Acknowledges(result.BaseOffset, number, 1);
+            _checkers[leader.Group].Acknowledged(leader, result.BaseOffset);
+            _known[key] = deletes ? 0 : version;
+            sim.Used.Add(Feature.Versions);
         }
     }
 
-    private void Read(ReplicaHost replica, int key)
+    private void Read(ReplicaHost replica, int key) => replica.Node.Services!.Tasks.Run(async () =>
     {
-        KafkaOffset seen = _seen;
-        replica.Confirm(() =>
-        {
-            if (replica.Node.Disk.IsSuspect || replica.View.Keys is not { } index) return;
-            if (KeyRead.From(replica.View, index, new KeyQuery(Keys[key], -1, 0, 1), sim.Plant.Replica) is not { } read) return;
-            if (read.End < seen) throw new SimulationFailure($"a read by key at node {replica.Node.Id} goes from {seen} to {read.End}");
-            Learn(key, read.Version, read.End);
-        });
-    }
-
-    private void Learn(int key, long version, KafkaOffset end)
-    {
-        _known[key] = version;
-        if (end > _seen) _seen = end;
-    }
-
-    /// <param name="Leaves">The key's version after this record.</param>
-    private sealed record Write(long Number, int Key, long Version, long Leaves);
+        VersionChecker checker = _checkers[replica.Group];
+        long seen = checker.Seen;
+        NodeContext node = replica.Node.Services.Context;
+        ReadKeyRequest request = new() { Topic = Topics.Events, Key = Keys[key] };
+        ReadKeyResponse read = await KeyReader.ReadAsync(request, replica.Partition, node.Metadata.Image, node.Time);
+        if (read.ErrorCode != 0) return;
+        checker.Read(replica.Node, seen, read.EndOffset);
+        _known[key] = read.KeyVersion;
+        _reads++;
+    });
 }

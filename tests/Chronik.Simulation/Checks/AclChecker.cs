@@ -59,7 +59,7 @@ internal sealed class AclChecker(Simulation sim)
     public void Finish()
     {
         KafkaOffset newest = _versions[^1].Next;
-        if (!sim.RunUntil(() => sim.Nodes.All(node => node.Metadata.KnownTo >= newest), sim.Parameters.ProgressWithin))
+        if (!sim.RunUntil(() => sim.Nodes.All(node => !node.IsUp || node.Metadata.KnownTo >= newest), sim.Parameters.ProgressWithin))
         {
             throw new SimulationFailure(
                 $"the newest rules end at {newest}, and nodes have those up to "

@@ -5,7 +5,6 @@ namespace Chronik.Simulation.Checks;
 /// <summary>The records of a cluster that has lost its disks. Its successor restores those in the object store.</summary>
 internal sealed class FormerRecords
 {
-    private readonly long _start;
     private readonly HashSet<long> _aborted;
     private readonly long[] _offsetOf; // -1 for records that may be missing.
 
@@ -17,7 +16,7 @@ internal sealed class FormerRecords
     /// </param>
     public FormerRecords(RaftGroupChecker lost, int epoch, KafkaOffset end, KafkaOffset start)
     {
-        _start = start.Value;
+        Start = start.Value;
         Epoch = epoch;
         HighestTerm = lost.Elections.HighestTerm;
         End = end.Value;
@@ -34,6 +33,8 @@ internal sealed class FormerRecords
 
     /// <summary>The last term in which the lost cluster may have had a leader.</summary>
     public long HighestTerm { get; }
+
+    public long Start { get; }
 
     public long End { get; }
 
@@ -55,7 +56,7 @@ internal sealed class FormerRecords
         Dictionary<int, int> last = [];
         for (int record = 0; record < Count; record++)
         {
-            if (_offsetOf[record] < Math.Max(begin, _start) || _offsetOf[record] >= End) continue;
+            if (_offsetOf[record] < Math.Max(begin, Start) || _offsetOf[record] >= End) continue;
             int key = keys > 0 ? Batches.KeyOf(record, keys) : record;
             if (!last.TryGetValue(key, out int other) || _offsetOf[other] < _offsetOf[record]) last[key] = record;
         }

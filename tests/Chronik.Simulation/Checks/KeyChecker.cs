@@ -1,11 +1,12 @@
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation.Checks;
 
 /// <summary>Compares what a key index answers with its log: after each restart, compaction, deletion and snapshot.</summary>
-internal sealed class KeyChecker(Simulation sim, SimRandom random)
+internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
 {
     private const int KeysMax = 30; // For one comparison. Short keys come first, because they have histories.
 
@@ -21,10 +22,17 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random)
         }
     });
 
-    public void Finish()
+    public void Stop()
+    {
+    }
+
+    public void Check()
     {
         if (!sim.RunUntil(() => Hosts().All(IsComplete), sim.Parameters.ProgressWithin) || !Hosts().All(TryCompare))
-            throw new SimulationFailure("a key index does not reach the end of its log");
+        {
+            string problems = string.Join("; ", Hosts().Select(host => host.View.Keys!.Problem).OfType<string>());
+            throw new SimulationFailure($"a key index does not reach the end of its log: {problems}");
+        }
     }
 
     private static bool IsComplete(ReplicaHost host) => host.View.Keys!.End >= host.View.LastStableOffset;
@@ -37,11 +45,12 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random)
             if (batch.IsControl || batch.RecordCount == 0) return;
             foreach (RecordView record in batch.Records())
             {
+                if (record.IsKeyNull) continue;
                 string key = Convert.ToHexString(record.Key);
                 if (!keys.TryGetValue(key, out KeyHistory? history)) keys[key] = history = new KeyHistory();
                 if (record.Offset < host.View.LogStartOffset || host.Check.Records.IsAborted(record.Offset.Value)) continue;
                 history.Offsets.Add(record.Offset.Value);
-                history.Version = record.IsValueNull ? 0 : VersionHeader.Read(record);
+                history.Version = record.IsValueNull || host.Group.Topic != Topics.Events ? 0 : VersionHeader.Read(record);
             }
         });
         return keys;
@@ -61,7 +70,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random)
     }
 
     private IEnumerable<ReplicaHost> Hosts() => sim.Nodes.Where(node => !node.Disk.IsSuspect).SelectMany(node => node.Replicas)
-        .OfType<ReplicaHost>().Where(host => host is { HasEnded: false, IsAhead: false, View.Keys: not null });
+        .OfType<ReplicaHost>().Where(host => host is { HasEnded: false, Group.IsDeleted: false, IsAhead: false, View.Keys: not null });
 
     private bool TryCompare(ReplicaHost host)
     {
@@ -76,6 +85,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random)
                 + $"{logged.Version}; its index at [{string.Join(' ', read is null ? [] : OffsetsOf(read))}], version {read?.Version}");
         }
 
+        if (host.Group.Topic != Topics.Events) sim.Used.Add(Feature.Keys);
         return true;
     }
 

@@ -6,7 +6,7 @@ internal sealed class LeaseChecker(Simulation sim)
     private const long LongestWithout = 2_000_000;
 
     private readonly long[] _voidUntil = new long[sim.Parameters.Nodes];
-    private readonly long[,] _fineAt = new long[sim.Parameters.Nodes, sim.Groups.Count];
+    private readonly long[,] _fineAt = new long[sim.Parameters.Nodes, sim.Topics.GroupsMax];
 
     /// <summary>Another node believes that this node's process has ended. Leases promise nothing then (docs/guarantees.md).</summary>
     public void Void(Node node) => _voidUntil[node.Id] = sim.Now + (2 * sim.Parameters.LeaseMicros);
@@ -30,7 +30,7 @@ internal sealed class LeaseChecker(Simulation sim)
     {
         ref long fineAt = ref _fineAt[host.Node.Id, host.Index];
         bool isRefused = host is { IsLeading: true, IsHanging: false, Core.IsAsleep: true, IsShownAsLeader: false };
-        if (!isRefused || !ReachesMajority(host)) fineAt = sim.Now;
+        if (!isRefused || host.Group.IsDeleted || !ReachesMajority(host)) fineAt = sim.Now;
         if (sim.Now - fineAt < LongestWithout) return;
         throw new SimulationFailure(
             $"group {host.Check.Name}: node {host.Node.Id} leads and reaches a majority, but has slept without a lease "

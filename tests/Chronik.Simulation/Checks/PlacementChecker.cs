@@ -23,8 +23,7 @@ internal sealed class PlacementChecker(Simulation sim)
     /// </summary>
     public void Require(PartitionId id)
     {
-        if (!sim.Parameters.IsPlaced || !sim.TryIndexOf(id, out int index) || _said.Find(id) is not { } said) return;
-        Group group = sim.Groups[index];
+        if (!sim.Parameters.IsPlaced || sim.Topics.Find(id) is not { } group || _said.Find(id) is not { } said) return;
         Membership members = group.Check.Members ?? group.First;
         NodeId[] voting = [.. members.Voters.Union(members.Outgoing)];
         if (voting.All(said.Replicas.Contains) && (said.IsMoving || voting.Length == said.Replicas.Length)) return;

@@ -10,10 +10,10 @@ internal sealed class RecordChecker
     private readonly string _name;
     private readonly List<long> _offsetOf = []; // By the record's key; -1 before it is applied, -2 when it must never be.
     private readonly List<(long Record, long Offset)> _records = [];
-    private readonly Dictionary<long, ulong> _markers = []; // By offset. Also moved batches, whose records have no number here.
+    private readonly Dictionary<long, ulong> _markers = []; // By offset.
+    private readonly Dictionary<long, ulong> _unnumbered = []; // By offset: the records that production code has written.
     private readonly TransactionChecker _transactions = new();
     private long _nextKey;
-    private long _lostEnd; // The end of the old cluster's log when a standby took over.
     private LogIndex _takenAt = new(long.MaxValue); // The last entry of that standby.
     private readonly List<int> _lostBehind = []; // Records after the part that the last node was restored with.
     private long _filledTo; // The end of that part.
@@ -29,6 +29,12 @@ internal sealed class RecordChecker
     public event BatchReader? Committed;
 
     public FormerRecords? Former { get; }
+
+    /// <summary>The end of the old cluster's log when a standby took over.</summary>
+    public long LostEnd { get; private set; }
+
+    /// <summary>True if production code writes records without a number into this log.</summary>
+    public bool HasOwnFormat { get; set; }
 
     /// <summary>Negative for records that are not in the log.</summary>
     public IReadOnlyList<long> Offsets => _offsetOf;
@@ -51,12 +57,20 @@ internal sealed class RecordChecker
     /// <summary>True when the batch that a node sends to a reader or peer is the committed one.</summary>
     public bool IsCommitted(ReadOnlySpan<byte> batch)
     {
-        if (Batches.IsControl(batch) || Batches.IsMoved(batch))
+        if (Batches.IsControl(batch))
             return _markers.TryGetValue(Batches.BaseOffset(batch), out ulong known) && known == Batches.Hash(batch);
-        Batches.Read(batch, _records);
+        Read(batch, _records);
+        if (_records.Count < Batches.Count(batch) && !HasCommittedContent(new RecordBatchView(batch))) return false;
         foreach ((long key, long offset) in _records)
             if (key < 0 || key >= _offsetOf.Count || _offsetOf[(int)key] != offset) return false;
         return true;
+    }
+
+    /// <summary>Reads the records that have a number in this log. Moved records have those of another.</summary>
+    public void Read(ReadOnlySpan<byte> batch, List<(long Record, long Offset)> records)
+    {
+        Batches.Read(batch, records);
+        if (_unnumbered.Count > 0) records.RemoveAll(record => _unnumbered.ContainsKey(record.Offset));
     }
 
     /// <summary>The last stable offset must be the start of the first open transaction.</summary>
@@ -128,10 +142,11 @@ internal sealed class RecordChecker
     /// <param name="last">The standby's last entry.</param>
     public void TakenOver(long kept, long lost, LogIndex last)
     {
-        _lostEnd = lost;
+        LostEnd = lost;
         _takenAt = last;
         _transactions.Lose(kept);
         foreach (long marker in _markers.Keys.Where(marker => marker >= kept).ToArray()) _markers.Remove(marker);
+        foreach (long offset in _unnumbered.Keys.Where(offset => offset >= kept).ToArray()) _unnumbered.Remove(offset);
         for (int record = 0; record < _offsetOf.Count; record++)
             if (_offsetOf[record] >= kept || _offsetOf[record] == -2) _offsetOf[record] = -1;
     }
@@ -165,12 +180,6 @@ internal sealed class RecordChecker
     {
         long start = Batches.BaseOffset(payload);
         Committed?.Invoke(new RecordBatchView(payload));
-        if (Batches.IsMoved(payload))
-        {
-            _markers.Add(start, Batches.Hash(payload));
-            return;
-        }
-
         if (Batches.IsControl(payload))
         {
             _markers.Add(start, Batches.Hash(payload));
@@ -183,9 +192,15 @@ internal sealed class RecordChecker
         bool isRestored = Former?.Includes(payload) == true; // A restored batch may be compacted.
         bool isNew = entry.Index > _takenAt;
         if (isNew && _records.Count == 0) return; // The batch fills a gap of unused offsets.
-        if (isNew && start < _lostEnd) throw Violation($"offset {start} is given out again, the lost cluster had come to {_lostEnd}");
+        if (isNew && start < LostEnd) throw Violation($"offset {start} is given out again, the lost cluster had come to {LostEnd}");
         if (!isRestored && entry.NextOffset.Value != start + _records.Count)
             throw Violation($"entry {entry.Index} ends at {entry.NextOffset}");
+        if (Batches.IsMoved(payload) || (HasOwnFormat && _records is [(-1, _), ..]))
+        {
+            foreach (RecordView record in new RecordBatchView(payload).Records()) _unnumbered.Add(record.Offset.Value, HashOf(record));
+            return;
+        }
+
         long producer = Batches.TransactionOf(payload);
         if (producer >= 0) _transactions.Write(producer, [.. _records.Select(one => one.Offset)]);
         for (int i = 0; i < _records.Count; i++)
@@ -198,6 +213,15 @@ internal sealed class RecordChecker
             if (isRestored && !Former!.Had(key, offset)) throw Violation($"record {key} is restored at {offset}, where it never was");
             _offsetOf[key] = offset;
         }
+    }
+
+    private static ulong HashOf(in RecordView record) => Batches.Hash(record.Key) + (3 * Batches.Hash(record.Value));
+
+    private bool HasCommittedContent(in RecordBatchView batch)
+    {
+        foreach (RecordView record in batch.Records())
+            if (_unnumbered.TryGetValue(record.Offset.Value, out ulong hash) && hash != HashOf(record)) return false;
+        return true;
     }
 
     private SimulationFailure Violation(string what) => new($"group {_name}: {what}");

@@ -1,5 +1,6 @@
 using Chronik.Model;
 using Chronik.Raft;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Checks;
 
@@ -16,37 +17,34 @@ internal sealed class RecoveryChecker(Simulation sim)
     /// </summary>
     public void RequireProgress(string when)
     {
-        foreach (Group group in sim.Groups)
+        foreach (Group group in sim.Topics.Living) RequireProgress(group, when);
+    }
+
+    public void RequireProgress(Group group, string when)
+    {
+        long from = group.Check.Acknowledged;
+        bool asked = false;
+        if (sim.RunUntil(IsDone, sim.Parameters.ProgressWithin)) return;
+        long seconds = sim.Parameters.ProgressWithin / 1_000_000;
+        string state = $"{sim.Leader(group.Index)?.LastRefusal} {sim.Moves.ProblemsOf(group)} {Describe(group.Index)}";
+        throw new SimulationFailure($"group {group.Check.Name} makes no progress within {seconds} s {when}: {state.TrimStart()}");
+
+        bool IsDone()
         {
-            long from = group.Check.Acknowledged;
-            int index = sim.Groups.IndexOf(group);
-            bool asked = false;
-            if (sim.RunUntil(IsDone, sim.Parameters.ProgressWithin)) continue;
-            long seconds = sim.Parameters.ProgressWithin / 1_000_000;
-            throw new SimulationFailure($"group {group.Check.Name} makes no progress within {seconds} s {when}: {Describe(index)}");
-
-            bool IsDone()
-            {
-                if (!asked || group.Check.Acknowledged == from)
-                {
-                    if (sim.Queue.Now >= _nextProbe)
-                    {
-                        _nextProbe = sim.Queue.Now + 200_000;
-                        asked = sim.Clients.Probe(index) || asked;
-                    }
-
-                    return false;
-                }
-
-                return IsCaughtUp(index);
-            }
+            if (asked && group.Check.Acknowledged > from) return IsCaughtUp(group.Index);
+            if (sim.Now < _nextProbe) return false;
+            _nextProbe = sim.Now + 200_000;
+            asked |= sim.Clients.Probe(group.Index);
+            return false;
         }
     }
 
     /// <summary>Crashes all nodes. Logs that had applied everything must get a leader again without more space than they had.</summary>
     public void RestartOnFullDisks()
     {
-        List<int> leaderless = [.. Enumerable.Range(0, sim.Groups.Count).Where(HasAppliedAll)];
+        // A node uses its topics' settings once it has registered, which is a new record of the metadata.
+        IEnumerable<Group> logs = sim.Topics.Living.Where(group => !group.IsMetadata || !sim.Parameters.FollowsSettings);
+        List<int> leaderless = [.. logs.Select(group => group.Index).Where(HasAppliedAll)];
         foreach (Node node in sim.Nodes)
         {
             node.Disk.Space.Limit(leaderless.Select(group => sim.Groups[group].Id));
@@ -69,22 +67,19 @@ internal sealed class RecoveryChecker(Simulation sim)
         }
     }
 
-    /// <summary>At the end: every member must have all acknowledged records, byte for byte, and the same state besides.</summary>
     public void Finish()
     {
-        sim.Transactions?.Check();
-        sim.Members?.Check();
-        sim.Shares?.Check();
-        sim.Schemas?.Check();
-        sim.Versions?.Check();
-        sim.Schedule?.Check();
-        sim.Keys?.Finish();
-        sim.Acls?.Checker.Finish();
+        foreach (IWorkload workload in sim.Workloads) workload.Check();
+        CompareReplicas();
+    }
+
+    /// <summary>Every member must have all acknowledged records, byte for byte, and the same state besides.</summary>
+    public void CompareReplicas()
+    {
         byte[]? image = null;
-        for (int group = 0; group < sim.Groups.Count; group++)
+        foreach (int group in sim.Topics.Living.Select(group => group.Index))
         {
-            int index = group;
-            if (!sim.RunUntil(() => IsCaughtUp(index) && IsSettled(index), sim.Parameters.ProgressWithin))
+            if (!sim.RunUntil(() => IsCaughtUp(group) && IsSettled(group), sim.Parameters.ProgressWithin))
                 throw new SimulationFailure($"group {sim.Groups[group].Check.Name} does not come to rest: {Describe(group)}");
             Membership members = sim.Leader(group)!.Core.Membership;
             string? state = null;
@@ -118,7 +113,7 @@ internal sealed class RecoveryChecker(Simulation sim)
         {
             if (!leader.Core.Membership.Contains(new NodeId(node.Id))) continue;
             if (node.Replicas[group] is not { } replica || replica.AppliedNext != leader.AppliedNext) return false;
-            if (sim.Shares is not null && replica.Core.AppliedIndex != leader.Core.AppliedIndex) return false;
+            if (replica.Core.AppliedIndex != leader.Core.AppliedIndex) return false;
             if (leader.Core.Membership.IsVoter(new NodeId(node.Id)) && node.Hosted.IsRecovering(group)) return false;
         }
 
@@ -154,7 +149,8 @@ internal sealed class RecoveryChecker(Simulation sim)
                 $"{producer.ProducerId}/{producer.ProducerEpoch}:{producer.LastSequence}-{producer.CoordinatorEpoch}@{producer.OpenSince}");
         IEnumerable<string> epochs = replica.View.Epochs.From(start).Starts.Select(epoch => $"{epoch.Epoch}@{epoch.Start}");
         IEnumerable<string> shares = replica.View.Shares.Groups.Select(one => $"{one.Key}@{one.Value.Start}+{one.Value.Ranges.Length}");
+        IEnumerable<string> moves = replica.Replica.Moves.Open.Select(one => $"{one.Value.Target}:{Batches.Hash(one.Value.Batch):x}");
         return $"log start {start}, epochs {string.Join(' ', epochs)}, producers {string.Join(' ', producers)}, "
-            + $"share groups {string.Join(' ', shares)}";
+            + $"share groups {string.Join(' ', shares)}, {replica.Replica.Moves.Cursor}, moves {string.Join(' ', moves)}";
     }
 }

@@ -4,6 +4,7 @@ using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Store;
+using Chronik.Storage;
 
 namespace Chronik.Simulation.Checks;
 
@@ -59,10 +60,17 @@ internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check,
             byte[] batches = Open(range).ToArray();
             for (int at = 0; at < batches.Length; at += Batches.Size(batches.AsSpan(at)))
             {
-                Batches.Read(batches.AsSpan(at), records);
+                check.Records.Read(batches.AsSpan(at), records);
                 foreach ((long Record, long Offset) record in records) yield return record;
             }
         }
+    }
+
+    /// <summary>Reads the batches of the range that has an offset, if there is one.</summary>
+    public void ReadRange(KafkaOffset offset, BatchReader read)
+    {
+        foreach (RemoteRange range in _ranges.Where(range => range.First <= offset && offset < range.Next))
+            for (ReadOnlySpan<byte> rest = Open(range).Span; rest.Length > 0; rest = rest[Batches.Size(rest)..]) read(new(rest));
     }
 
     private void MoveLogStart(KafkaOffset start)

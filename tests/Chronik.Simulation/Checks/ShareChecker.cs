@@ -13,16 +13,16 @@ internal sealed class ShareChecker(string name)
     private readonly HashSet<long> _finished = []; // The member had an answer.
     private readonly HashSet<long> _mayBeFinished = [];
     private readonly Dictionary<long, int> _deliveries = [];
+    private readonly HashSet<FoundBatch> _empty = []; // After a take-over or a restore, one covers millions of offsets.
     private KafkaOffset _start = KafkaOffset.Zero;
+
+    /// <summary>The records before this offset may have been finished before a take-over.</summary>
+    public long UncertainTo { get; init; }
 
     public int Accepted => _finished.Count;
 
     /// <summary>Batches without records need no member.</summary>
-    public void Saw(IReadOnlyList<FoundBatch> found)
-    {
-        foreach (FoundBatch batch in found)
-            if (!batch.HasRecords) Add(_mayBeFinished, batch.First, batch.Next);
-    }
+    public void Saw(IReadOnlyList<FoundBatch> found) => _empty.UnionWith(found.Where(batch => !batch.HasRecords));
 
     /// <summary>A member gets records.</summary>
     /// <param name="until">When its lock is over, by the leader's clock.</param>
@@ -72,9 +72,16 @@ internal sealed class ShareChecker(string name)
         if (!leader.IsLeading || !leader.Replica.Lease.IsValid || leader.Sim.Leases.IsVoid(leader.Node)) return;
         if (leader.View.Shares.Find(ShareClient.GroupId) is not { } state) return;
         if (state.Start < _start) throw Violation($"node {leader.Node.Id} starts at {state.Start}, another one at {_start} before");
-        for (; _start < state.Start; _start += 1)
-            if (_start >= leader.View.LogStartOffset && !_mayBeFinished.Contains(_start.Value))
-                throw Violation($"the start passes {_start}");
+        KafkaOffset at = new(Math.Max(_start.Value, Math.Max(UncertainTo, leader.View.LogStartOffset.Value)));
+        while (at < state.Start) at = _mayBeFinished.Contains(at.Value) ? at + 1 : EndOfEmpty(at);
+        _start = state.Start;
+    }
+
+    private KafkaOffset EndOfEmpty(KafkaOffset at)
+    {
+        foreach (FoundBatch batch in _empty)
+            if (batch.First <= at && at < batch.Next) return batch.Next;
+        throw Violation($"the start passes {at}");
     }
 
     private static void Add(HashSet<long> set, KafkaOffset first, KafkaOffset next)

@@ -1,5 +1,6 @@
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Members;
 
@@ -43,7 +44,7 @@ internal sealed class SimShareMember(GroupClients clients) : AssignedMember(clie
             GroupId = GroupId,
             MemberId = Id,
             MemberEpoch = epoch,
-            SubscribedTopicNames = isFull ? [Simulation.TopicName] : null,
+            SubscribedTopicNames = isFull ? [Topics.Data] : null,
         },
         1);
 

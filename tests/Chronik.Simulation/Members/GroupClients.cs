@@ -2,6 +2,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Members;
 
@@ -9,7 +10,7 @@ namespace Chronik.Simulation.Members;
 /// A consumer group, a share group and a streams group. Their members join, leave, crash, hang and miss answers, while an administrator
 /// changes their topics. In half of the runs some consumers use the classic protocol, so that their group changes its kind again and again.
 /// </summary>
-internal sealed class GroupClients
+internal sealed class GroupClients : IWorkload
 {
     public const string Orders = "orders";
     public const string Returns = "returns";
@@ -34,12 +35,14 @@ internal sealed class GroupClients
     private readonly Simulation _sim;
     private readonly List<Func<SimMember>> _starts = []; // Each starts the next process in the place of a member.
     private readonly List<SimMember> _members = [];
+    private readonly int _logGroup;
     private int _ids;
     private long _offsets;
 
     public GroupClients(Simulation sim, SimRandom random)
     {
         _sim = sim;
+        _logGroup = sim.Topics.Of(World.Topics.GroupLog)[0].Index;
         Random = random;
         IsMixed = random.Chance(0.5);
         Checker = new GroupChecker(this);
@@ -144,6 +147,7 @@ internal sealed class GroupClients
         OffsetCommitRequest request = GroupChecker.CommitOf(member.Id, member.Epoch, Random.Pick(partitions));
         After(Random.Between(0, 2_000_000), () => OnCoordinator(host =>
         {
+            _sim.Used.Add(Feature.Groups);
             request.Topics[0].Partitions[0].CommittedOffset = ++_offsets;
             host.Ask(request, 9, Checker.Asks(host, request, 9));
         }));
@@ -153,7 +157,7 @@ internal sealed class GroupClients
     private void OnCoordinator(Action<GroupHost> action, Action? refused = null)
     {
         GroupHost[] hosts =
-            [.. _sim.Nodes.Select(node => node.Replicas[CoordinatorHost.LogGroup]?.Leadership.Coordinator).OfType<GroupHost>()];
+            [.. _sim.Nodes.Select(node => node.Replicas[_logGroup]?.Leadership.Coordinator).OfType<GroupHost>()];
         if (hosts.Length == 0) return;
         GroupHost host = Random.Pick(hosts);
         host.Later(Delay(), () =>
@@ -163,11 +167,7 @@ internal sealed class GroupClients
         });
     }
 
-    private void Repeat(long mean, Action action) => After(Random.Exponential(mean), () =>
-    {
-        Repeat(mean, action);
-        action();
-    });
+    private void Repeat(long mean, Action action) => _sim.Repeat(Random, mean, () => false, action);
 
     /// <summary>A process ends, and another one takes its place after a while.</summary>
     private void Replace(int place)
@@ -219,7 +219,7 @@ internal sealed class GroupClients
             partition => (Work[])[new(Guid.Empty, partition), new(Guid.Empty, partition, IsStandby: true)]);
         if (!Has(SimConsumer.Group, Subscription.SelectMany(PartitionsOf))) return SimConsumer.Group;
         if (!Has(SimStreamsThread.Group, tasks)) return SimStreamsThread.Group;
-        return Has(ShareClient.GroupId, PartitionsOf(Simulation.TopicName)) ? null : ShareClient.GroupId;
+        return Has(ShareClient.GroupId, PartitionsOf(World.Topics.Data)) ? null : ShareClient.GroupId;
 
         bool Has(string group, IEnumerable<Work> all) =>
             Running.Where(member => member.GroupId == group).SelectMany(member => member.Owned.Keys).ToHashSet().SetEquals(all);

@@ -1,17 +1,23 @@
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Moves;
 
 /// <summary>Each record that a share group got from one partition is accepted, or has exactly one dead letter.</summary>
-internal sealed class LetterChecker(string topic)
+internal sealed class LetterChecker(Simulation sim, Group group)
 {
     private readonly HashSet<long> _delivered = [];
     private readonly HashSet<long> _mayBeAccepted = [];
     private readonly HashSet<long> _accepted = [];
     private readonly HashSet<long> _rejected = [];
     private readonly HashSet<long> _letters = [];
+    private readonly HashSet<(long Offset, TopicId Topic)> _copies = []; // A new topic for letters may get the open move again.
+
+    /// <summary>After a take-over, the letters of the records before this offset may be missing or repeated.</summary>
+    public long UncertainTo { get; init; }
 
     public void Delivered(IEnumerable<ShareRange> ranges) => _delivered.UnionWith(ranges.SelectMany(range => OffsetsOf(range)));
 
@@ -20,30 +26,40 @@ internal sealed class LetterChecker(string topic)
         foreach (Acknowledgement one in all)
         {
             if (one.Type == AcknowledgeType.Accept) (isAnswered ? _accepted : _mayBeAccepted).UnionWith(OffsetsOf(one));
-            if (one.Type == AcknowledgeType.Reject && isAnswered) _rejected.UnionWith(OffsetsOf(one));
+
+            // Retention must keep a dead record, unless it has decided before.
+            if (one.Type == AcknowledgeType.Reject && isAnswered)
+                _rejected.UnionWith(OffsetsOf(one).Where(at => at >= group.ProposedStart));
         }
     }
 
-    public void Arrives(in RecordBatchView batch)
+    public void Arrives(Group target, in RecordBatchView batch)
     {
+        sim.Used.Add(Feature.Letters);
         foreach (RecordView letter in batch.Records())
         {
-            if (Batches.Header(letter, DeadLetterHeaders.Topic) != topic) continue;
-            if (!long.TryParse(Batches.Header(letter, DeadLetterHeaders.Offset), out long offset) || !_letters.Add(offset))
-                throw new SimulationFailure($"record {offset} of {topic} has two letters");
+            if (!long.TryParse(Batches.Header(letter, DeadLetterHeaders.Offset), out long offset))
+                throw Violation("a letter has no offset");
+            if (offset < UncertainTo) continue;
+            if (!_copies.Add((offset, target.Id.Topic))) throw Violation($"record {offset} has two letters");
+            _letters.Add(offset);
         }
     }
 
-    public void Finish(Simulation sim)
+    public void Finish()
     {
-        foreach (long offset in _delivered.Except(_mayBeAccepted).Union(_rejected).ToArray())
+        // Compaction and retention may remove a record between two of its deliveries.
+        IEnumerable<long> failed = group.MayBeCompacted ? [] : _delivered.Except(_mayBeAccepted).Where(at => at >= group.ProposedStart);
+        foreach (long offset in failed.Union(_rejected).Where(at => at >= Math.Max(UncertainTo, group.GivenUpTo)).ToArray())
         {
             if (!sim.RunUntil(() => _letters.Contains(offset), sim.Parameters.ProgressWithin))
-                throw new SimulationFailure($"record {offset} of {topic} is not accepted, and has no letter");
+                throw Violation($"record {offset} is not accepted, and has no letter: {sim.Moves.ProblemsOf(group)}");
         }
 
-        if (_accepted.Overlaps(_letters)) throw new SimulationFailure($"an accepted record of {topic} has a letter");
+        foreach (long offset in _accepted.Intersect(_letters)) throw Violation($"the accepted record {offset} has a letter");
     }
+
+    private SimulationFailure Violation(string what) => new($"group {group.Check.Name}: {what}");
 
     private static IEnumerable<long> OffsetsOf(IOffsetRange range) => Enumerable.Sequence(range.First.Value, range.Next.Value - 1, 1);
 }

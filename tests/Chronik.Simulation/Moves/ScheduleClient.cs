@@ -1,116 +1,87 @@
 using System.Text;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
-using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Moves;
 
-/// <summary>
-/// Schedules, replaces and cancels records; those of the other clients wait for the topic's delay. Each must arrive once, and never early.
-/// </summary>
-internal sealed class ScheduleClient(Simulation sim, MoveRoutes routes, SimRandom random)
+/// <summary>Schedules, replaces and cancels records. Those of the other clients wait for the topic's delay.</summary>
+internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorkload
 {
-    private readonly Dictionary<long, Scheduled> _byOffset = [];
-    private readonly Dictionary<string, Scheduled> _byId = [];
-    private readonly HashSet<long> _openTransactions = [];
+    public static readonly string[] Settings = [$"schedule.target={Topics.Data}", "schedule.delay.ms=200", "schedule.max.records=500"];
+
+    private static readonly byte[] Key = [1, 1]; // No other client has it.
+
+    private readonly Dictionary<Group, ScheduleChecker> _checkers = [];
     private bool _stopped;
-
-    public int Group => routes.Target - 1;
-
-    public ScheduleConfig Config { get; } = new(routes.TargetName, DelayMs: 200, MaxDelayMs: 60_000, MaxRecords: 500, ResumeAtMs: 0);
-
-    private RecordChecker Records => sim.Groups[Group].Check.Records;
-
-    private long FastestClockMs => sim.Time.GetUtcNow().AddMicroseconds(sim.Nodes.Max(one => one.Now) - sim.Now).ToUnixTimeMilliseconds();
 
     public void Begin()
     {
-        Records.Committed += Waits;
-        sim.Groups[routes.Target].Check.Records.Committed += Arrives;
-        WriteLater();
+        sim.Topics.ForEach(group =>
+        {
+            if (group.Topic == Topics.Later) _checkers[group] = new ScheduleChecker(sim, group);
+        });
+        sim.Moves.Arrived += (source, target, in batch) =>
+        {
+            if (target.Topic == Topics.Data) _checkers[source].Arrives(target, batch);
+        };
+        sim.Topics.Configured += changed =>
+        {
+            if (changed.Key != ScheduleConfigs.ResumeAt) return;
+            foreach (Group group in sim.Topics.Of(Topics.Later)) _checkers[group].Resumes(ConfigValues.Long(changed.Value!));
+        };
+        sim.Repeat(random, 40_000, () => _stopped, () =>
+        {
+            if (sim.Topics.Of(Topics.Later) is [_, ..] groups) sim.AtLeader(random.Pick(groups).Index, random, Write);
+        });
     }
 
     public void Stop() => _stopped = true;
 
+    public void TakenOver()
+    {
+        foreach (ScheduleChecker checker in _checkers.Values) checker.TakenOver();
+    }
+
     public void Check()
     {
-        foreach ((long offset, Scheduled record) in _byOffset.ToArray())
+        foreach (Group group in sim.Topics.Of(Topics.Later))
         {
-            if (!sim.RunUntil(() => record.HasArrived || record.IsCancelled || Records.IsAborted(offset), sim.Parameters.ProgressWithin))
-                throw new SimulationFailure($"the scheduled record at {offset} never arrives");
+            long end = group.Check.CommittedEnd;
+            sim.Retry(() => sim.AtLeader(group.Index, random, WriteLast), () => group.Check.CommittedEnd > end, "a write to the schedule");
+            _checkers[group].Finish();
         }
     }
 
     private static KeyValuePair<string, byte[]?> Header(string name, long value) => new(name, Encoding.ASCII.GetBytes($"{value}"));
 
-    private void WriteLater() => sim.After(random.Exponential(40_000), () =>
-    {
-        if (_stopped) return;
-        WriteLater();
-        sim.AtLeader(Group, random, Write);
-    });
+    private static void Append(ReplicaHost leader) =>
+        leader.AppendBuilt(_ => { }, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0));
 
     private void Write(ReplicaHost leader)
     {
         if (_stopped) return;
         sim.Builder.Clear();
-        KeyValuePair<string, byte[]?> at = Header(ScheduleHeaders.DeliverAt, FastestClockMs - 500 + random.Next(5_000));
+        KeyValuePair<string, byte[]?> at = Header(ScheduleHeaders.DeliverAt, sim.Clocks.TrueMs - 500 + random.Next(6_000));
         KeyValuePair<string, byte[]?>[] headers = random.Next(4) switch
         {
             0 => [Header(ScheduleHeaders.Cancel, random.Next(30))],
             1 => [at],
             _ => [at, Header(ScheduleHeaders.Id, random.Next(30))],
         };
-        leader.AddKeyedRecord([1], new byte[100], headers);
-        leader.AppendBuilt(_ => { }, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0));
+        int bytes = random.Chance(0.02) ? Parameters.MaxMessageBytes - 150 - random.Next(500) : 100; // Around the limit of a copy.
+        leader.AddKeyedRecord(Key, new byte[bytes], headers);
+        Append(leader);
     }
 
-    private void Waits(in RecordBatchView batch)
+    /// <summary>A record for the distant future must not hold up one that is due.</summary>
+    private void WriteLast(ReplicaHost leader)
     {
-        if (batch.IsControl)
-        {
-            _openTransactions.Remove(batch.ProducerId);
-            return;
-        }
-
-        if (batch.IsTransactional) _openTransactions.Add(batch.ProducerId);
-        foreach (RecordView record in batch.Records())
-        {
-            string? id = Batches.Header(record, ScheduleHeaders.Id);
-            string? cancelled = Batches.Header(record, ScheduleHeaders.Cancel);
-            if (_byId.Remove(id ?? cancelled ?? "", out Scheduled? old))
-                (old.IsCancelled, old.IsCancelledInTime) = (true, _openTransactions.Count == 0 && FastestClockMs < old.DueMs);
-            if (cancelled is not null) continue;
-            bool hasTime = long.TryParse(Batches.Header(record, ScheduleHeaders.DeliverAt), out long atMs);
-            Scheduled added = _byOffset[record.Offset.Value] = new(hasTime ? atMs : batch.MaxTimestamp + Config.DelayMs, [.. record.Key]);
-            if (id is not null) _byId[id] = added;
-        }
-    }
-
-    private void Arrives(in RecordBatchView batch)
-    {
-        foreach (RecordView copy in batch.Records())
-        {
-            if (!long.TryParse(Batches.Header(copy, ScheduleHeaders.Source)?.Split('@')[1], out long offset)) continue;
-            Scheduled record = _byOffset[offset];
-            string? fault = record.HasArrived ? "twice"
-                : copy.Timestamp < record.DueMs ? "early"
-                : record.IsCancelledInTime ? "after its cancellation"
-                : Records.IsAborted(offset) ? "although it was aborted"
-                : !copy.Key.SequenceEqual(record.Key) ? "with another key"
-                : null;
-            if (fault is not null) throw new SimulationFailure($"the scheduled record at {offset} arrives {fault}");
-            record.HasArrived = true;
-        }
-    }
-
-    private sealed record Scheduled(long DueMs, byte[] Key)
-    {
-        public bool IsCancelled { get; set; }
-
-        public bool IsCancelledInTime { get; set; }
-
-        public bool HasArrived { get; set; }
+        sim.Builder.Clear();
+        leader.AddKeyedRecord(Key, [], Header(ScheduleHeaders.DeliverAt, sim.Clocks.TrueMs + (2 * ScheduleChecker.DistantMs)));
+        leader.AddKeyedRecord(Key, []);
+        Append(leader);
     }
 }

@@ -1,5 +1,6 @@
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Simulation.World;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -46,7 +47,7 @@ public sealed class MoveTests
         Move(scenario, 0, target);
         scenario.Sim.RunFor((long)seed * 100_000);
         PartitionId moved = scenario.Sim.Groups[Scenario.Partition].Id;
-        Reassignment back = new(Simulation.TopicName, 0, null);
+        Reassignment back = new(Topics.Data, 0, null);
         scenario.Ask(new AlterReassignments([back]), image => image.Find(moved) is { IsMoving: false }, Long);
         scenario.Sim.Faults.Stop();
         scenario.Sim.Clients.Stop();
@@ -188,7 +189,8 @@ public sealed class MoveTests
         AwaitInSync(all.Where(node => node != first.Node.Self));
         Assert.Equal(second.Core.Term.ToLeaderEpoch(), scenario.Placement().IsrEpoch);
         ReplicaHost controller = scenario.AwaitLeader(0, first.Node.Id);
-        PartitionIsr late = new(Simulation.Topic, 0, new LeaderEpoch(scenario.Placement().IsrEpoch.Value - 1), [first.Node.Self]);
+        TopicId topic = scenario.Sim.Groups[Scenario.Partition].Id.Topic;
+        PartitionIsr late = new(topic, 0, new LeaderEpoch(scenario.Placement().IsrEpoch.Value - 1), [first.Node.Self]);
         controller.Node.Do(() => controller.Commands.Submit(new ChangeIsr(first.Node.Self, [late])));
         scenario.Sim.RunFor(500_000);
         Assert.Equal<NodeId>(all.Where(node => node != first.Node.Self), scenario.Placement().Isr);
@@ -206,7 +208,7 @@ public sealed class MoveTests
     {
         PartitionId partitionId = scenario.Sim.Groups[1 + partition].Id;
         scenario.Ask(
-            new AlterReassignments([new Reassignment(Simulation.TopicName, partition, target)]),
+            new AlterReassignments([new Reassignment(Topics.Data, partition, target)]),
             image => image.Find(partitionId) is { } found && (found.IsMoving || found.Replicas.SequenceEqual(target)),
             Long);
     }

@@ -72,6 +72,7 @@ public sealed class PlantTests
         { "RemoveEmptySegment", 14, 1_000 },
         { "AppendAnywhere", 1, 100 },
         { "MissTombstones", 1, 100 },
+        { "SkipReadIndex", 1, 100 },
         { "IgnoreProposedVersions", 1, 200 },
         { "KeepProposedVersions", 9, 200 },
         { "JudgeBeforeIndexed", 3, 200 },
@@ -97,9 +98,14 @@ public sealed class PlantTests
     public void A_planted_fault_is_found(string name, int first, int seeds)
     {
         Plant plant = Plant.Find(name)!;
-        for (int seed = first; seed < first + seeds; seed++)
-            if (plant.Kind.Run((ulong)seed, plant, null).Failure is not null) return;
-        Assert.Fail($"{name} is not found within {seeds} seeds from {first} on");
+        Assert.True(plant.Search(plant.Kind, (ulong)first, (ulong)seeds).HasValue, $"not found within {seeds} seeds from {first} on");
+    }
+
+    [Fact]
+    public void A_seed_that_fails_anyway_finds_no_planted_fault()
+    {
+        RunKind broken = new("--broken", "", (_, _, _) => new Outcome(new SimulationFailure("another bug"), 0, 0, 0, 0));
+        Assert.Contains("another bug", Assert.Throws<SimulationFailure>(() => Plant.All[0].Search(broken, 1, 1)).Message);
     }
 
     [Fact]

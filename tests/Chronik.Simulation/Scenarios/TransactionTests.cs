@@ -49,13 +49,13 @@ public sealed class TransactionTests
 
     private static int RunWithDyingCoordinators(ulong seed)
     {
-        using Scenario scenario = new(Parameters.Calm(seed, partitions: 3).WithTransactions());
+        using Scenario scenario = new(Parameters.Calm(seed, partitions: 2).WithTransactions());
         scenario.Sim.Transactions!.Begin();
         for (int i = 0; i < 5; i++)
         {
             int decided = scenario.Sim.Transactions.Decisions;
             scenario.Until(() => scenario.Sim.Transactions.Decisions > decided, "a decision");
-            Node node = scenario.AwaitLeader(TransactionClient.LogGroup).Node;
+            Node node = scenario.AwaitLeader(scenario.Sim.Transactions.LogGroup).Node;
             node.Crash(CrashKind.PowerLoss); // Its markers may or may not be on their way.
             scenario.Sim.RunFor(1_500_000);
             node.Start();

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Simulation.World;
 using Xunit;
 
 namespace Chronik.Simulation.Scenarios;
@@ -36,7 +37,7 @@ public sealed class UpgradeTests
         // One node still has the old version, so the cluster must write nothing that it cannot read.
         ImmutableArray<NodeId> before = scenario.Placement().Replicas;
         NodeId[] target = [.. scenario.Nodes.Select(node => node.Self).Except(before), .. before.Skip(1)];
-        AlterReassignments move = new([new Reassignment(Simulation.TopicName, 0, target)]);
+        AlterReassignments move = new([new Reassignment(Topics.Data, 0, target)]);
         ReplicaHost controller = scenario.AwaitLeader(0);
         controller.Node.Do(() => controller.Commands.Submit(raise));
         controller.Node.Do(() => controller.Commands.Submit(move));

@@ -19,7 +19,6 @@ internal sealed class LostCluster
         _lost = lost;
         Bucket = lost.Store!.Bucket;
         Bucket.Settle();
-        Checks = [.. lost.Groups.Select(group => group.Check)];
         Number = (lost.Former?.Number ?? 1) + 1;
         ClusterId = $"cluster {Number}";
         _random = new SimRandom(lost.Parameters.Seed ^ 0x1057);
@@ -33,9 +32,6 @@ internal sealed class LostCluster
 
     public Bucket Bucket { get; }
 
-    /// <summary>The checks of each group.</summary>
-    public IReadOnlyList<RaftGroupChecker> Checks { get; }
-
     /// <summary>The number of clusters so far.</summary>
     public int Number { get; }
 
@@ -44,8 +40,12 @@ internal sealed class LostCluster
 
     public RestorePlan Plan { get; }
 
-    /// <summary>The final start of a group's lost log.</summary>
-    public KafkaOffset StartOf(int group) => _lost.Store!.Check.Of(group).LogStart;
+    /// <summary>The records that a partition of the plan had.</summary>
+    public FormerRecords RecordsOf(PartitionId id)
+    {
+        Group group = _lost.Topics.Find(id)!;
+        return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, _lost.Store!.Check.Of(group).LogStart);
+    }
 
     /// <summary>Runs the production command, and repeats it until the store has answered every request.</summary>
     private RestorePlan Restore()
@@ -72,16 +72,16 @@ internal sealed class LostCluster
     /// <summary>Every range that a log named must be in the plan.</summary>
     private void RequirePlanned(Simulation lost)
     {
-        for (int group = 1; group < lost.Groups.Count; group++)
+        foreach (Group group in lost.Topics.Living.Skip(1))
         {
             RemoteRangeChecker named = lost.Store!.Check.Of(group);
             if (named.Ranges.Count == 0) continue; // All records were deleted, so the partition starts empty.
-            RestoredPartition restored = Plan.Find(lost.Groups[group].Id);
+            RestoredPartition restored = Plan.Find(group.Id);
             if (restored.End < named.End)
-                throw new SimulationFailure($"group {Checks[group].Name} is restored up to {restored.End}, its ranges end at {named.End}");
+                throw new SimulationFailure($"group {group.Check.Name} is restored up to {restored.End}, its ranges end at {named.End}");
             KafkaOffset begin = RemoteRanges.BeginOf(restored.Chosen());
             if (begin > named.LogStart)
-                throw new SimulationFailure($"group {Checks[group].Name} is restored from {begin} on, it began at {named.LogStart}");
+                throw new SimulationFailure($"group {group.Check.Name} is restored from {begin} on, it began at {named.LogStart}");
         }
     }
 

@@ -1,9 +1,9 @@
 using Akka.Event;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Simulation.Services;
 
 namespace Chronik.Simulation.Store;
 
@@ -17,8 +17,6 @@ internal sealed class StoreWorker : IReplicaCalls
     private readonly Node _node;
     private readonly SimRandom _random;
     private readonly NodeThread _thread;
-    private readonly LocalPartitions _partitions = new();
-    private readonly PublishedMetadata _metadata = new();
 
     public StoreWorker(Simulation sim, Node node, SimRandom random)
     {
@@ -27,12 +25,6 @@ internal sealed class StoreWorker : IReplicaCalls
         _random = random;
         _thread = new NodeThread(node, Run);
     }
-
-    public void Add(Partition partition) => _partitions.Add(partition);
-
-    public void Remove(PartitionId partitionId) => _partitions.Remove(partitionId);
-
-    public void Follow(MetadataImage image, KafkaOffset end) => _metadata.Set(image, end);
 
     public void Stop() => _thread.Stop();
 
@@ -99,7 +91,7 @@ internal sealed class StoreWorker : IReplicaCalls
     private void Run()
     {
         StoreParameters p = _sim.Parameters.Store!;
-        ReplicaServices replicas = _node.Context!;
+        NodeServices services = _node.Services!;
         ObjectStoreOptions options = new(new NodeStore(_sim, _thread, _random))
         {
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
@@ -108,20 +100,8 @@ internal sealed class StoreWorker : IReplicaCalls
             CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),
         };
 
-        // The rounds use neither the ticker, nor the partitions' meters, nor other nodes.
-        NodeContext context = new(
-            _node.Self, replicas.Storage, replicas.Buffers, replicas.Time, null!, replicas.Limits, null!, null!)
-        { Metadata = _metadata };
-        try
-        {
-            using ObjectStoreRounds rounds = new(
-                context, _partitions, options, this, NoLogger.Instance, new Random(_random.Next(int.MaxValue)));
-            for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, pause);
-        }
-        finally
-        {
-            context.Snapshots.Dispose();
-            context.Compaction.Dispose();
-        }
+        using ObjectStoreRounds rounds = new(
+            services.Context, services.Partitions, options, this, NoLogger.Instance, new Random(_random.Next(int.MaxValue)));
+        for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, pause);
     }
 }

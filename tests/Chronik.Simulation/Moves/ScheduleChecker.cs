@@ -1,0 +1,117 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
+
+namespace Chronik.Simulation.Moves;
+
+/// <summary>Each record of one schedule must arrive once, and once more for each schedule.resume.at. None may be early.</summary>
+internal sealed class ScheduleChecker
+{
+    /// <summary>No run waits for a record that is due after this time.</summary>
+    public const long DistantMs = 30 * TimeSpan.MillisecondsPerMinute;
+
+    private readonly Simulation _sim;
+    private readonly Group _group;
+    private readonly Dictionary<long, Scheduled> _byOffset = [];
+    private readonly Dictionary<string, Scheduled> _byId = [];
+    private readonly HashSet<long> _openTransactions = [];
+    private readonly List<long> _resumedAtMs = [];
+    private long _uncertainTo; // After a take-over, the records before this offset may be missing or repeated.
+
+    public ScheduleChecker(Simulation sim, Group group)
+    {
+        (_sim, _group) = (sim, group);
+        group.Check.Records.Committed += Waits;
+    }
+
+    public void TakenOver() => _uncertainTo = _byOffset.Keys.DefaultIfEmpty(-1).Max() + 1;
+
+    public void Resumes(long timeMs)
+    {
+        _resumedAtMs.Add(timeMs);
+        foreach (Scheduled record in _byOffset.Values) record.Owed = record.DueMs >= timeMs ? record.Arrivals.Count + 1 : 1;
+    }
+
+    public void Arrives(Group target, in RecordBatchView batch)
+    {
+        _sim.Used.Add(Feature.Schedule);
+        foreach (RecordView copy in batch.Records())
+        {
+            if (!long.TryParse(Batches.Header(copy, ScheduleHeaders.Source)?.Split('@')[1], out long offset))
+                throw Violation(offset, "arrives without its source");
+            if (offset < _uncertainTo) continue;
+            Scheduled record = _byOffset[offset];
+            int repetitions = record.Arrivals.Count(topic => topic == target.Id.Topic); // A deleted topic has lost its copies.
+            string? fault = repetitions > _resumedAtMs.Count(timeMs => timeMs <= record.DueMs) ? "too often"
+                : copy.Timestamp < record.DueMs ? "early"
+                : record.IsCancelledInTime ? "after its cancellation"
+                : _group.Check.Records.IsAborted(offset) ? "although it was aborted"
+                : !copy.Key.SequenceEqual(record.Key) ? "with another key"
+                : null;
+            if (fault is not null) throw Violation(offset, $"arrives {fault}");
+            record.Arrivals.Add(target.Id.Topic);
+        }
+    }
+
+    public void Finish()
+    {
+        long latestMs = _sim.Clocks.TrueMs + DistantMs;
+        foreach ((long offset, Scheduled record) in _byOffset.Where(one => one.Value.DueMs < latestMs).ToArray())
+        {
+            if (_sim.RunUntil(() => IsOver(offset, record), _sim.Parameters.ProgressWithin)) continue;
+            string fault = record.Arrivals.Count > 0 ? "is not repeated" : "never arrives";
+            throw Violation(offset, $"{fault}: {_sim.Moves.ProblemsOf(_group)}");
+        }
+    }
+
+    private bool IsOver(long offset, Scheduled record)
+    {
+        if (record.Arrivals.Count >= record.Owed || record.IsCancelled || _group.Check.Records.IsAborted(offset)) return true;
+        if (offset < _uncertainTo || offset < _group.GivenUpTo) return true;
+
+        // Retention may delete a record after its first delivery, which may have been in the lost cluster.
+        bool wasDelivered = record.Arrivals.Count > 0 || offset < _group.Check.Records.Former?.End;
+        return wasDelivered && offset < _sim.Leader(_group.Index)?.View.LogStartOffset.Value;
+    }
+
+    private void Waits(in RecordBatchView batch)
+    {
+        if (batch.IsControl) _openTransactions.Remove(batch.ProducerId);
+        if (batch.IsControl || batch.RecordCount == 0) return;
+        if (batch.IsTransactional) _openTransactions.Add(batch.ProducerId);
+        foreach (RecordView record in batch.Records())
+        {
+            string? id = Batches.Header(record, ScheduleHeaders.Id);
+            string? cancelled = Batches.Header(record, ScheduleHeaders.Cancel);
+            if (_byId.Remove(id ?? cancelled ?? "", out Scheduled? old)) Cancel(old, isReplaced: id is not null);
+            if (cancelled is not null) continue;
+            bool hasTime = long.TryParse(Batches.Header(record, ScheduleHeaders.DeliverAt), out long atMs);
+            long dueMs = hasTime ? Math.Max(atMs, batch.MaxTimestamp) : batch.MaxTimestamp + _group.FirstConfig.Schedule!.DelayMs;
+            Scheduled added = _byOffset[record.Offset.Value] = new(dueMs, [.. record.Key]);
+            if (id is not null) _byId[id] = added;
+        }
+    }
+
+    private void Cancel(Scheduled record, bool isReplaced)
+    {
+        bool isOnlyReused = isReplaced && record.Arrivals.Count >= record.Owed;
+        if (isOnlyReused && _sim.Parameters.Known == KnownFault.ResumeReusedId) return;
+        (record.IsCancelled, record.IsCancelledInTime) = (true, _openTransactions.Count == 0 && _sim.Clocks.LatestMs < record.DueMs);
+    }
+
+    private SimulationFailure Violation(long offset, string what) => new($"group {_group.Check.Name}: the record at {offset} {what}");
+
+    private sealed record Scheduled(long DueMs, byte[] Key)
+    {
+        public bool IsCancelled { get; set; }
+
+        public bool IsCancelledInTime { get; set; }
+
+        /// <summary>The topic of each copy.</summary>
+        public List<TopicId> Arrivals { get; } = [];
+
+        /// <summary>The least number of copies.</summary>
+        public int Owed { get; set; } = 1;
+    }
+}

@@ -1,0 +1,46 @@
+using Akka.Event;
+using Chronik.Broker.Coordinators;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Schemas;
+using Chronik.Metadata;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Simulation.Services;
+
+/// <summary>The production services of a node's process, besides its replicas.</summary>
+internal sealed class NodeServices : IDisposable
+{
+    public NodeServices(Simulation sim, Node node, NodeStorage storage)
+    {
+        // These services use neither the ticker, nor the partitions' meters, nor the hub.
+        NodeTime time = new(sim, node);
+        PartitionLimits limits = NodeSettings.LimitsOf(sim.Parameters);
+        Context = new NodeContext(node.Self, storage, sim.Buffers, time, null!, limits, null!, null!) { Settings = sim.Decisions.Settings };
+        Tasks = new NodeTasks(node);
+        LeaderCalls leaders = new(node.Self, id => sim.Calls.LeaderOf(node, id), (to, request) => sim.Calls.AskAsync(node, to, request));
+        Moves = new MoveRouter(Context, Partitions, leaders);
+        SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
+    }
+
+    public NodeContext Context { get; }
+
+    public LocalPartitions Partitions { get; } = new();
+
+    public NodeTasks Tasks { get; }
+
+    public MoveRouter Moves { get; }
+
+    public SchemaLog SchemaLog { get; }
+
+    /// <summary>Its topic exists from the start of the run.</summary>
+    public NodeSchemas Schemas => field ??= new NodeSchemas(
+        new SchemaFollower(Context, SchemaLog, () => Task.FromResult<MetadataImage?>(null), NoLogger.Instance),
+        SchemaLog, createTopic: () => Task.CompletedTask, Context.Time);
+
+    public void Dispose()
+    {
+        Context.Snapshots.Dispose();
+        Context.Compaction.Dispose();
+    }
+}

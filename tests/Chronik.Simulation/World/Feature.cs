@@ -1,0 +1,27 @@
+namespace Chronik.Simulation.World;
+
+/// <summary>What a run can have besides replicated logs. A run notes each one when it first has an effect.</summary>
+internal enum Feature
+{
+    Transactions,
+    Compaction,
+    Deletion,
+    Store,
+    Standby,
+    Shares,
+    Groups,
+    Acls,
+    Schemas,
+    Keys,
+    Versions,
+    Schedule,
+    Letters,
+    Settings,
+    AddedPartitions,
+    RecreatedTopics,
+    IndexMemory,
+    FullDisk,
+    FullWal,
+    ClockSteps,
+    LateMetadata,
+}

@@ -1,0 +1,18 @@
+namespace Chronik.Simulation.World;
+
+/// <summary>The clients of one feature, with the checks of its promises.</summary>
+internal interface IWorkload
+{
+    void Begin();
+
+    /// <summary>The clients make no more mistakes, and begin no new work.</summary>
+    void Stop();
+
+    /// <summary>A standby has taken over, and the logs have lost their ends.</summary>
+    void TakenOver()
+    {
+    }
+
+    /// <summary>Called without faults: all work must get done, and all promises must hold.</summary>
+    void Check();
+}

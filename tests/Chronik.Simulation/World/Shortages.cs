@@ -1,0 +1,38 @@
+using Chronik.Replication;
+
+namespace Chronik.Simulation.World;
+
+/// <summary>Faults that bring a node to one of its limits for a while.</summary>
+internal sealed class Shortages(Simulation sim, SimRandom random)
+{
+    public void FillDisk()
+    {
+        NodeSpace space = Space(out long micros);
+        space.Fill(refusesCheckpoints: random.Chance(0.5), isKnown: random.Chance(0.3));
+        if (random.Chance(0.7)) sim.After(random.Between(0, micros), sim.Clients.DeleteAll);
+    }
+
+    public void ReachReserve() => Space(out _).ReachReserve(random.Between(0, NodeSpace.ReserveBytes));
+
+    public void FillWal() => Space(out _).FillWal();
+
+    /// <summary>The index of a topic that is not simulated leaves only a few keys of room below one of the thresholds.</summary>
+    public void FillIndexMemory()
+    {
+        if (random.Pick(sim.Nodes).Context?.KeyMemory is not KeyMemory { Used: > 0, IsShort: false } memory) return;
+        long bytes = (memory.Limit * random.Between(8, 10) / 10) - random.Next(1_000) - memory.Used;
+        memory.Add(bytes);
+        sim.Used.Add(Feature.IndexMemory);
+        sim.After(Duration(), () => memory.Add(-bytes));
+    }
+
+    private NodeSpace Space(out long micros)
+    {
+        NodeSpace space = random.Pick(sim.Nodes).Disk.Space;
+        micros = Duration();
+        sim.After(micros, space.Free);
+        return space;
+    }
+
+    private long Duration() => random.Between(100_000, sim.Parameters.FullDiskMax);
+}

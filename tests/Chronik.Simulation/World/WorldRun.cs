@@ -1,0 +1,44 @@
+namespace Chronik.Simulation.World;
+
+/// <summary>Draws the default run: the cluster and the faults of <see cref="RandomRun"/>, with any set of features.</summary>
+internal static class WorldRun
+{
+    private static readonly Func<Parameters, Parameters>[] Additions =
+    [
+        run => run.WithTransactions(),
+        run => run.WithCompaction(),
+        run => run.WithStore(),
+        run => run.WithStandby(),
+        run => run with { HasShares = true },
+        run => run.WithMembers(),
+        run => run with { HasAcls = true },
+        run => run with { HasSchemas = true },
+        run => run with { HasKeys = true },
+        run => run with { HasVersions = true },
+        run => run.WithSchedule(),
+        run => run.WithLetters(),
+        run => run.WithOperator(),
+        run => run.WithLimits(),
+        run => run with { ClockStepEvery = 3_000_000 },
+    ];
+
+    public static Parameters Draw(ulong seed)
+    {
+        SimRandom random = new(seed ^ 0x3071D);
+        double density = 0.1 + (0.7 * random.Unit()); // Some runs have few features, so that none hides the faults of another.
+        return Additions.Aggregate(RandomRun.Draw(seed), (run, add) => random.Chance(density) ? add(run) : run);
+    }
+
+    /// <summary>A run with a known fault's event, and the features that it needs.</summary>
+    public static Parameters Draw(ulong seed, KnownFault fault)
+    {
+        Parameters run = RandomRun.Draw(seed) with { Known = fault };
+        return fault switch
+        {
+            KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true },
+            KnownFault.LostSchemas => run.WithStandby() with { HasSchemas = true },
+            KnownFault.ClockFarAhead => run.WithSchedule() with { ClockStepEvery = 3_000_000 },
+            _ => run.WithSchedule().WithOperator(),
+        };
+    }
+}
