@@ -20,6 +20,8 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     private bool _isScheduled;
     private string? _damage; // Reporting it steps the replica, which must not happen inside another step.
 
+    private LogScanner Scanner => field ??= new(group, machine, Add);
+
     /// <summary>Begins or ends the index, as the topic's settings say.</summary>
     public void Configure()
     {
@@ -44,9 +46,9 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     public void Advance()
     {
         if (machine.Keys is not { } index || _isScheduled || machine.IsAhead) return;
-        KafkaOffset stable = machine.Producers.Transactions.StableBelow(machine.Log.NextOffset);
+        KafkaOffset stable = Scanner.End;
         SkipDeleted(index);
-        string? problem = MissingRecords() ?? (index.End < stable ? MemoryShortage() ?? Read(index, stable) : null);
+        string? problem = MissingRecords() ?? (index.End < stable ? MemoryShortage() ?? Read(index) : null);
         if (problem is not null && index.Problem is null) group.Effects.Log($"{group.Name}: the key index waits: {problem}");
         index.Problem = problem;
         Sweep(index);
@@ -75,12 +77,11 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     }
 
     /// <summary>Returns why the log cannot be read, or null.</summary>
-    private string? Read(KeyIndex index, KafkaOffset stable)
+    private string? Read(KeyIndex index)
     {
-        long bytes = group.Node.ScanBytes;
         try
         {
-            machine.Log.WalkWhile(() => bytes > 0, index.End, stable, group.Node.ScanBytes, Add);
+            Scanner.Step(index.End);
             return null;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
@@ -88,15 +89,14 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
             if (failure.IsDamage) _damage = failure.Message;
             return failure.Message;
         }
+    }
 
-        void Add(in RecordBatchView batch)
-        {
-            if (bytes <= 0) return;
-            bool isVisible = machine.Producers.Transactions.IsVisible(batch) || group.Has(ReplicaFault.IndexAborted);
-            long expanded = isVisible ? index.Add(batch, group.Config.KeyIndex == KeyIndexMode.Versions) : 0;
-            if (!isVisible) index.SkipTo(batch.NextOffset);
-            bytes -= Math.Max(batch.Size, expanded);
-        }
+    private long Add(in RecordBatchView batch, bool isVisible)
+    {
+        KeyIndex index = machine.Keys!;
+        if (isVisible || group.Has(ReplicaFault.IndexAborted)) return index.Add(batch, group.Config.KeyIndex == KeyIndexMode.Versions);
+        index.SkipTo(batch.NextOffset);
+        return 0;
     }
 
     private void Sweep(KeyIndex index)
