@@ -15,16 +15,13 @@ internal sealed class ReplicaRecovery(ReplicaOptions options, ReplicaServices no
     public StateMachine OpenLog(Action<ReplicaDamaged> damaged)
     {
         ProducerStates producers = new(node.Limits.PartitionProducers);
+        ReadOnlyMemory<byte> state = _found?.Checkpoint?.State ?? default;
         try
         {
-            (_members, EpochHistory epochs) = ReplicaState.Read(_found?.Checkpoint?.State ?? default, producers);
+            (_members, EpochHistory epochs) = ReplicaState.Read(state, producers);
             PartitionLog log = node.Storage.OpenLog(options.Group, StateMachine.LogOptionsOf(options.Config, options));
-            StateMachine machine = new(options, node, log, epochs, producers, _found?.Checkpoint?.NextOffset ?? KafkaOffset.Zero)
-            {
-                Remote = ReplicaState.ReadRemoteLog(_found?.Checkpoint?.State ?? default),
-                Shares = ReplicaState.ReadShares(_found?.Checkpoint?.State ?? default),
-                Moves = ReplicaState.ReadMoves(_found?.Checkpoint?.State ?? default),
-            };
+            KafkaOffset appliedNext = _found?.Checkpoint?.NextOffset ?? KafkaOffset.Zero;
+            StateMachine machine = new(options, node, log, epochs, producers, ReplicaState.ReadParts(state), appliedNext);
             machine.ForgetAborted();
             return machine;
         }

@@ -104,7 +104,7 @@ public sealed class SnapshotInstallTests
         EpochHistory epochs = EpochHistory.Empty.With(First.ToLeaderEpoch(), KafkaOffset.Zero);
         Tell(SnapshotPart.Offer, []);
         Tell(SnapshotPart.Batches, [.. Enumerable.Range(0, through).SelectMany(Batch)]);
-        Tell(SnapshotPart.State, ReplicaState.Write(new Membership([Self, Leader, new NodeId(3)]), epochs, producers));
+        Tell(SnapshotPart.State, ReplicaState.Write(new Membership([Self, Leader, new NodeId(3)]), epochs, producers, StateParts.Empty));
 
         void Tell(SnapshotPart part, byte[] bytes) => partition.Replica.Tell(
             new PeerSnapshot(new SnapshotMessage

@@ -231,7 +231,7 @@ public sealed class SnapshotTests
         SnapshotPoint point = new(new LogIndex(1_000), new Term(1), new KafkaOffset(50), KafkaOffset.Zero);
         byte[] far = ReplicaCluster.Idempotent(40, "far").Build();
         RecordBatchStamp.Place(far, new KafkaOffset(40), new LeaderEpoch(1));
-        byte[] state = ReplicaState.Write(new Membership([.. cluster.Ids]), EpochHistory.Empty, new ProducerStates(10));
+        byte[] state = ReplicaState.Write(new Membership([.. cluster.Ids]), EpochHistory.Empty, new ProducerStates(10), StateParts.Empty);
         Tell(1, SnapshotPart.Offer, []);
         Tell(1, SnapshotPart.Batches, far);
         Tell(2, SnapshotPart.Offer, []);

@@ -432,7 +432,7 @@ public sealed class SnapshotTransferTests
             at += (int)batch.Size;
         }
 
-        return ReplicaState.Write(new Membership([.. cluster.Ids]), epochs, producers);
+        return ReplicaState.Write(new Membership([.. cluster.Ids]), epochs, producers, StateParts.Empty);
     }
 
     /// <summary>Calls a function for each snapshot message in a frame, with the position of its payload.</summary>

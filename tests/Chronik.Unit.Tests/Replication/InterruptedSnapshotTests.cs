@@ -51,7 +51,7 @@ public sealed class InterruptedSnapshotTests : ReplicaRig
         _replica.Receive(new SnapshotMessage { Group = Group, Part = SnapshotPart.Offer, From = Other, Transfer = 1, Point = point });
         ProducerStates producers = new(10);
         producers.Apply(ProducerBatch.Of(new RecordBatchView(TransactionalBatch(offset: 0)), 0), KafkaOffset.Zero, point.NextOffset);
-        byte[] state = ReplicaState.Write(new Membership([Self, Other, Third]), EpochHistory.Empty, producers);
+        byte[] state = ReplicaState.Write(new Membership([Self, Other, Third]), EpochHistory.Empty, producers, StateParts.Empty);
         _replica.Receive(new SnapshotEnding(Other, 1, new SnapshotEnd(point, state)));
         CompleteWrites();
         Assert.Equal(point.Index, Assert.Single(_outside.Checkpoints).Index);

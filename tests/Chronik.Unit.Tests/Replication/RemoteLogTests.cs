@@ -29,17 +29,12 @@ public sealed class RemoteLogTests
         RemoteLog log = RemoteLog.Empty.With(change).From(new KafkaOffset(4));
         ProducerStates producers = new(10);
         Membership members = new([new NodeId(1), new NodeId(2)]);
-        byte[] state = ReplicaState.Write(members, EpochHistory.Empty, producers, log);
+        byte[] state = ReplicaState.Write(members, EpochHistory.Empty, producers, StateParts.Empty with { Remote = log });
         Assert.Equal(members, ReplicaState.Read(state, producers).Members);
-        RemoteLog found = ReplicaState.ReadRemoteLog(state);
+        RemoteLog found = ReplicaState.ReadParts(state).Remote;
         Assert.Equal(log.Ranges, found.Ranges);
         Assert.Equal(log.End, found.End);
         Assert.Equal((true, new KafkaOffset(4)), (found.IsRestored, found.LogStart));
-
-        // Without an object store, the format stays that of earlier releases.
-        Assert.Equal(
-            ReplicaState.Write(members, EpochHistory.Empty, producers),
-            ReplicaState.Write(members, EpochHistory.Empty, producers, RemoteLog.Empty));
     }
 
     [Theory]

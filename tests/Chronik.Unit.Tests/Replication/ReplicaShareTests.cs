@@ -91,8 +91,8 @@ public sealed class ReplicaShareTests : ReplicaRig
         Start(Other, Self, new NodeId(3));
         SnapshotPoint point = new(new LogIndex(1), new Term(1), KafkaOffset.Zero, KafkaOffset.Zero);
         _replica.Receive(new SnapshotMessage { Group = Group, Part = SnapshotPart.Offer, From = Other, Transfer = 1, Point = point });
-        byte[] state = ReplicaState.Write(
-            _replica.Core.Membership, EpochHistory.Empty, new ProducerStates(10), shares: ShareStates.Empty.With(Begun));
+        StateParts parts = StateParts.Empty with { Shares = ShareStates.Empty.With(Begun) };
+        byte[] state = ReplicaState.Write(_replica.Core.Membership, EpochHistory.Empty, new ProducerStates(10), parts);
         _replica.Receive(new SnapshotEnding(Other, 1, new SnapshotEnd(point, state)));
         Assert.Equal(checkpoints, _outside.Checkpoints.Count);
     }

@@ -263,7 +263,8 @@ public sealed class ReplicaTests : ReplicaRig
         _replica.Receive(message);
         byte[] batches = [.. Enumerable.Range(0, through).SelectMany(Batch), .. behind ?? []];
         _replica.Receive(new SnapshotBatches(message with { Part = SnapshotPart.Batches, Payload = _buffers.Copy(batches) }));
-        byte[] state = ReplicaState.Write(new Membership([Self, Other, new NodeId(3)]), EpochHistory.Empty, new ProducerStates(10));
+        byte[] state = ReplicaState.Write(
+            new Membership([Self, Other, new NodeId(3)]), EpochHistory.Empty, new ProducerStates(10), StateParts.Empty);
         _replica.Receive(new SnapshotEnding(Other, 1, new SnapshotEnd(point, state)));
     }
 

@@ -46,8 +46,9 @@ public sealed class ShareTests
         ShareChange begin = new(ShareChangeKind.Start, "g") { Epoch = new LeaderEpoch(4), Start = At(1) };
         ShareChange update = new(ShareChangeKind.Update, "g") { Start = At(2), Ranges = ranges };
         ShareStates states = ShareStates.Empty.With(Copy(begin)).With(Copy(update)).With(Copy(begin with { GroupId = "h" }));
-        byte[] state = ReplicaState.Write(Membership.Empty, EpochHistory.Empty, new ProducerStates(1), shares: states);
-        ShareStates read = ReplicaState.ReadShares(state);
+        byte[] state = ReplicaState.Write(
+            Membership.Empty, EpochHistory.Empty, new ProducerStates(1), StateParts.Empty with { Shares = states });
+        ShareStates read = ReplicaState.ReadParts(state).Shares;
         Assert.Equal(["g", "h"], read.Groups.Keys);
         Assert.Equal((new LeaderEpoch(4), At(2)), (read.Find("g")!.Epoch, read.Find("g")!.Start));
         Assert.Equal(ranges, read.Find("g")!.Ranges);

@@ -170,7 +170,7 @@ public sealed class TransactionTests
     private static ProducerBatch Marker(ProducerBatchKind kind, long producer = Producer) =>
         new(producer, 0, -1, -1, 1000) { Kind = kind, CoordinatorEpoch = 1 };
 
-    private byte[] State() => ReplicaState.Write(new Membership([new NodeId(1)]), EpochHistory.Empty, _states);
+    private byte[] State() => ReplicaState.Write(new Membership([new NodeId(1)]), EpochHistory.Empty, _states, StateParts.Empty);
 
     private void Apply(in ProducerBatch batch)
     {

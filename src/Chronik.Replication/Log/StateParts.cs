@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+using Chronik.Model;
+
+namespace Chronik.Replication;
+
+/// <summary>
+/// The replicated state that features keep in a partition's log, beside its batches. Recovery, checkpoints and snapshots pass it on as a
+/// whole, and name no part. Immutable.
+/// </summary>
+/// <remarks>
+/// To add a part, add a parameter. Then <see cref="Read"/> does not compile until the part is declared. <see cref="StateMachine"/> applies
+/// the entries, because one entry may change several parts and the log.
+/// </remarks>
+internal readonly record struct StateParts(MoveStates Moves, ShareStates Shares, RemoteLog Remote)
+{
+    private static readonly StatePart<MoveStates> MovesPart = new(
+        Format: 6, EntryKind.Move, parts => parts.Moves, MoveStates.Empty, moves => moves.IsEmpty,
+        MoveStates.ReadFrom, (moves, writer) => moves.WriteTo(writer));
+
+    private static readonly StatePart<ShareStates> SharesPart = new(
+        Format: 5, EntryKind.Share, parts => parts.Shares, ShareStates.Empty, shares => shares.Groups.IsEmpty,
+        ShareStates.ReadFrom, (shares, writer) => shares.WriteTo(writer));
+
+    private static readonly StatePart<RemoteLog> RemotePart = new(
+        Format: 4, EntryKind.Remote, parts => parts.Remote, RemoteLog.Empty, remote => remote.IsEmpty,
+        RemoteLog.ReadFrom, (remote, writer) => remote.WriteTo(writer));
+
+    public static StateParts Empty => Read(_ => null);
+
+    /// <summary>In the order in which the parts are stored: the newest first, so that an older program refuses at the first byte.</summary>
+    public static ImmutableArray<StatePart> All { get; } = ListParts();
+
+    /// <param name="find">Returns the bytes of a part; null if it is empty.</param>
+    public static StateParts Read(Func<StatePart, BinaryReader?> find) =>
+        new(MovesPart.ReadOrEmpty(find), SharesPart.ReadOrEmpty(find), RemotePart.ReadOrEmpty(find));
+
+    /// <summary>Notes which parts <see cref="Read"/> asks for. A second list could lack a part, and still compile.</summary>
+    private static ImmutableArray<StatePart> ListParts()
+    {
+        List<StatePart> parts = [];
+        Read(part =>
+        {
+            parts.Add(part);
+            return null;
+        });
+        return [.. parts.OrderByDescending(part => part.Format)];
+    }
+}
