@@ -32,6 +32,9 @@ internal static class SchemasTopic
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
         topic.Name == Name && draft.Context.Settings.HasRegistry && Flaw(topic.Partitions.Length, topic.Configs) is null;
 
+    public static string? RefuseChange(TopicChange change) =>
+        IsGuarded(change.Draft, change.Before) ? Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs) : null;
+
     /// <summary>Why such a topic could lose schemas, or their order; null if it is safe.</summary>
     public static string? Flaw(int partitions, IReadOnlyDictionary<string, string> configs)
     {

@@ -48,13 +48,6 @@ internal static class ConfigCommands
         return $"Invalid value {value} for configuration {name}: no broker is in this data centre; {others}.";
     }
 
-    /// <summary>Why a topic's configs contradict each other. Uses the broker's values for configs that the topic does not set.</summary>
-    public static string? Conflict(Draft draft, ImmutableSortedDictionary<string, string> configs) =>
-        TopicConfigs.Conflict(key => configs.GetValueOrDefault(key) ?? DefaultOf(draft, key))
-        ?? SchemaConfigs.Conflict(configs)
-        ?? ScheduleConfigs.Conflict(configs)
-        ?? (IsRemote(configs) ? RefuseObjectStore(draft) : null);
-
     /// <summary>The value of a config for a topic that does not set it.</summary>
     public static string DefaultOf(Draft draft, string key)
     {
@@ -62,30 +55,6 @@ internal static class ConfigCommands
         return known.BrokerKey is { } inherited
             ? BrokerConfigs.Value(draft.Image, draft.Context.Self, draft.Context.Settings, inherited) : known.Default;
     }
-
-    private static string? RefuseChange(Draft draft, TopicImage topic, ImmutableSortedDictionary<string, string> after) =>
-        ScheduleConfigs.RefuseChange(topic.Configs, after)
-        ?? Conflict(draft, after)
-        ?? RefuseDisabling(topic.Configs, after)
-        ?? KeyIndexConfigs.RefuseChange(topic.Configs, after)
-        ?? (SchemasTopic.IsGuarded(draft, topic) ? SchemasTopic.Flaw(topic.Partitions.Length, after) : null);
-
-    private static string? RefuseObjectStore(Draft draft) => draft.Context.Settings.HasObjectStore
-        ? draft.Requires(FeatureLevel.Compacting, "To copy records to an object store")?.Message
-        : "This broker has no object store, so remote.storage.enable cannot be true. chronik.remote.store names one.";
-
-    /// <summary>
-    /// Turning off remote.storage.enable deletes the topic's records in the object store, so the user must confirm it with a second config.
-    /// </summary>
-    private static string? RefuseDisabling(
-        ImmutableSortedDictionary<string, string> before, ImmutableSortedDictionary<string, string> after) =>
-        IsRemote(before) && !IsRemote(after) && after.GetValueOrDefault(TopicConfigs.RemoteDeleteOnDisable) != "true"
-            ? "The object store has records of this topic. To keep them there and copy no more, set remote.log.copy.disable=true. To "
-                + "delete them, set remote.log.delete.on.disable=true together with remote.storage.enable=false."
-            : null;
-
-    private static bool IsRemote(ImmutableSortedDictionary<string, string> configs) =>
-        configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) == "true";
 
     private static ConfigResult AlterOne(
         Draft draft, ConfigResource resource, HashSet<ConfigResource> twice, IReadOnlyList<ConfigChange> changes, bool replacesAll)
@@ -108,8 +77,9 @@ internal static class ConfigCommands
             if (refusal is not null) return Refused(refusal.Error, refusal.Message);
         }
 
-        if (resource.Kind == ConfigResourceKind.Topic && RefuseChange(draft, draft.Image.Topics[resource.Name], after) is { } conflict)
-            return Refused(KafkaError.InvalidConfig, conflict);
+        if (resource.Kind == ConfigResourceKind.Topic)
+            refusal = TopicRules.Judge(new TopicChange(draft, TopicChangeKind.Configure, resource.Name, after));
+        if (refusal is not null) return Refused(refusal.Error, refusal.Message);
         if (before.IsEmpty && !after.IsEmpty && RefuseOneMore(draft.Image, resource) is { } full)
             return Refused(KafkaError.PolicyViolation, full);
         foreach (string key in before.Keys.Except(after.Keys)) draft.Add(new ConfigChanged(resource, key, null));

@@ -24,7 +24,7 @@ internal static class RestoreCommands
         foreach (TopicToRestore wanted in restore.Topics)
         {
             NewTopic topic = wanted.Topic with { ReplicationFactor = Math.Min(wanted.Topic.ReplicationFactor, Math.Max(1, brokers)) };
-            if (TopicCommands.CreateOne(draft, topic, () => wanted.Id) is { Error: not KafkaError.None } refused)
+            if (TopicCommands.CreateOne(draft, TopicChangeKind.Restore, topic, () => wanted.Id) is { Error: not KafkaError.None } refused)
                 return new ItemResult(refused.Error, $"The topic {topic.Name} cannot be restored: {refused.Message}");
             draft.Add(new TopicRestored(wanted.Id, restore.Epoch, topic.PartitionCount));
         }

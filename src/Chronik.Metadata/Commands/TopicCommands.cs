@@ -12,12 +12,8 @@ internal static class TopicCommands
         {
             yield return twice.Contains(topic.Name)
                 ? Refused(topic.Name, KafkaError.InvalidRequest, $"Duplicate topic name: '{topic.Name}' appears more than once.")
-                : CreateNew(topic);
+                : CreateOne(draft, TopicChangeKind.Create, topic, draft.Context.NewTopicId);
         }
-
-        TopicResult CreateNew(NewTopic topic) => ScheduleConfigs.RefuseTarget(draft, topic) is { } reason
-            ? Refused(topic.Name, KafkaError.InvalidConfig, reason)
-            : CreateOne(draft, topic, draft.Context.NewTopicId);
     }
 
     public static IEnumerable<TopicResult> Delete(Draft draft, DeleteTopics delete)
@@ -55,7 +51,7 @@ internal static class TopicCommands
         }
     }
 
-    public static TopicResult CreateOne(Draft draft, NewTopic topic, Func<TopicId> newId)
+    public static TopicResult CreateOne(Draft draft, TopicChangeKind kind, NewTopic topic, Func<TopicId> newId)
     {
         Refusal? refusal = RefuseName(draft.Image, topic.Name);
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
@@ -77,8 +73,8 @@ internal static class TopicCommands
             configs.TryAdd(TopicConfigs.CleanupPolicy, ConfigCommands.DefaultOf(draft, TopicConfigs.CleanupPolicy));
         if (ScheduleConfigs.TargetOf(configs) is not null)
             foreach ((string key, string value) in ScheduleConfigs.Implied) configs.TryAdd(key, value);
-        if (ConfigCommands.Conflict(draft, configs.ToImmutable()) is { } conflict)
-            return Refused(topic.Name, KafkaError.InvalidConfig, conflict);
+        refusal = TopicRules.Judge(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()));
+        if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
 
         ImmutableArray<PartitionImage> partitions = [];
         refusal = topic.Assignments.Count > 0
@@ -150,11 +146,9 @@ internal static class TopicCommands
             return Refused(topic.Name, KafkaError.InvalidPartitions, message, topic.Id);
         }
 
-        if (SchemasTopic.IsGuarded(draft, topic))
-            return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.Flaw(more.TotalCount, topic.Configs), topic.Id);
-        if (KeyIndexConfigs.ModeOf(topic.Configs) == KeyIndexMode.Versions)
-            return Refused(topic.Name, KafkaError.InvalidPartitions, KeyIndexConfigs.FixedPartitions, topic.Id);
         int count = more.TotalCount - current;
+        TopicChange change = new(draft, TopicChangeKind.AddPartitions, topic.Name, topic.Configs) { AddedPartitions = count };
+        if (TopicRules.Judge(change) is { } broken) return Refused(topic.Name, broken.Error, broken.Message, topic.Id);
         ImmutableArray<PartitionImage> partitions = [];
         Refusal? refusal = more.Assignments is null
             ? NewPartitions.Choose(draft, count, topic.ReplicationFactor, topic.Configs, out partitions)

@@ -5,8 +5,6 @@ namespace Chronik.Metadata;
 /// <summary>The config key.index, and what it demands of a topic.</summary>
 internal static class KeyIndexConfigs
 {
-    public const string FixedPartitions = $"A topic with {Name}=versions keeps its partitions, because each key must stay in one of them.";
-
     private const string Name = TopicConfigs.KeyIndex;
 
     public static ConfigKey Key => new()
@@ -26,6 +24,10 @@ internal static class KeyIndexConfigs
         "versions" => KeyIndexMode.Versions,
         _ => KeyIndexMode.Off,
     };
+
+    public static string? RefuseMorePartitions(IReadOnlyDictionary<string, string> configs) => ModeOf(configs) == KeyIndexMode.Versions
+        ? $"A topic with {Name}=versions keeps its partitions, because each key must stay in one of them."
+        : null;
 
     /// <summary>Versions hold only if all records were checked, and compaction finds none without a version.</summary>
     public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)

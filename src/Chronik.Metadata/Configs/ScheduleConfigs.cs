@@ -43,18 +43,25 @@ internal static class ScheduleConfigs
         long Number(string name) => ConfigValues.Long(configs.GetValueOrDefault(name) ?? Keys.First(key => key.Name == name).Default);
     }
 
-    public static string? Conflict(IReadOnlyDictionary<string, string> configs)
+    public static string? RefuseWithoutTarget(IReadOnlyDictionary<string, string> configs)
     {
-        if (Parse(configs) is not { } schedule)
-        {
-            ConfigKey? useless = Keys.FirstOrDefault(key => configs.GetValueOrDefault(key.Name, key.Default) != key.Default);
-            return useless is null ? null : $"{useless.Name} needs {Target}, which only a new topic can get.";
-        }
+        if (TargetOf(configs) is not null) return null;
+        ConfigKey? useless = Keys.FirstOrDefault(key => configs.GetValueOrDefault(key.Name, key.Default) != key.Default);
+        return useless is null ? null : $"{useless.Name} needs {Target}, which only a new topic can get.";
+    }
 
+    public static string? RefuseWithoutImplied(IReadOnlyDictionary<string, string> configs)
+    {
+        if (TargetOf(configs) is null) return null;
         foreach ((string name, string value) in Implied)
             if (configs.GetValueOrDefault(name) != value) return $"A topic with {Target} needs {name}={value}.";
-        return schedule.DelayMs > schedule.MaxDelayMs ? $"{Delay} must not be above {MaxDelay}, which is {schedule.MaxDelayMs}." : null;
+        return null;
     }
+
+    public static string? RefuseDelay(IReadOnlyDictionary<string, string> configs) =>
+        Parse(configs) is { } schedule && schedule.DelayMs > schedule.MaxDelayMs
+            ? $"{Delay} must not be above {MaxDelay}, which is {schedule.MaxDelayMs}."
+            : null;
 
     /// <summary>Each leader works the due times out again, and writers were checked against the target. So neither may change.</summary>
     public static string? RefuseChange(IReadOnlyDictionary<string, string> before, IReadOnlyDictionary<string, string> after)
@@ -65,10 +72,8 @@ internal static class ScheduleConfigs
             : $"{Target} and {Delay} are chosen when a topic is created, and stay: its records depend on them. Create another topic.";
     }
 
-    /// <summary>Only for a new topic. A restored one waits for its target.</summary>
-    public static string? RefuseTarget(Draft draft, NewTopic topic) =>
-        topic.Configs.FirstOrDefault(config => config.Key == Target).Value?.Trim() is { Length: > 0 } target
-        && MoveTargets.Of(draft).ForSchedule(target).Problem is { } problem
+    public static string? RefuseTarget(TopicChange change) =>
+        TargetOf(change.Configs) is { } target && MoveTargets.Of(change.Draft).ForSchedule(target).Problem is { } problem
             ? $"Invalid value for configuration {Target}: {problem}."
             : null;
 

@@ -57,8 +57,6 @@ public static class TopicConfigs
     /// <summary>Not a config of Kafka.</summary>
     public const string KeyIndex = "key.index";
 
-    private const long AsRetention = -2; // In local.retention.*: use the value of retention.*.
-
     private static readonly ConfigKey[] Table = TopicConfigTable.Keys;
     private static readonly Dictionary<string, ConfigKey> ByName = Table.ToDictionary(key => key.Name, StringComparer.Ordinal);
 
@@ -83,7 +81,7 @@ public static class TopicConfigs
         string Value(string key) => TopicConfigs.Value(image, topic, node, settings, key);
         string[] policies = ConfigValues.List(Value(CleanupPolicy));
         KeyIndexMode keys = KeyIndexConfigs.ModeOf(topic.Configs);
-        bool staysLocal = NeedOfLocalRecords(Value) is not null; // Also if the brokers' defaults are shortened later.
+        bool staysLocal = RemoteConfigs.NeedOfLocalRecords(Value) is not null; // Also if the brokers' defaults are shortened later.
         return new TopicConfig
         {
             IsCompacted = policies.Contains("compact"),
@@ -106,8 +104,8 @@ public static class TopicConfigs
             // Committed offsets belong to the records. Without them, consumers of a restored cluster would start from the beginning.
             IsRemote = settings.HasObjectStore
                 && (topic.Name == TopicNames.ConsumerOffsets || ConfigValues.Boolean(Value(RemoteStorageEnable))),
-            LocalRetentionMs = staysLocal ? -1 : LocalRetention(Value, LocalRetentionMs, RetentionMs),
-            LocalRetentionBytes = staysLocal ? -1 : LocalRetention(Value, LocalRetentionBytes, RetentionBytes),
+            LocalRetentionMs = staysLocal ? -1 : RemoteConfigs.LocalRetention(Value, LocalRetentionMs, RetentionMs),
+            LocalRetentionBytes = staysLocal ? -1 : RemoteConfigs.LocalRetention(Value, LocalRetentionBytes, RetentionBytes),
             IsCopyDisabled = ConfigValues.Boolean(Value(RemoteCopyDisable)),
             RestoredEpoch = topic.RestoredEpoch,
             RestoredPartitions = topic.RestoredPartitions,
@@ -145,36 +143,14 @@ public static class TopicConfigs
 
     /// <summary>Why valid values contradict each other; null if they do not.</summary>
     /// <param name="value">Returns the new effective value of a config.</param>
-    public static string? Conflict(Func<string, string> value)
+    public static string? Conflict(Func<string, string> value) =>
+        TopicRules.OfValues.Select(rule => rule.Check(value)).FirstOrDefault(reason => reason is not null);
+
+    internal static string? RefuseCompactionLags(Func<string, string> value)
     {
         long min = ConfigValues.Long(value(MinCompactionLagMs));
         long max = ConfigValues.Long(value(MaxCompactionLagMs));
-        if (min > max) return $"conflict topic config setting {MinCompactionLagMs} ({min}) > {MaxCompactionLagMs} ({max})";
-        if (!ConfigValues.Boolean(value(RemoteStorageEnable))) return null;
-        if (Compacts(CleanupPolicy, value(CleanupPolicy)))
-            return "A compacted topic (cleanup.policy) cannot have remote.storage.enable=true.";
-        bool isShortened = LocalRetention(value, LocalRetentionMs, RetentionMs) != ConfigValues.Long(value(RetentionMs))
-            || LocalRetention(value, LocalRetentionBytes, RetentionBytes) != ConfigValues.Long(value(RetentionBytes));
-        if (isShortened && NeedOfLocalRecords(value) is { } need)
-            return $"A topic with {need} needs all its records on the brokers: set {LocalRetentionMs} and {LocalRetentionBytes} to -2.";
-        return RefuseLocalRetention(value, LocalRetentionMs, RetentionMs)
-            ?? RefuseLocalRetention(value, LocalRetentionBytes, RetentionBytes);
-    }
-
-    /// <summary>The config for which replicas read their own log; null if there is none.</summary>
-    private static string? NeedOfLocalRecords(Func<string, string> value) =>
-        Array.Find([KeyIndex, ScheduleConfigs.Target], name => value(name) != ByName[name].Default);
-
-    private static long LocalRetention(Func<string, string> value, string local, string all) =>
-        ConfigValues.Long(value(local)) is var set && set == AsRetention ? ConfigValues.Long(value(all)) : set;
-
-    /// <summary>Brokers cannot keep records longer than the topic does.</summary>
-    private static string? RefuseLocalRetention(Func<string, string> value, string local, string all)
-    {
-        long most = ConfigValues.Long(value(all));
-        long set = ConfigValues.Long(value(local));
-        if (most < 0 || set == AsRetention || (set >= 0 && set <= most)) return null;
-        return $"Invalid value {set} for configuration {local}: it must not be above {all}, which is {most}. -2 stands for the same.";
+        return min > max ? $"conflict topic config setting {MinCompactionLagMs} ({min}) > {MaxCompactionLagMs} ({max})" : null;
     }
 
     internal static bool Compacts(string name, string value) =>

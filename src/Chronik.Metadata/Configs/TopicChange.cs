@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+
+namespace Chronik.Metadata;
+
+/// <summary>The commands that create or change a topic.</summary>
+[Flags]
+internal enum TopicChangeKind
+{
+    Create = 1,
+    Restore = 2,
+    Configure = 4,
+    AddPartitions = 8,
+}
+
+/// <summary>A topic as a command wants it, for <see cref="TopicRules"/> to judge. The draft does not have the change yet.</summary>
+/// <param name="Configs">The topic's own configs after the change. Each value is valid by itself.</param>
+internal sealed record TopicChange(Draft Draft, TopicChangeKind Kind, string Name, ImmutableSortedDictionary<string, string> Configs)
+{
+    public int AddedPartitions { get; init; }
+
+    /// <summary>Only for a topic that exists.</summary>
+    public TopicImage Before => Draft.Image.Topics[Name];
+
+    /// <summary>The value after the change: the topic's own, or else the broker's.</summary>
+    public string Value(string key) => Configs.GetValueOrDefault(key) ?? ConfigCommands.DefaultOf(Draft, key);
+}

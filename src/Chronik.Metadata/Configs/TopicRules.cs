@@ -1,0 +1,67 @@
+using Chronik.Model;
+using static Chronik.Metadata.TopicChangeKind;
+
+namespace Chronik.Metadata;
+
+/// <param name="Kinds">The commands that must keep the rule.</param>
+/// <param name="Doc">The rule as a sentence for users.</param>
+/// <param name="Check">Returns why a change breaks the rule; null if it does not.</param>
+internal sealed record TopicRule(
+    TopicChangeKind Kinds, string Doc, Func<TopicChange, string?> Check, KafkaError Error = KafkaError.InvalidConfig);
+
+/// <summary>
+/// Which settings go together, in one topic and between topics. Every command that creates or changes a topic asks this table.
+/// <see cref="TopicConfigTable"/> judges each value by itself.
+/// </summary>
+internal static class TopicRules
+{
+    private const TopicChangeKind SetConfigs = Create | Restore | Configure;
+
+    /// <summary>The rules that need only the values in effect, which is all that <see cref="TopicConfigs.Conflict"/> has.</summary>
+    public static readonly IReadOnlyList<(string Doc, Func<Func<string, string>, string?> Check)> OfValues =
+    [
+        ("min.compaction.lag.ms is not above max.compaction.lag.ms.", TopicConfigs.RefuseCompactionLags),
+        ("A topic with remote.storage.enable is not compacted.", RemoteConfigs.RefuseCompaction),
+        ("A topic with key.index or schedule.target has no shorter local retention.", RemoteConfigs.RefuseShorterLocalRetention),
+        ("With remote.storage.enable, the local retention is not above the retention.", RemoteConfigs.RefuseLongerLocalRetention),
+    ];
+
+    /// <summary>The client hears of the first rule that its change breaks.</summary>
+    public static readonly IReadOnlyList<TopicRule> All =
+    [
+        // A restored schedule waits for its target.
+        new(Create, "A schedule's target exists, is not internal, and has no schedule.target, schema validation or key.index=versions.",
+            ScheduleConfigs.RefuseTarget),
+        new(Configure, "schedule.target and schedule.delay.ms never change.",
+            change => ScheduleConfigs.RefuseChange(change.Before.Configs, change.Configs)),
+        .. OfValues.Select(rule => new TopicRule(SetConfigs, rule.Doc, change => rule.Check(change.Value))),
+        new(SetConfigs, "chronik.schema.validation=payload needs the validation of keys or values.",
+            change => SchemaConfigs.Conflict(change.Configs)),
+        new(SetConfigs, "The other schedule.* settings need schedule.target.",
+            change => ScheduleConfigs.RefuseWithoutTarget(change.Configs)),
+        new(SetConfigs, "A schedule has cleanup.policy=delete and message.timestamp.type=LogAppendTime.",
+            change => ScheduleConfigs.RefuseWithoutImplied(change.Configs)),
+        new(SetConfigs, "schedule.delay.ms is not above schedule.max.delay.ms.",
+            change => ScheduleConfigs.RefuseDelay(change.Configs)),
+        new(SetConfigs, "remote.storage.enable needs brokers with an object store.",
+            RemoteConfigs.RefuseWithoutStore),
+        new(Configure, "Turning off remote.storage.enable needs remote.log.delete.on.disable=true.",
+            RemoteConfigs.RefuseDisabling),
+        new(Configure, "Only a new topic can get key.index=versions. It keeps that setting and its cleanup.policy.",
+            change => KeyIndexConfigs.RefuseChange(change.Before.Configs, change.Configs)),
+        new(Configure, "The registry's topic _schemas keeps cleanup.policy=compact, and cannot get durability=relaxed.",
+            SchemasTopic.RefuseChange),
+        new(AddPartitions, "The registry's topic _schemas keeps its one partition.",
+            SchemasTopic.RefuseChange, KafkaError.PolicyViolation),
+        new(AddPartitions, "A topic with key.index=versions keeps its number of partitions.",
+            change => KeyIndexConfigs.RefuseMorePartitions(change.Configs), KafkaError.InvalidPartitions),
+    ];
+
+    /// <summary>Null if the change keeps all rules.</summary>
+    public static Refusal? Judge(TopicChange change)
+    {
+        foreach (TopicRule rule in All)
+            if (rule.Kinds.HasFlag(change.Kind) && rule.Check(change) is { } reason) return new Refusal(rule.Error, reason);
+        return null;
+    }
+}

@@ -1,0 +1,91 @@
+using Chronik.Model;
+using static Chronik.Metadata.Tests.World;
+
+namespace Chronik.Metadata.Tests;
+
+/// <summary>Combinations of settings, through the commands. Settings are written as KEY=VALUE, with spaces between them.</summary>
+public sealed class TopicRulesTests
+{
+    private const string Validates = "confluent.value.schema.validation=true";
+
+    private readonly World _world = Operable(settings: new BrokerSettings { HasObjectStore = true, HasRegistry = true });
+
+    public TopicRulesTests() => Granted(Create("target"));
+
+    [Theory]
+    [InlineData("min.compaction.lag.ms=9", "max.compaction.lag.ms=8", "(9) > max.compaction.lag.ms (8)")]
+    [InlineData("remote.storage.enable=true", "cleanup.policy=compact", "A compacted topic")]
+    [InlineData("remote.storage.enable=true local.retention.ms=1", "key.index=on", "key.index needs all its records")]
+    [InlineData("remote.storage.enable=true schedule.target=target", "local.retention.bytes=1", "schedule.target needs all its records")]
+    [InlineData("remote.storage.enable=true retention.ms=5", "local.retention.ms=6", "must not be above retention.ms")]
+    [InlineData("", "chronik.schema.validation=payload", "would check nothing")]
+    [InlineData("", "schedule.max.records=1", "needs schedule.target")]
+    [InlineData("schedule.target=target", "cleanup.policy=compact", "needs cleanup.policy=delete")]
+    [InlineData("schedule.target=target schedule.delay.ms=9", "schedule.max.delay.ms=8", "must not be above schedule.max.delay.ms")]
+    public void No_command_makes_a_topic_whose_settings_conflict(string valid, string added, string reason)
+    {
+        string both = $"{valid} {added}";
+        Refused(Create("t", both), KafkaError.InvalidConfig, reason);
+        Refused(Restore(("t", both)), KafkaError.InvalidConfig, reason);
+        Granted(Create("t", valid));
+        Refused(Set("t", added), KafkaError.InvalidConfig, reason);
+    }
+
+    [Theory]
+    [InlineData("t", "", "schedule.target=target", "chosen when a topic is created")]
+    [InlineData("t", "schedule.target=target", "schedule.delay.ms=1", "chosen when a topic is created")]
+    [InlineData("t", "remote.storage.enable=true", "remote.storage.enable=false", "remote.log.delete.on.disable")]
+    [InlineData("t", "key.index=on", "key.index=versions", "chosen when a topic is created")]
+    [InlineData("t", "key.index=versions", "cleanup.policy=compact", "keeps its cleanup.policy")]
+    [InlineData("_schemas", "cleanup.policy=compact", "durability=relaxed", "durability=fsync")]
+    public void Some_settings_stay(string topic, string created, string changed, string reason)
+    {
+        Granted(Create(topic, created));
+        Refused(Set(topic, changed), KafkaError.InvalidConfig, reason);
+        Granted(Set(topic, "segment.ms=100000"));
+    }
+
+    [Theory]
+    [InlineData("t", "key.index=on", KafkaError.None)]
+    [InlineData("t", "key.index=versions", KafkaError.InvalidPartitions)]
+    [InlineData("_schemas", "cleanup.policy=compact", KafkaError.PolicyViolation)]
+    public void Some_topics_keep_their_partitions(string topic, string settings, KafkaError error)
+    {
+        Granted(Create(topic, settings));
+        Assert.Equal(error, _world.Extend(topic, 2).Error);
+    }
+
+    [Theory]
+    [InlineData(Validates, "validates schemas")]
+    [InlineData("key.index=versions", "has key.index=versions")]
+    [InlineData("schedule.target=target", "has a schedule.target itself")]
+    public void Only_a_restored_schedule_may_lack_a_fit_target(string settings, string reason)
+    {
+        Refused(Create("later", "schedule.target=unfit"), KafkaError.InvalidConfig, "does not exist");
+        Granted(Create("unfit", settings));
+        Refused(Create("later", "schedule.target=unfit"), KafkaError.InvalidConfig, reason);
+        Granted(Restore(("later", "schedule.target=unfit"), ("unfit", settings)));
+    }
+
+    private static KeyValuePair<string, string?>[] Parse(string settings) =>
+    [
+        .. settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(setting => setting.Split('='))
+            .Select(pair => KeyValuePair.Create(pair[0], (string?)pair[1])),
+    ];
+
+    private static NewTopic Topic(string name, string settings) =>
+        new() { Name = name, PartitionCount = 1, ReplicationFactor = 1, Configs = Parse(settings) };
+
+    private TopicResult Create(string name, string settings = "") => _world.Create(Topic(name, settings));
+
+    private ConfigResult Set(string topic, string settings) =>
+        _world.Change(ConfigResource.OfTopic(topic), [.. Parse(settings).Select(one => (one.Key, ConfigOperation.Set, one.Value))]);
+
+    /// <summary>Restores to another cluster, which has no topics.</summary>
+    private ItemResult Restore(params (string Name, string Settings)[] topics)
+    {
+        World empty = Operable(settings: _world.Context.Settings);
+        TopicToRestore[] wanted = [.. topics.Select(one => new TopicToRestore(empty.Context.NewTopicId(), Topic(one.Name, one.Settings)))];
+        return empty.Do(new RestoreTopics(Topics: wanted, Epoch: 1, NextProducerId: 0)).Results.Single();
+    }
+}
