@@ -5,17 +5,40 @@ namespace Chronik.Metadata;
 /// <summary>Says to which topics the broker may move records. Those records pass none of the checks that a producer's do.</summary>
 internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettings settings)
 {
+    private const string Compacted = "is compacted, and letters may have no key";
+
     public static MoveTargets Of(Draft draft) => new(draft.Image, draft.Context.Self, draft.Context.Settings);
+
+    public static string? RefuseToStopSchedule(TopicChange change)
+    {
+        if (NewFlaw(change, topic => Flaw(topic.Configs)) is not { } flaw) return null;
+        string? schedule = change.Draft.Image.Topics.Values.Where(topic => ScheduleConfigs.TargetOf(topic.Configs) == change.Name)
+            .Select(topic => topic.Name).Min(StringComparer.Ordinal);
+        return schedule is null
+            ? null
+            : $"{change.Name} is the {ScheduleConfigs.Target} of {schedule}, which cannot deliver to a topic that {flaw}. "
+                + $"Leave that setting out, or delete {schedule} first.";
+    }
+
+    /// <summary>A topic may always withdraw its consent, because that is meant to stop the letters.</summary>
+    public static string? RefuseToStopLetters(TopicChange change)
+    {
+        if (change.Value(DeadLetterConfigs.Consent) != "true" || NewFlaw(change, FlawForLetters) is not { } flaw) return null;
+        MetadataImage image = change.Draft.Image;
+        string? group = image.GroupConfigs.Keys.Where(id => DeadLetterConfigs.Parse(image, id)?.Topic == change.Name)
+            .Min(StringComparer.Ordinal);
+        return group is null
+            ? null
+            : $"{change.Name} gets the dead letters of the group {group}, which cannot go to a topic that {flaw}. "
+                + $"Leave that setting out, or change the group's {DeadLetterConfigs.Topic} first.";
+    }
 
     public MoveTarget ForSchedule(string name)
     {
         if (name.StartsWith("__", StringComparison.Ordinal) || name == TopicNames.Schemas) return MoveTarget.Refusing(name, "is internal");
         if (!image.Topics.TryGetValue(name, out TopicImage? topic)) return MoveTarget.Refusing(name, "does not exist");
-        TopicConfig config = TopicConfigs.Parse(image, topic, node, settings);
-        if (config.Schedule is not null) return MoveTarget.Refusing(name, $"has a {ScheduleConfigs.Target} itself");
-        if (config.KeyIndex == KeyIndexMode.Versions) return MoveTarget.Refusing(name, "has key.index=versions");
-        if (config.SchemaChecks != default) return MoveTarget.Refusing(name, "validates schemas");
-        return new MoveTarget(name, topic.Partitions.Length, config, null);
+        if (Flaw(topic.Configs) is { } flaw) return MoveTarget.Refusing(name, flaw);
+        return new MoveTarget(name, topic.Partitions.Length, TopicConfigs.Parse(image, topic, node, settings), null);
     }
 
     public MoveTarget ForLetters(string name)
@@ -25,9 +48,24 @@ internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettin
             return MoveTarget.Refusing(name, $"does not begin with \"{prefix}\" ({DeadLetterConfigs.Prefix})");
         MoveTarget target = ForSchedule(name);
         if (target.Config is null) return target;
-        if (target.Config.IsCompacted) return MoveTarget.Refusing(name, "is compacted, and letters may have no key");
+        if (target.Config.IsCompacted) return MoveTarget.Refusing(name, Compacted);
         return image.Topics[name].Configs.GetValueOrDefault(DeadLetterConfigs.Consent) == "true"
             ? target
             : MoveTarget.Refusing(name, $"needs {DeadLetterConfigs.Consent}=true");
     }
+
+    /// <summary>Why a topic with these configs takes no moved records; null if it does.</summary>
+    private static string? Flaw(IReadOnlyDictionary<string, string> configs)
+    {
+        if (ScheduleConfigs.TargetOf(configs) is not null) return $"has a {ScheduleConfigs.Target} itself";
+        if (KeyIndexConfigs.ModeOf(configs) == KeyIndexMode.Versions) return "has key.index=versions";
+        return SchemaConfigs.ChecksOf(configs) == SchemaChecks.None ? null : "validates schemas";
+    }
+
+    private static string? FlawForLetters(TopicChange topic) => Flaw(topic.Configs)
+        ?? (TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, topic.Value(TopicConfigs.CleanupPolicy)) ? Compacted : null);
+
+    /// <summary>A restore or an older version may have left a target with a flaw. Its other settings can still be changed.</summary>
+    private static string? NewFlaw(TopicChange change, Func<TopicChange, string?> flaw) =>
+        change.Kind == TopicChangeKind.Configure && flaw(change with { Configs = change.Before.Configs }) is not null ? null : flaw(change);
 }

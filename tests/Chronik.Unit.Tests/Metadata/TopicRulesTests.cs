@@ -9,6 +9,7 @@ public sealed class TopicRulesTests
     private const string Validates = "confluent.value.schema.validation=true";
 
     private readonly World _world = Operable(settings: new BrokerSettings { HasObjectStore = true, HasRegistry = true });
+    private readonly World _restored = Operable(settings: new BrokerSettings { HasObjectStore = true });
 
     public TopicRulesTests() => Granted(Create("target"));
 
@@ -67,6 +68,45 @@ public sealed class TopicRulesTests
         Granted(Restore(("later", "schedule.target=unfit"), ("unfit", settings)));
     }
 
+    [Fact]
+    public void A_target_gets_no_validation_while_its_schedule_exists()
+    {
+        Granted(Create("later", "schedule.target=target"));
+        Refused(Set("target", Validates), KafkaError.InvalidConfig, "schedule.target of later", "validates schemas");
+        Granted(Set("target", "cleanup.policy=compact key.index=on"));
+        Granted(Create("other", Validates));
+        Granted(_world.Delete("later"));
+        Granted(Set("target", Validates));
+    }
+
+    [Fact]
+    public void A_target_that_is_created_again_must_suit_its_schedule()
+    {
+        Granted(Create("later", "schedule.target=target"));
+        Granted(_world.Delete("target"));
+        Refused(Create("target", "key.index=versions"), KafkaError.InvalidConfig, "schedule.target of later");
+        Granted(Create("target"));
+    }
+
+    [Fact]
+    public void A_target_that_is_already_unfit_can_be_changed()
+    {
+        Granted(Restore(("later", "schedule.target=unfit"), ("unfit", Validates)));
+        Granted(_restored.Change(ConfigResource.OfTopic("unfit"), ("retention.ms", ConfigOperation.Set, "1000")));
+    }
+
+    [Theory]
+    [InlineData(Validates)]
+    [InlineData("cleanup.policy=compact")]
+    public void A_topic_stops_dead_letters_only_by_withdrawing_its_consent(string setting)
+    {
+        Granted(Create("dlq.t", $"{DeadLetterConfigs.Consent}=true"));
+        Granted(_world.Replace(ConfigResource.OfGroup("g"), (DeadLetterConfigs.Topic, "dlq.t")));
+        Refused(Set("dlq.t", setting), KafkaError.InvalidConfig, "dead letters of the group g");
+        Granted(Create("dlq.unused", $"{DeadLetterConfigs.Consent}=true {setting}"));
+        Granted(Set("dlq.t", $"{DeadLetterConfigs.Consent}=false {setting}"));
+    }
+
     private static KeyValuePair<string, string?>[] Parse(string settings) =>
     [
         .. settings.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(setting => setting.Split('='))
@@ -84,8 +124,7 @@ public sealed class TopicRulesTests
     /// <summary>Restores to another cluster, which has no topics.</summary>
     private ItemResult Restore(params (string Name, string Settings)[] topics)
     {
-        World empty = Operable(settings: _world.Context.Settings);
-        TopicToRestore[] wanted = [.. topics.Select(one => new TopicToRestore(empty.Context.NewTopicId(), Topic(one.Name, one.Settings)))];
-        return empty.Do(new RestoreTopics(Topics: wanted, Epoch: 1, NextProducerId: 0)).Results.Single();
+        TopicToRestore[] wanted = [.. topics.Select(one => new TopicToRestore(new(Guid.NewGuid()), Topic(one.Name, one.Settings)))];
+        return _restored.Do(new RestoreTopics(Topics: wanted, Epoch: 1, NextProducerId: 0)).Results.Single();
     }
 }
