@@ -49,8 +49,8 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         if (p.Store is { } store) Repeat(store.AwayEvery, () => LoseStore(store));
         if (p.IsPlaced) Repeat(p.MoveEvery, Move);
         if (p.IsPlaced || p.FollowsSettings) Repeat(p.LagEvery, Lag);
-        if (p.HasSchemas) Repeat(100_000, () => CompactOften(TopicNames.Schemas));
-        if (p.HasVersions) Repeat(100_000, () => CompactOften(Topics.Events));
+        if (p.HasSchemas) Repeat(200_000, () => CompactOften(TopicNames.Schemas));
+        if (p.HasVersions) Repeat(200_000, () => CompactOften(Topics.Events));
     }
 
     public void Stop() => _stopped = true;

@@ -25,11 +25,10 @@ internal sealed class LetterChecker(Simulation sim, Group group)
     {
         foreach (Acknowledgement one in all)
         {
-            if (one.Type == AcknowledgeType.Accept) (isAnswered ? _accepted : _mayBeAccepted).UnionWith(OffsetsOf(one));
-
-            // Retention must keep a dead record, unless it has decided before.
-            if (one.Type == AcknowledgeType.Reject && isAnswered)
-                _rejected.UnionWith(OffsetsOf(one).Where(at => at >= group.ProposedStart));
+            // A leader answers for deleted records without looking at them. But retention must keep a record that is dead already.
+            IEnumerable<long> kept = OffsetsOf(one).Where(at => at >= group.ProposedStart);
+            if (one.Type == AcknowledgeType.Accept) (isAnswered ? _accepted : _mayBeAccepted).UnionWith(kept);
+            if (one.Type == AcknowledgeType.Reject && isAnswered) _rejected.UnionWith(kept);
         }
     }
 

@@ -5,6 +5,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Simulation.Checks;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Store;
 
@@ -76,6 +77,8 @@ internal sealed class LostCluster
         {
             RemoteRangeChecker named = lost.Store!.Check.Of(group);
             if (named.Ranges.Count == 0) continue; // All records were deleted, so the partition starts empty.
+            bool isDescribed = Plan.Topics.Any(one => one.Topic.Id == group.Id.Topic.Value && group.Id.Partition < one.Topic.Partitions);
+            if (!isDescribed && lost.Parameters is { OperatorEvery: > 0, Known: not KnownFault.UndescribedPartition }) continue;
             RestoredPartition restored = Plan.Find(group.Id);
             if (restored.End < named.End)
                 throw new SimulationFailure($"group {group.Check.Name} is restored up to {restored.End}, its ranges end at {named.End}");

@@ -28,4 +28,7 @@ internal enum KnownFault
 
     /// <summary>A standby takes over without the last schemas, and gives their ids again.</summary>
     LostSchemas,
+
+    /// <summary>All disks are lost when the store has records of a new partition, but no description that names it.</summary>
+    UndescribedPartition,
 }

@@ -26,7 +26,9 @@ internal static class WorldRun
     {
         SimRandom random = new(seed ^ 0x3071D);
         double density = 0.1 + (0.7 * random.Unit()); // Some runs have few features, so that none hides the faults of another.
-        return Additions.Aggregate(RandomRun.Draw(seed), (run, add) => random.Chance(density) ? add(run) : run);
+        Parameters plain = RandomRun.Draw(seed);
+        plain = plain with { Duration = Math.Min(plain.Duration, (long)(6_000_000 / density)) }; // Many features cost much time.
+        return Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
     }
 
     /// <summary>A run with a known fault's event, and the features that it needs.</summary>
@@ -38,6 +40,7 @@ internal static class WorldRun
             KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true },
             KnownFault.LostSchemas => run.WithStandby() with { HasSchemas = true },
             KnownFault.ClockFarAhead => run.WithSchedule() with { ClockStepEvery = 3_000_000 },
+            KnownFault.UndescribedPartition => run.WithStore().WithOperator(),
             _ => run.WithSchedule().WithOperator(),
         };
     }
