@@ -1,6 +1,7 @@
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 
@@ -42,6 +43,7 @@ internal sealed class Clients(Simulation sim, SimRandom random)
     {
         if (Partitions.Count == 0) return;
         int group = random.Pick(Partitions).Index;
+        if (sim.Groups[group].Topic == Topics.Events && random.Chance(0.9)) return; // Its own writers keep it busy.
         int records = (int)random.Between(1, sim.Parameters.RecordsMax);
         int bytes = (int)random.Between(8, sim.Parameters.ValueBytesMax);
         if (Someone(group) is { } replica) replica.Node.Do(() => replica.Produce(records, bytes));

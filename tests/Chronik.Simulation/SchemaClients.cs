@@ -115,7 +115,10 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkloa
         if (known.Length == 0) return;
         StoredSchema victim = random.Chance(0.5) ? known[^1] : random.Pick(known);
         if (victim.IsDeleted) _deleting.Add(victim.Subject);
+
+        // A node repeats an unanswered registration if compaction has removed its record, so that subject may come back.
+        bool isFinal = victim.IsDeleted && _given.ContainsKey(victim.Id);
         await registry.ChangeAsync(image => Deletion.DeleteSubject(image, victim.Subject, isPermanent: victim.IsDeleted), default);
-        if (victim.IsDeleted) _deleted.Add(victim.Subject);
+        if (isFinal) _deleted.Add(victim.Subject);
     }
 }

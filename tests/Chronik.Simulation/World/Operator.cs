@@ -79,7 +79,7 @@ internal sealed class Operator(Simulation sim, SimRandom random)
             4 when first.Configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) == "compact,delete" =>
                 Setting(name, TopicConfigs.CleanupPolicy, random.Pick(["compact", "delete", "compact,delete"])),
             5 => Setting(ConfigResource.OfGroup(ShareClient.GroupId), DeadLetterConfigs.Topic, random.Pick(Topics.Letters)),
-            6 or 7 when !_hasResumed || sim.Parameters.Known == KnownFault.ResumeTwice => Resume(sim.Clocks.TrueMs - random.Next(5_000)),
+            6 or 7 when !_hasResumed || sim.Parameters.Known == KnownFault.ResumeTwice => Resume(sim.Clocks.TrueMs - random.Next(20_000)),
             _ => Setting(name, key, value),
         };
     }

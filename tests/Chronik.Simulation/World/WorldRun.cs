@@ -35,13 +35,15 @@ internal static class WorldRun
     public static Parameters Draw(ulong seed, KnownFault fault)
     {
         Parameters run = RandomRun.Draw(seed) with { Known = fault };
+        Parameters schedule = run.WithFewRecords().WithSchedule().WithOperator() with { DeleteEvery = 0, RetentionEvery = 0 };
         return fault switch
         {
-            KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true },
-            KnownFault.LostSchemas => run.WithStandby() with { HasSchemas = true },
-            KnownFault.ClockFarAhead => run.WithSchedule() with { ClockStepEvery = 3_000_000 },
-            KnownFault.UndescribedPartition => run.WithStore().WithOperator(),
-            _ => run.WithSchedule().WithOperator(),
+            KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true, CompactEvery = 0, IdempotentEvery = 0 },
+            KnownFault.LostSchemas => run.WithFewRecords().WithStandby() with { HasSchemas = true },
+            KnownFault.UndescribedPartition => run.WithStore().WithOperator() with { Duration = 5_000_000, OperatorEvery = 200_000 },
+            KnownFault.ClockFarAhead => schedule with { ClockStepEvery = 3_000_000 },
+            KnownFault.SmallerTarget => schedule with { Partitions = 2 },
+            _ => schedule with { OperatorEvery = 1_500_000, TransferEvery = 200_000, LagEvery = 1_000_000 },
         };
     }
 }
