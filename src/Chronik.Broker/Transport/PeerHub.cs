@@ -169,8 +169,6 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     public long ConfirmedAt(NodeId node, long since) => Detector.ConfirmedAt(node, since);
 
-    public long TimestampsPerSecond => _time.TimestampFrequency;
-
     public TimeSpan Since(long timestamp) => _time.GetElapsedTime(timestamp);
 
     /// <summary>

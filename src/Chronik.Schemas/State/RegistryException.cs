@@ -31,7 +31,6 @@ internal static class RegistryErrors
     public const int InvalidMode = 42204;
     public const int NotPermitted = 42205;
     public const int Referenced = 42206;
-    public const int IdMismatch = 42207;
     public const int InvalidSubject = 42208;
     public const int SchemaTooLarge = 42209;
     public const int InvalidRules = 42210;
