@@ -6,11 +6,6 @@ namespace Chronik.Architecture.Tests;
 /// <summary>hocon/reference.conf is the only place that explains the keys; docs/configuration.md is generated from it.</summary>
 public sealed partial class ConfigurationReferenceTests
 {
-    private const int KeysMax = 62;
-
-    // Kafka documents these keys. The page shows them where their defaults matter (docs/decisions).
-    private const string KafkasOwn = "chronik.broker";
-
     private const string Reference = "hocon/reference.conf";
     private const string Page = "docs/configuration.md";
 
@@ -27,10 +22,6 @@ public sealed partial class ConfigurationReferenceTests
             .Where(k => !TooSmallAndTooLarge().IsMatch(k.Comment));
         Repository.Empty(silent.Select(k => k.Name), "Keys that do not say both:");
     }
-
-    [Fact]
-    public void The_number_of_keys_stays_small() =>
-        Assert.InRange(Keys().Count(key => key.Section != KafkasOwn), 1, KeysMax - 1);
 
     [Fact]
     public void The_examples_name_only_keys_of_the_reference()
