@@ -1,8 +1,8 @@
 namespace Chronik.Server.Configuration;
 
 /// <summary>
-/// Decides which keys with capitals in a listener's name take effect. Version 0.3 ignored them all, so none may open a port that was
-/// closed, or end a start that worked, unless it demands certificates.
+/// Decides which keys with capitals in a listener's name take effect. Up to level 4, releases ignored them all. So none may open a port
+/// that was closed, or end a start that worked, unless it demands certificates.
 /// </summary>
 internal static class CapitalKeys
 {
@@ -54,7 +54,7 @@ internal static class CapitalKeys
     public static void Name(IEnumerable<BrokerKey> used, ConfigurationWarnings warnings)
     {
         foreach (BrokerKey key in used.Where(one => one.HasCapitals))
-            warnings.Add($"{key.Full} takes effect, although Kafka and version 0.3 ignore keys with capitals: write it in lower case");
+            warnings.Add($"{key.Full} takes effect, although Kafka ignores keys with capitals: write it in lower case");
     }
 
     private static bool IsDispensable(BrokerKey key) => key.HasCapitals && DemandOf(key) != Array.IndexOf(Demands, Required);
