@@ -16,6 +16,8 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
 
     public List<ReplicaTask> Tasks { get; } = [];
 
+    public Queue<RecordMove> Moves { get; } = [];
+
     public void Write(WalWrite write) => Writes.Add(write);
 
     public void Checkpoint(Checkpoint checkpoint) => Checkpoints.Add(checkpoint);
@@ -60,7 +62,7 @@ internal sealed class RecordingEffects : IReplicaEffects, ISnapshotTransfer
     {
     }
 
-    public void Send(RecordMove move) => throw new NotSupportedException("These replicas have no target.");
+    public void Send(RecordMove move) => Moves.Enqueue(move);
 
     public void Report(ReplicaReport report)
     {

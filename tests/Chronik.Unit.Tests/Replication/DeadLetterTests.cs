@@ -1,0 +1,68 @@
+using Chronik.Model;
+
+namespace Chronik.Replication.Tests;
+
+/// <summary>The mover of a share group. A member holds three records, and rejects the second.</summary>
+public sealed class DeadLetterTests : MoveRig
+{
+    private static readonly ShareMember Member = new("m", Connection: 1);
+
+    public DeadLetterTests()
+    {
+        Config = Config with { Schedule = null };
+        _targets.Letters = new DeadLetterConfig(Target, CopiesRecords: true);
+        LeadAlone();
+        _replica.Share(new CoordinatorOrder("g", ShareOrderKind.Begin, new LeaderEpoch(1), KafkaOffset.Zero, _ => { }));
+        foreach (string value in (string[])["a", "bad", "c"]) Write(value);
+        Reader reader = new();
+        FoundBatch[] found = [new(KafkaOffset.Zero, new KafkaOffset(3), HasRecords: true)];
+        _replica.Share(new AwaitShares("g", ShareTerms.Default with { HasDeadLetters = true }, reader));
+        _replica.Share(new AcquireShares("g", reader, Member, found, Most: 3, IsExact: true, _ => { }));
+    }
+
+    [Fact]
+    public void A_rejected_record_gets_one_letter()
+    {
+        Reject();
+        Assert.Equal(["bad"], DeliverAfter(0));
+        Restart();
+        Assert.Empty(DeliverAfter(1));
+    }
+
+    [Fact]
+    public void Retention_keeps_a_record_until_it_has_its_letter()
+    {
+        _targets.Missing.Add(Target);
+        Reject();
+        Assert.Equal(1, ApplyRetention());
+        _targets.Missing.Clear();
+        Assert.Equal(["bad"], DeliverAfter(1));
+        Assert.Equal(3, ApplyRetention());
+    }
+
+    [Fact]
+    public void An_open_move_goes_to_the_topic_that_replaces_a_deleted_one()
+    {
+        Reject();
+        AnswerMove(KafkaError.UnknownTopicOrPartition);
+        _targets.Missing.Add(Target);
+        _targets.Letters = new DeadLetterConfig("other", CopiesRecords: true);
+        Pass(1);
+        RecordMove move = TakeMove();
+        Assert.Equal(("other", "bad"), (move.Target.Topic, Assert.Single(ValuesOf(move))));
+    }
+
+    private void Reject()
+    {
+        List<KafkaError> answers = [];
+        Acknowledgement second = new(new KafkaOffset(1), new KafkaOffset(2), AcknowledgeType.Reject);
+        _replica.Share(new AcknowledgeShares("g", Member, [second], answers.Add));
+        Settle();
+        Assert.Equal([KafkaError.None], answers);
+    }
+
+    private sealed class Reader : IShareReader
+    {
+        public void Offer(KafkaError error, KafkaOffset? from) => Assert.Equal(KafkaError.None, error);
+    }
+}

@@ -1,0 +1,20 @@
+using Chronik.Model;
+
+namespace Chronik.Replication.Tests;
+
+/// <summary>The metadata of a replica under test. Every topic takes moved records, unless the test calls it missing.</summary>
+internal sealed class FakeTargets : IMoveTargets
+{
+    public HashSet<string> Missing { get; } = [];
+
+    /// <summary>The setting of every share group.</summary>
+    public DeadLetterConfig? Letters { get; set; }
+
+    public MoveTarget ForSchedule(string topic) => Missing.Contains(topic)
+        ? MoveTarget.Refusing(topic, "does not exist")
+        : new MoveTarget(topic, Partitions: 1, GroupContext.UntilConfigured with { IsCompacted = false }, null);
+
+    public MoveTarget ForLetters(string topic) => ForSchedule(topic);
+
+    public DeadLetterConfig? LettersOf(string groupId) => Letters;
+}
