@@ -90,16 +90,6 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_lying_array_closes_the_connection_and_allocates_nothing_for_the_lie()
-    {
-        await using GatewayHost host = await GatewayHost.StartAsync();
-        foreach (int claim in new[] { int.MaxValue, 1_000_000_000, 1_000, -2, int.MinValue })
-            await CostsOnlyItselfAsync(host, KafkaClient.Frame(Api, 1, 1, writer => writer.WriteInt32(claim)));
-        await CostsOnlyItselfAsync(
-            host, KafkaClient.Frame(Api, 9, 1, writer => writer.WriteUnsignedVarint(uint.MaxValue), headerVersion: 2));
-    }
-
-    [Fact]
     public async Task A_lying_string_or_tag_closes_the_connection()
     {
         await using GatewayHost host = await GatewayHost.StartAsync();
@@ -403,7 +393,7 @@ public sealed class BadInputTests
     }
 
     // An innocent client connects first. It must be served while the bad client is closed, and afterwards.
-    private static async Task CostsOnlyItselfAsync(GatewayHost host, byte[] bytes)
+    internal static async Task CostsOnlyItselfAsync(GatewayHost host, byte[] bytes)
     {
         using KafkaClient innocent = await host.ConnectAsync();
         await innocent.CallAsync(new MetadataRequest { Topics = [] }, 9);
