@@ -53,10 +53,10 @@ internal sealed class Scenario : IDisposable
         }
     }
 
-    /// <summary>Runs the first seeds of a kind; all must pass.</summary>
-    public static void Seeds(RunKind kind, int seeds)
+    /// <summary>Runs seeds of a kind; all must pass.</summary>
+    public static void Seeds(RunKind kind, int seeds, ulong first = 1)
     {
-        for (ulong seed = 1; seed <= (ulong)seeds; seed++)
+        for (ulong seed = first; seed < first + (ulong)seeds; seed++)
         {
             Outcome outcome = kind.Run(seed, null, null);
             Assert.True(outcome.Failure is null, outcome.Describe(seed));

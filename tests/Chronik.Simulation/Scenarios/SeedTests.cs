@@ -8,7 +8,12 @@ public sealed class SeedTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Two_seeds_of_each_kind_pass(string option) => Scenario.Seeds(RunKind.All.Single(kind => kind.Option == option), 2);
+    public void The_first_seed_of_each_kind_passes(string option) => Scenario.Seeds(KindOf(option), 1);
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    [Trait("Tier", "2")]
+    public void Further_seeds_of_each_kind_pass(string option) => Scenario.Seeds(KindOf(option), 3, first: 2);
 
     [Fact]
     [Trait("Tier", "2")]
@@ -48,4 +53,6 @@ public sealed class SeedTests
     [Fact]
     [Trait("Tier", "2")]
     public void Random_seeds_pass() => Scenario.Seeds(60, drawn => drawn);
+
+    private static RunKind KindOf(string option) => RunKind.All.Single(kind => kind.Option == option);
 }

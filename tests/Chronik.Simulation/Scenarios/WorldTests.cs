@@ -1,0 +1,41 @@
+using Chronik.Simulation.World;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace Chronik.Simulation.Scenarios;
+
+/// <summary>Default seeds, in which the features meet.</summary>
+[Trait("Tier", "2")]
+public sealed class WorldTests(ITestOutputHelper output)
+{
+    private const ulong Seeds = 40; // For one test, which must end long before it counts as hanging.
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(1 + Seeds)]
+    [InlineData(1 + (2 * Seeds))]
+    public void Default_seeds_pass_and_each_pair_of_features_meets(ulong first)
+    {
+        Meetings meetings = new();
+        for (ulong seed = first; seed < first + Seeds; seed++)
+        {
+            Outcome outcome = RunKind.Default.Run(seed, null, null);
+            Assert.True(outcome.Failure is null, outcome.Describe(seed));
+            meetings.Add(outcome.Used);
+        }
+
+        output.WriteLine($"{meetings}");
+        Assert.Empty(meetings.Missing);
+    }
+
+    [Fact]
+    public void Asynchronous_production_code_runs_the_same_way_each_time()
+    {
+        Parameters run = RandomRun.Draw(1).WithSchedule().WithOperator().WithLimits() with { HasSchemas = true, HasVersions = true };
+
+        Outcome first = Runner.Run(run);
+
+        Assert.Superset(new HashSet<Feature> { Feature.Schedule, Feature.Schemas, Feature.Versions }, first.Used);
+        Assert.Equal(first.Fingerprint, Runner.Run(run).Fingerprint);
+    }
+}
