@@ -190,6 +190,42 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
         Assert.Single(await AllAsync(Queries.CurrentPersistenceIds()), _id);
     }
 
+    [Fact]
+    public async Task The_current_events_of_an_actor_keep_to_their_range_and_omit_deleted_ones()
+    {
+        Assert.Equal("", await CurrentAsync(0, long.MaxValue));
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync("a", "b");
+        await (await Notebook.OpenAsync(shop.System, $"{_id}-other")).WriteAsync("x");
+        await actor.WriteAsync("c", "d");
+        Assert.Equal("1a 2b 3c 4d", await CurrentAsync(0, long.MaxValue));
+        Assert.Equal("2b 3c", await CurrentAsync(2, 3));
+        Assert.Equal("", await CurrentAsync(5, long.MaxValue));
+        await actor.AskAsync(new Notebook.Delete(2));
+        Assert.Equal("3c 4d", await CurrentAsync(0, long.MaxValue));
+
+        async Task<string> CurrentAsync(long from, long to) => string.Join(
+            ' ', await AllAsync(Queries.CurrentEventsByPersistenceId(_id, from, to).Select(one => $"{one.SequenceNr}{one.Event}")));
+    }
+
+    [Fact]
+    public async Task The_live_query_of_ids_names_old_and_new_actors_once()
+    {
+        Notebook actor = await OpenAsync();
+        await actor.WriteAsync("a");
+        TaskCompletionSource started = new();
+        Task<IReadOnlyList<string>> ids = AllAsync(Queries.PersistenceIds().Where(id => id.Contains(_id)).Take(2).Select(id =>
+        {
+            started.TrySetResult();
+            return id;
+        }));
+        await started.Task.WaitAsync(Notebook.Patience);
+        await actor.WriteAsync("b");
+        await actor.AskAsync(new Notebook.Save("ab"));
+        await (await Notebook.OpenAsync(shop.System, $"{_id}-new")).WriteAsync("a");
+        Assert.Equal([_id, $"{_id}-new"], await ids);
+    }
+
     private static string MessageOf(object? failure) => Assert.IsType<ChronikJournalException>(failure).Message;
 
     private Task<Notebook> OpenAsync() => Notebook.OpenAsync(shop.System, _id);
