@@ -1,3 +1,4 @@
+using Chronik.Raft;
 using Chronik.Simulation.World;
 using Xunit;
 
@@ -13,6 +14,31 @@ public sealed class LateSettingsTests
         scenario.Produce(1);
         scenario.Nodes[scenario.Other(scenario.AwaitLeader().Node.Id)].Crash(CrashKind.Kill);
         scenario.Until(() => scenario.Sim.Leader(0)?.Metadata!.Image.Topics[Topics.Data].Partitions[0].Isr.Length == 2, "smaller ISR");
+        RestartWithLateMetadata(scenario);
+
+        ReplicaHost leader = scenario.AwaitLeader();
+
+        Assert.Equal(3, leader.View.Isr.Count());
+        scenario.Produce(1);
+    }
+
+    [Fact]
+    public void A_batch_that_waits_for_the_settings_is_answered()
+    {
+        using Scenario scenario = new(Parameters.Calm(1).WithOperator());
+        scenario.Produce(1);
+        ReplicaHost elected = RestartWithLateMetadata(scenario);
+        scenario.Sim.Builder.Clear();
+        ClientAppend append = elected.Begin(new ClientAppend(elected, elected.NewKey(scenario.Sim.Builder, []), records: 1));
+
+        scenario.Until(() => append.Error is not null, "answer");
+
+        scenario.Produce(1);
+    }
+
+    /// <summary>Returns the partition's leader, which sleeps and does not serve yet.</summary>
+    private static ReplicaHost RestartWithLateMetadata(Scenario scenario)
+    {
         foreach (Node node in scenario.Nodes)
         {
             node.Crash(CrashKind.Kill);
@@ -20,10 +46,10 @@ public sealed class LateSettingsTests
         }
 
         scenario.Sim.Start();
-        ReplicaHost leader = scenario.AwaitLeader();
+        scenario.Until(() => Sleeping() is not null, "sleeping leader");
+        return Sleeping()!;
 
-        Assert.True(leader.Core.IsAsleep);
-        Assert.Equal(3, leader.View.Isr.Count());
-        scenario.Produce(1);
+        ReplicaHost? Sleeping() => scenario.Nodes.Select(node => scenario.Replica(node.Id))
+            .FirstOrDefault(host => host is { IsLeading: false, Core: { Role: RaftRole.Leader, IsAsleep: true } });
     }
 }
