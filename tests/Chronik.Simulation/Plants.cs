@@ -78,6 +78,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas
         : Replica is >= ReplicaFault.IgnoreProposedVersions and <= ReplicaFault.KeepStaleKeys ? RunKind.Versions
         : Shell == ShellFault.SkipReadIndex ? RunKind.Versions
+        : Replica == ReplicaFault.ForgetAborted ? RunKind.Both
         : Replica == ReplicaFault.IndexAborted ? RunKind.Keys
         : Replica is >= ReplicaFault.MoveBeforeCommit and <= ReplicaFault.DeleteWaiting ? RunKind.Schedule
         : Replica is ReplicaFault.FinishDeadApart or ReplicaFault.SkipPause ? RunKind.Letters

@@ -29,7 +29,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         sim.After(CheckMicros, Look);
     }
 
-    /// <summary>Loses all other nodes, and takes over. False when the standby has no metadata yet.</summary>
+    /// <summary>Loses all other nodes, and takes over. False when the standby has nothing of a group yet.</summary>
     public bool TryTakeOver()
     {
         bool isAll = random.Chance(0.3); // Then no record may be lost.
@@ -128,6 +128,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         using (NodeStorage storage = Open())
         {
             if (!Replication.TakeOver.IsPossible(storage)) return false;
+            if (!sim.Topics.Living.TrueForAll(group => storage.Recovered.ContainsKey(group.Id))) return false;
             Dictionary<PartitionId, Checkpoint> filled =
                 Replication.TakeOver.Checkpoints(storage, _ => true).ToDictionary(one => one.Group, one => one.Checkpoint);
             for (int group = 0; group < sim.Groups.Count; group++)
