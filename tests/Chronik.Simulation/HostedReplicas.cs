@@ -1,5 +1,4 @@
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Storage;
 

@@ -4,7 +4,6 @@ using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
-using Chronik.Simulation.Checks;
 using Chronik.Simulation.World;
 using Chronik.Storage;
 using Chronik.Transactions;

@@ -57,7 +57,8 @@ internal sealed class StoreChecker
 
     private bool KnowTheSame(Group group) => _sim.Leader(group.Index) is { } leader && _sim.Nodes.All(node =>
         !leader.Core.Membership.Contains(node.Self)
-        || node.Replicas[group.Index]?.View.Remote is { } remote && remote.End == Of(group).End && remote.Ranges.SequenceEqual(Of(group).Ranges));
+        || node.Replicas[group.Index]?.View.Remote is { } remote
+            && remote.End == Of(group).End && remote.Ranges.SequenceEqual(Of(group).Ranges));
 
     private IEnumerable<Group> Partitions => _sim.Topics.Living.Skip(1);
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.World;
