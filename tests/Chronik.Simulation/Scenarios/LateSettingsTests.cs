@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Simulation.World;
 using Xunit;
@@ -23,7 +24,7 @@ public sealed class LateSettingsTests
     }
 
     [Fact]
-    public void A_batch_that_waits_for_the_settings_is_answered()
+    public void A_sleeping_leader_without_settings_lets_no_batch_wait()
     {
         using Scenario scenario = new(Parameters.Calm(1).WithOperator());
         scenario.Produce(1);
@@ -33,6 +34,7 @@ public sealed class LateSettingsTests
 
         scenario.Until(() => append.Error is not null, "answer");
 
+        Assert.Equal(KafkaError.NotLeaderOrFollower, append.Error);
         scenario.Produce(1);
     }
 
