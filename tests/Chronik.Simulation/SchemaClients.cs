@@ -32,7 +32,7 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkloa
     public void Stop() => _stopped = true;
 
     /// <summary>The last changes may be lost, but their ids must not be given again.</summary>
-    public void TakenOver()
+    public void TakenOver(bool hasLostRecords)
     {
         RaftGroupChecker log = sim.Topics.Of(TopicNames.Schemas)[0].Check;
         if (log.CommittedEnd == log.Records.LostEnd) return;
@@ -115,9 +115,7 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkloa
         if (known.Length == 0) return;
         StoredSchema victim = random.Chance(0.5) ? known[^1] : random.Pick(known);
         if (victim.IsDeleted) _deleting.Add(victim.Subject);
-
-        // A node repeats an unanswered registration if compaction has removed its record, so that subject may come back.
-        bool isFinal = victim.IsDeleted && _given.ContainsKey(victim.Id);
+        bool isFinal = victim.IsDeleted && (_given.ContainsKey(victim.Id) || sim.Parameters.Known == KnownFault.RepeatedRegistration);
         await registry.ChangeAsync(image => Deletion.DeleteSubject(image, victim.Subject, isPermanent: victim.IsDeleted), default);
         if (isFinal) _deleted.Add(victim.Subject);
     }

@@ -52,8 +52,9 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
     public void Stop() => _stopped = true;
 
-    public void TakenOver()
+    public void TakenOver(bool hasLostRecords)
     {
+        if (!hasLostRecords) return;
         foreach (Group group in sim.Topics.OfClients) Watch(group, group.Check.Records.LostEnd);
     }
 

@@ -35,6 +35,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         bool isAll = random.Chance(0.3); // Then no record may be lost.
         if (isAll || sim.Topics.Living.Exists(MustBeWhole)) AwaitCopies(isAll);
         IsAlone = true;
+        Node.Disk.Space.Free(); // A real take-over blocks until its writes have space.
         foreach (Node node in sim.Nodes) node.Crash(random.Chance(0.5) ? CrashKind.PowerLoss : CrashKind.Kill);
         if (!TryLookAtCopies(isAll)) return false;
         while (!TryClaim())
@@ -152,7 +153,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
             }
         }
 
-        foreach (IWorkload workload in sim.Workloads) workload.TakenOver();
+        foreach (IWorkload workload in sim.Workloads) workload.TakenOver(hasLostRecords: !isAll);
         Node.Disk.Crash(CrashKind.Kill);
         return true;
     }

@@ -91,7 +91,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     /// A standby has taken over. Decisions that its copy of the log lacks are lost: such a transaction may have ended in some partitions,
     /// and is aborted in the others.
     /// </summary>
-    public void TakenOver()
+    public void TakenOver(bool hasLostRecords)
     {
         _lastLost = _transaction;
         foreach ((int transaction, long end) in _loggedTo)

@@ -30,7 +30,7 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random) : IWorklo
 
     public void Stop() => _stopped = true;
 
-    public void TakenOver()
+    public void TakenOver(bool hasLostRecords)
     {
         foreach (VersionChecker checker in _checkers.Values) checker.TakenOver();
     }

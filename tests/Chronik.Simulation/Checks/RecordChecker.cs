@@ -215,7 +215,12 @@ internal sealed class RecordChecker
         }
     }
 
-    private static ulong HashOf(in RecordView record) => Batches.Hash(record.Key) + (3 * Batches.Hash(record.Value));
+    private static ulong HashOf(in RecordView record)
+    {
+        ulong hash = Batches.Hash(record.Key) + (3 * Batches.Hash(record.Value)) + (ulong)record.Timestamp;
+        foreach (RecordHeaderView header in record.Headers) hash = (31 * hash) + Batches.Hash(header.Key) - Batches.Hash(header.Value);
+        return hash;
+    }
 
     private bool HasCommittedContent(in RecordBatchView batch)
     {

@@ -68,11 +68,10 @@ internal sealed class ScheduleChecker
     private bool IsOver(long offset, Scheduled record)
     {
         if (record.Arrivals.Count >= record.Owed || record.IsCancelled || _group.Check.Records.IsAborted(offset)) return true;
-        if (offset < _uncertainTo || offset < _group.GivenUpTo) return true;
+        if (offset < _uncertainTo || offset < _group.GivenUpTo || offset < _group.Check.Records.Former?.Start) return true;
 
-        // Retention may delete a record after its first delivery, which may have been in the lost cluster.
-        bool wasDelivered = record.Arrivals.Count > 0 || offset < _group.Check.Records.Former?.End;
-        return wasDelivered && offset < _sim.Leader(_group.Index)?.View.LogStartOffset.Value;
+        // Retention may delete a record after its first delivery.
+        return record.Arrivals.Count > 0 && offset < _sim.Leader(_group.Index)?.View.LogStartOffset.Value;
     }
 
     private void Waits(in RecordBatchView batch)

@@ -39,8 +39,9 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
 
     public void Stop() => _stopped = true;
 
-    public void TakenOver()
+    public void TakenOver(bool hasLostRecords)
     {
+        if (!hasLostRecords) return;
         foreach (ScheduleChecker checker in _checkers.Values) checker.TakenOver();
     }
 

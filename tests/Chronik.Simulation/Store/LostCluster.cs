@@ -78,7 +78,8 @@ internal sealed class LostCluster
             RemoteRangeChecker named = lost.Store!.Check.Of(group);
             if (named.Ranges.Count == 0) continue; // All records were deleted, so the partition starts empty.
             bool isDescribed = Plan.Topics.Any(one => one.Topic.Id == group.Id.Topic.Value && group.Id.Partition < one.Topic.Partitions);
-            if (!isDescribed && lost.Parameters is { OperatorEvery: > 0, Known: not KnownFault.UndescribedPartition }) continue;
+            bool isNew = lost.Former is null ? group.Index >= lost.Topics.FirstGroups : group.Check.Records.Former is null;
+            if (isNew && !isDescribed && lost.Parameters.Known != KnownFault.UndescribedPartition) continue;
             RestoredPartition restored = Plan.Find(group.Id);
             if (restored.End < named.End)
                 throw new SimulationFailure($"group {group.Check.Name} is restored up to {restored.End}, its ranges end at {named.End}");

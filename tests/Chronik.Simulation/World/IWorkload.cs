@@ -8,8 +8,9 @@ internal interface IWorkload
     /// <summary>The clients make no more mistakes, and begin no new work.</summary>
     void Stop();
 
-    /// <summary>A standby has taken over, and the logs have lost their ends.</summary>
-    void TakenOver()
+    /// <summary>A standby has taken over.</summary>
+    /// <param name="hasLostRecords">False if the standby had every committed entry.</param>
+    void TakenOver(bool hasLostRecords)
     {
     }
 

@@ -31,4 +31,7 @@ internal enum KnownFault
 
     /// <summary>All disks are lost when the store has records of a new partition, but no description that names it.</summary>
     UndescribedPartition,
+
+    /// <summary>A subject is deleted and compacted away before its registration is answered. The node registers it again.</summary>
+    RepeatedRegistration,
 }

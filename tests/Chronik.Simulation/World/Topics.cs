@@ -103,7 +103,7 @@ internal sealed class Topics
                 AddGroups(added.Id);
                 break;
             case TopicDeleted deleted when Committed.TopicsById.ContainsKey(deleted.Id):
-                Apply(Feature.RecreatedTopics);
+                Apply(Feature.Deletion);
                 foreach (Group group in Living.Where(group => group.Id.Topic == deleted.Id)) group.DeletedAt = at;
                 Living.RemoveAll(group => group.IsDeleted);
                 OfClients.RemoveAll(group => group.IsDeleted);
