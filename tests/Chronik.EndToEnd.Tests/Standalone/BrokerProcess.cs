@@ -116,6 +116,6 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint SetSignalHandler(int signal, nint handler);
 
-    [GeneratedRegex(@"^chronik ready: kafka \S+, http http://\S+, data .+ \(\d+\.\d s\)$")]
+    [GeneratedRegex(@"^chronik ready: kafka \S+, http http://\S+, (?:registry \S+, )?data .+ \(\d+\.\d s\)$")]
     private static partial Regex Ready();
 }

@@ -1,14 +1,12 @@
-using System.Formats.Tar;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using ZstdSharp;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
 
-/// <summary>This version must open the complete data folders of earlier releases.</summary>
+/// <summary>This version must open the complete data folders of the first release.</summary>
 [Trait("Tier", "2")]
 public sealed class ReleasedDataTests
 {
@@ -22,8 +20,7 @@ public sealed class ReleasedDataTests
     public async Task The_data_of_a_release_can_be_read_completely(string name)
     {
         await using BrokerProcess broker = new();
-        await UnpackAsync(name, Path.GetDirectoryName(broker.Data)!);
-        await broker.StartAsync();
+        await ReleasedFolder.StartAsync(broker, name);
         using IConsumer<byte[], byte[]> consumer = new ConsumerBuilder<byte[], byte[]>(new ConsumerConfig
         {
             BootstrapServers = broker.Bootstrap,
@@ -41,8 +38,7 @@ public sealed class ReleasedDataTests
     public async Task Features_of_a_higher_level_are_refused_with_advice_until_it_is_raised()
     {
         await using BrokerProcess broker = new();
-        await UnpackAsync("0.1-stopped", Path.GetDirectoryName(broker.Data)!);
-        await broker.StartAsync();
+        await ReleasedFolder.StartAsync(broker, "0.1-stopped");
         using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{broker.HttpPort}") };
         using IAdminClient admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Bootstrap }).Build();
         TopicSpecification compacted = new()
@@ -102,13 +98,6 @@ public sealed class ReleasedDataTests
     private static IProducer<string, string> Producer(BrokerProcess broker, string? transactionalId) =>
         new ProducerBuilder<string, string>(
             new ProducerConfig { BootstrapServers = broker.Bootstrap, TransactionalId = transactionalId }).Build();
-
-    private static async Task UnpackAsync(string name, string folder)
-    {
-        await using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{name}.tar.zst"));
-        await using DecompressionStream archive = new(file);
-        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
-    }
 
     /// <summary>Reads every record of every topic, and hashes its position, time, key, headers and value.</summary>
     private static (int Records, string Digest) Digest(IConsumer<byte[], byte[]> consumer)

@@ -1,0 +1,73 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Chronik.EndToEnd.Tests.Standalone;
+
+/// <summary>
+/// Data folders of the releases from 0.2 on, each with the features of its level. The expected values are the releases' own answers.
+/// </summary>
+[Trait("Tier", "2")]
+public sealed class ReleasedFeaturesTests : IAsyncLifetime
+{
+    private readonly BrokerProcess _broker = new() { Arguments = { "--set", "chronik.kafka.acls=log", "--registry", "127.0.0.1:0" } };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _broker.DisposeAsync();
+
+    [ClientFact(Client.Kcat)]
+    public async Task Level_3_keeps_its_transactions_and_compacted_topics()
+    {
+        await ReleasedFolder.StartAsync(_broker, "0.2-killed");
+        await AssertRecordsAsync("118ffd1fc277319c", "14e132a0c3b62862");
+    }
+
+    [ClientFact(Client.Kcat)]
+    public async Task Level_4_keeps_its_users_and_groups()
+    {
+        await ReleasedFolder.StartAsync(_broker, "0.3-level4-killed");
+        await AssertRecordsAsync("86ed46299d3158c8", "66a5fc55c157a748", "large");
+        await AssertUsersAndGroupsAsync();
+    }
+
+    [ClientFact(Client.Kcat)]
+    public async Task Level_5_keeps_its_schemas_versions_schedules_and_letters()
+    {
+        await ReleasedFolder.StartAsync(_broker, "0.3-level5-killed");
+        Assert.Matches(@"^2090-01-01\S+\t0\t20\tid1\t-\n2090-01-03\S+\t0\t22\tid3\t-\n$", await ChronikAsync("schedule list later"));
+        Assert.Equal("{\"goods\": \"tea\"}\n", await ChronikAsync("consume typed --value-format json"));
+        Assert.Equal("step 1\nstep 2\nstep 3\n", await ChronikAsync("get accounts a-1 --history"));
+        await AssertRecordsAsync("2a0b163e05ffb21a", "3769dc170535077b", "large", "accounts", "due", "later", "dlq.jobs");
+        await AssertUsersAndGroupsAsync();
+    }
+
+    /// <summary>The first 16 digits that `LC_ALL=C sort | sha256sum` prints.</summary>
+    private static string Digest(IEnumerable<string> lines) => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal)) + "\n")))[..16];
+
+    private async Task AssertRecordsAsync(string allRecords, string lastOfEachKey, params string[] moreTopics)
+    {
+        List<string> records = [];
+        foreach (string topic in (string[])["plain", "stamped", "rolled", "paid", .. moreTopics])
+            records.AddRange(await ReadAsync(topic, "%t %p %o %T %k %h %s\n"));
+        Assert.Equal(allRecords, Digest(records));
+        string[] keyed = await ReadAsync("keyed", "%k %p %o %T %s\n");
+        Assert.Equal(lastOfEachKey, Digest(keyed.GroupBy(line => line.Split(' ')[0]).Select(key => key.Last())));
+        Assert.Matches("plain\t2\t300\t", await ChronikAsync("group describe readers"));
+    }
+
+    private async Task AssertUsersAndGroupsAsync()
+    {
+        Assert.Matches("anna.*SCRAM-SHA-512", await ChronikAsync("user list"));
+        Assert.Matches("anna.*producer_byte_rate", await ChronikAsync("quota list"));
+        Assert.Matches("anna.*pl", await ChronikAsync("acl list"));
+        Assert.Matches("rolled\t0\t700\t", await ChronikAsync("group describe modern"));
+        Assert.Matches("stamped\t0\t20\t", await ChronikAsync("group describe workers"));
+    }
+
+    private async Task<string[]> ReadAsync(string topic, string format) =>
+        (await Shell.RunAsync("kcat", "-C", "-b", _broker.Bootstrap, "-t", topic, "-e", "-X", "fetch.wait.max.ms=10", "-f", format))
+        .Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    private Task<string> ChronikAsync(string command) => Shell.RunAsync(Shell.Chronik, [.. command.Split(' '), "-b", _broker.Bootstrap]);
+}
