@@ -15,7 +15,8 @@ public sealed class PackageVersionTests : IDisposable
     {
         string seconds = await Shell.RunAsync("git", "-C", Shell.Repository, "log", "-1", "--format=%ct");
         DateTimeOffset time = DateTimeOffset.FromUnixTimeSeconds(long.Parse(seconds, CultureInfo.InvariantCulture));
-        string expected = $"0.3.{time.ToString("yyyyMMdd.HHmmss", CultureInfo.InvariantCulture)}\n";
+        string release = typeof(PackageVersionTests).Assembly.GetName().Version!.ToString(fieldCount: 2);
+        string expected = $"{release}.{time.ToString("yyyyMMdd.HHmmss", CultureInfo.InvariantCulture)}\n";
 
         string clone = Path.Combine(_folder, "clone");
         await Shell.RunAsync("git", "clone", "--quiet", "--depth", "1", $"file://{Shell.Repository}", clone);
