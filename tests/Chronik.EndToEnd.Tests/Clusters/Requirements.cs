@@ -14,6 +14,9 @@ internal static class Requirements
     /// <summary>How often a quick fault is repeated.</summary>
     public static int Rounds => IsLong ? 5 : 1;
 
+    /// <summary>The executable of the last release; null without one.</summary>
+    public static string? OldBuild { get; } = Environment.GetEnvironmentVariable("CHRONIK_OLD_BUILD");
+
     public static string? WhyNoNamespaces => NoNamespaces.Value;
 
     public static string? WhyNoMounts => NotRoot();
@@ -33,4 +36,11 @@ public sealed class NetworkFactAttribute : FactAttribute
 public sealed class MountFactAttribute : FactAttribute
 {
     public MountFactAttribute() => Skip = Requirements.WhyNoMounts;
+}
+
+/// <summary>A test that runs the last release; skipped without it.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class OldBuildFactAttribute : FactAttribute
+{
+    public OldBuildFactAttribute() => Skip = Requirements.OldBuild is null ? "CHRONIK_OLD_BUILD is not set" : null;
 }

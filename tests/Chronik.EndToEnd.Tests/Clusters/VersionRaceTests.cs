@@ -1,14 +1,13 @@
 using System.Collections.Concurrent;
-using System.Net;
-using System.Text.Json;
 using Chronik.EndToEnd.Tests.Clusters.Processes;
+using Chronik.EndToEnd.Tests.Clusters.Wire;
 using Chronik.EndToEnd.Tests.Clusters.Work;
 using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Clusters;
 
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class VersionRaceTests(ITestOutputHelper output)
 {
     private const string Topic = "accounts";
@@ -32,7 +31,7 @@ public sealed class VersionRaceTests(ITestOutputHelper output)
                 NodeProcess leader = cluster[(await cluster.Client.LeadersAsync(Topic))[0]];
                 if (kills) leader.Kill();
                 else await leader.PauseAsync();
-                await Eventually.TrueAsync(async () => await ReadAsync(cluster, "k0") is not null);
+                await Eventually.TrueAsync(async () => await KeyVersion.ReadAsync(cluster, Topic, "k0") is not null);
                 if (kills) leader.Start();
                 else await leader.ResumeAsync();
                 await leader.ReadyAsync();
@@ -58,24 +57,6 @@ public sealed class VersionRaceTests(ITestOutputHelper output)
         output.WriteLine($"{_sent.Count} sent, {stored.Count} stored, {refused.Length} conflicts");
     }
 
-    /// <summary>A key's version at any node; null without an answer.</summary>
-    private static async Task<long?> ReadAsync(TestCluster cluster, string key)
-    {
-        using HttpClient http = new() { Timeout = TimeSpan.FromSeconds(2) };
-        try
-        {
-            Uri address = new($"http://{cluster.Nodes[Random.Shared.Next(3)].HttpAddress}/api/v1/topics/{Topic}/keys/{key}");
-            using HttpResponseMessage answer = await http.GetAsync(address);
-            string body = await answer.Content.ReadAsStringAsync();
-            if (answer.StatusCode == HttpStatusCode.NotFound && body.Contains("no record", StringComparison.Ordinal)) return 0;
-            return answer.IsSuccessStatusCode ? JsonElement.Parse(body).GetProperty("version").GetInt64() : null;
-        }
-        catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
-        {
-            return null;
-        }
-    }
-
     private async Task ProgressAsync(Task[] racers)
     {
         int before = _sent.Count;
@@ -90,7 +71,7 @@ public sealed class VersionRaceTests(ITestOutputHelper output)
             // With some keys that few want, the slowest client also wins now and then.
             string key = $"k{Random.Shared.Next(number % 2 == 0 ? 2 : 200)}";
             long seen = _seen.GetValueOrDefault(key);
-            if (await ReadAsync(cluster, key) is not { } version) continue;
+            if (await KeyVersion.ReadAsync(cluster, Topic, key) is not { } version) continue;
             Assert.True(version >= seen, $"a read of {key} goes back from {seen} to {version}");
             string answer = await send(new HeaderRecord(Topic, key, $"{client}-{number}", "chronik.version", $"{version + 1}"));
             if (answer == ThreeProducers.Written) version++;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using Chronik.EndToEnd.Tests.Clusters.Wire;
 using Chronik.Model;
 
@@ -12,12 +13,14 @@ namespace Chronik.EndToEnd.Tests.Clusters.Processes;
 /// </summary>
 internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Func<IReadOnlyList<string>> clusterArguments)
 {
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
+    /// <summary>The password of the user admin, in clusters with logins.</summary>
+    public const string AdminPassword = "a-test-password";
 
-    private static readonly string? OldBuild = Environment.GetEnvironmentVariable("CHRONIK_OLD_BUILD");
+    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     private readonly ConcurrentQueue<string> _lines = new();
     private Process? _process;
+    private bool _isKilled;
 
     public NodeId Id => id;
 
@@ -30,19 +33,25 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     /// <summary>The node's data directory; may be a separate mount.</summary>
     public string Data { get; } = Path.Combine(folder, "data");
 
-    /// <summary>
-    /// Makes the node support only level 1 from its next start on. It then runs the program in CHRONIK_OLD_BUILD, or otherwise this version
-    /// with a setting that imitates the old one.
-    /// </summary>
+    /// <summary>The executable for the next start.</summary>
+    public string Program { get; set; } = Shell.Chronik;
+
+    /// <summary>Makes the node imitate the first version, which supports only level 1, from its next start on.</summary>
     public bool IsOld { get; set; }
 
     public bool IsRunning => _process is { HasExited: false };
+
+    public bool HasEndedUnkilled => _process is { HasExited: true } && !_isKilled;
+
+    public int ProcessId => _process!.Id;
 
     /// <summary>The output of all processes of this node.</summary>
     public IReadOnlyCollection<string> Lines => _lines;
 
     /// <summary>The address for operators, as HOST:PORT.</summary>
     public string HttpAddress => $"{place.Host}:{place.HttpPort}";
+
+    public string RegistryAddress => $"{place.Host}:{place.RegistryPort}";
 
     private string HttpBase => $"http://{place.Host}:{place.HttpPort}";
 
@@ -51,11 +60,13 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         Invariant.Require(!IsRunning);
         List<string> command =
         [
-            .. place.Prefix, IsOld && OldBuild is not null ? OldBuild : Shell.Chronik,
+            .. place.Prefix, Program,
             "--node-id", id.ToString(), "--data", Data, "--rack", place.Rack, "--kafka", $"{place.Host}:{place.KafkaPort}",
             "--http", $"{place.Host}:{place.HttpPort}", "--akka", Akka,
             .. clusterArguments(),
         ];
+        if (place.RegistryPort is not null) command.AddRange(["--registry", RegistryAddress]);
+        if (place.LoginPort is not null) command.AddRange(["--kafka", $"SASL_PLAINTEXT://{place.Host}:{place.LoginPort}"]);
         ProcessStartInfo start = new(command[0], command.Skip(1)) { RedirectStandardOutput = true, RedirectStandardError = true };
         // Nodes run for seconds only, so no code is worth a second compilation.
         start.Environment["DOTNET_TC_CallCounting"] = "0";
@@ -68,6 +79,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         _process = process;
+        _isKilled = false;
     }
 
     /// <summary>Waits until the node is ready.</summary>
@@ -88,6 +100,7 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     public void Kill()
     {
         if (!IsRunning) return;
+        _isKilled = true;
         _process!.Kill();
         _process.WaitForExit();
     }
@@ -105,12 +118,22 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         return await EndedAsync();
     }
 
+    /// <summary>A client for the HTTP port and the registry, which logs in if the node has logins.</summary>
+    public HttpClient NewHttpClient()
+    {
+        HttpClient http = new() { Timeout = Http.Timeout };
+        if (place.LoginPort is null) return http;
+        http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"admin:{AdminPassword}")));
+        return http;
+    }
+
     /// <summary>The node's Prometheus metrics; empty when it does not answer.</summary>
     public async Task<string> MetricsAsync()
     {
         try
         {
-            return await Http.GetStringAsync(new Uri($"{HttpBase}/metrics"));
+            using HttpClient http = NewHttpClient();
+            return await http.GetStringAsync(new Uri($"{HttpBase}/metrics"));
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
         {
@@ -150,4 +173,10 @@ internal sealed record NodePlace(string Host, int KafkaPort, int AkkaPort, int H
 {
     /// <summary>The node's rack; empty for none.</summary>
     public string Rack { get; init; } = "";
+
+    /// <summary>The port of the schema registry; null for none.</summary>
+    public int? RegistryPort { get; init; }
+
+    /// <summary>A second port for clients, with logins; null for none. A node with ACLs needs one for its super user.</summary>
+    public int? LoginPort { get; init; }
 }

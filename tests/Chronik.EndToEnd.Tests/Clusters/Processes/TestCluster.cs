@@ -28,6 +28,9 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public ClusterClient Client { get; }
 
+    /// <summary>The value for bootstrap.servers.</summary>
+    public string Brokers => string.Join(',', _nodes.Select(node => $"{node.Kafka.Host}:{node.Kafka.Port}"));
+
     public NodeProcess this[NodeId id] => _nodes.Find(node => node.Id == id) ?? throw new ArgumentException($"there is no node {id}");
 
     /// <summary>Starts a cluster, and waits until it is ready.</summary>
@@ -61,6 +64,8 @@ internal sealed class TestCluster : IAsyncDisposable
         _nodes.Add(node);
         return node;
     }
+
+    public NodeProcess AnyNode() => _nodes[Random.Shared.Next(_nodes.Count)];
 
     /// <summary>Mounts a separate disk for a node's data, before its first start.</summary>
     public async Task MountAsync(NodeProcess node, string size)

@@ -135,6 +135,14 @@ internal sealed class ClusterClient(IReadOnlyList<Address> bootstrap)
             return false;
         }, $"{name} is created");
     }
+
+    /// <summary>Deletes a topic, and retries until it is gone.</summary>
+    public Task DeleteTopicAsync(string name) => Eventually.TrueAsync(async () =>
+    {
+        DeleteTopicsRequest request = new() { TopicNames = [name], TimeoutMs = AdminTimeoutMs };
+        DeleteTopicsResponse answer = await AskAnyAsync(request, 5, timeout: AdminTimeout);
+        return (KafkaError)answer.Responses[0].ErrorCode is KafkaError.None or KafkaError.UnknownTopicOrPartition;
+    }, $"{name} is deleted");
 }
 
 /// <summary>The errors after which a client retries.</summary>

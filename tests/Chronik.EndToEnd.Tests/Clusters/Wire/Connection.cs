@@ -26,6 +26,8 @@ internal sealed class Connection : IDisposable
 
     public Address Address { get; }
 
+    public string ClientId { get; set; } = "cluster-test";
+
     public static async Task<Connection> OpenAsync(Address address)
     {
         Connection connection = new(address);
@@ -46,7 +48,7 @@ internal sealed class Connection : IDisposable
     {
         int id = ++_correlationId;
         using KafkaWriter writer = new();
-        RequestFrame.Write(writer, message, version, id, "cluster-test");
+        RequestFrame.Write(writer, message, version, id, ClientId);
         _asked.Enqueue((message.ApiKey, version, id));
         ReadOnlyMemory<byte> bytes = writer.ToArray();
         await GuardAsync(RequestTimeout, async stop =>

@@ -18,7 +18,7 @@ internal sealed class ThreeProducers : IDisposable
 
     public ThreeProducers(TestCluster cluster)
     {
-        Brokers = string.Join(',', cluster.Nodes.Select(node => $"{node.Kafka.Host}:{node.Kafka.Port}"));
+        Brokers = cluster.Brokers;
         string script = Path.Combine(AppContext.BaseDirectory, "Scripts", "LineProducer.java");
         _java = Process.Start(new ProcessStartInfo("java", [.. Installed.JavaOptions, "-Dlog4j2.level=OFF", script, Brokers])
         {

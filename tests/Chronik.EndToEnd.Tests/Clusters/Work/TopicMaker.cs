@@ -2,8 +2,8 @@ using Chronik.EndToEnd.Tests.Clusters.Wire;
 
 namespace Chronik.EndToEnd.Tests.Clusters.Work;
 
-/// <summary>Creates topics one after the other, despite faults.</summary>
-internal sealed class TopicMaker(ClusterClient client, string prefix)
+/// <summary>Creates topics one after the other, despite faults. It deletes all but the last <paramref name="kept"/>.</summary>
+internal sealed class TopicMaker(ClusterClient client, string prefix, int kept)
 {
     private const short Replicas = 3;
 
@@ -20,6 +20,8 @@ internal sealed class TopicMaker(ClusterClient client, string prefix)
         }
     }
 
+    public IEnumerable<string> Kept => Made.TakeLast(kept);
+
     public void Stop() => _stopped = true;
 
     public async Task RunAsync()
@@ -29,6 +31,7 @@ internal sealed class TopicMaker(ClusterClient client, string prefix)
             string name = $"{prefix}-{i}";
             await client.CreateTopicAsync(name, 1, Replicas);
             lock (_made) _made.Add(name);
+            if (i >= kept) await client.DeleteTopicAsync($"{prefix}-{i - kept}");
             await Task.Delay(Pause);
         }
     }

@@ -11,6 +11,7 @@ internal sealed class Workload
 {
     public const string Topic = "numbers";
     public const string Group = "readers";
+    public const string MadePrefix = "made";
 
     private readonly ClusterClient _client;
     private readonly Findings _findings = new();
@@ -23,7 +24,7 @@ internal sealed class Workload
     private readonly short _replicas;
     private readonly int _partitions;
 
-    public Workload(ClusterClient client, short replicas, int partitions = 12)
+    public Workload(ClusterClient client, short replicas, int partitions = 12, int keptTopics = int.MaxValue)
     {
         _partitions = partitions;
         _client = client;
@@ -32,7 +33,7 @@ internal sealed class Workload
         _writers = [.. Enumerable.Range(0, _partitions).Select(partition => new Writer(client, Topic, partition, _findings))];
         _members = [.. Enumerable.Range(0, 2).Select(_ => new GroupMember(client, Group, Topic, _ledger, NewReader, _findings))];
         _prober = new Prober(client, Topic, _partitions, AcknowledgedEnd, _findings);
-        _maker = new TopicMaker(client, "made");
+        _maker = new TopicMaker(client, MadePrefix, keptTopics);
     }
 
     /// <summary>Number of acknowledged records in all partitions.</summary>
@@ -94,7 +95,7 @@ internal sealed class Workload
         foreach ((int partition, long end) in positions)
             if (end != AcknowledgedEnd(partition))
                 _findings.Add($"{Topic}-{partition}: {AcknowledgedEnd(partition)} are acknowledged, {end} are there");
-        foreach (string topic in _maker.Made) await _client.LeadersAsync(topic);
+        foreach (string topic in _maker.Kept) await _client.LeadersAsync(topic);
         _findings.AssertNone();
         return $"{positions.Values.Sum()} records, {_members.Sum(member => member.Commits)} commits, {_prober.Answers} latest offsets, "
             + $"{_maker.Made.Count} topics";

@@ -1,0 +1,38 @@
+using Chronik.EndToEnd.Tests.Clusters;
+using Chronik.EndToEnd.Tests.Clusters.Processes;
+using Chronik.Model;
+using Xunit.Abstractions;
+
+namespace Chronik.EndToEnd.Tests.Soak;
+
+/// <summary>The steps of docs/upgrades.md, from the program of the last release.</summary>
+[Collection(Scenario.Collection)]
+[Trait("Tier", "3")]
+public sealed class ReleaseUpgradeTests(ITestOutputHelper output)
+{
+    [OldBuildFact]
+    public async Task All_features_go_on_while_nodes_are_upgraded_and_one_goes_back()
+    {
+        string old = Requirements.OldBuild!;
+        await using AllFeatures features = new(nodes: 3, output);
+        IReadOnlyList<NodeProcess> nodes = features.Cluster.Nodes;
+        foreach (NodeProcess node in nodes) node.Program = old;
+        await features.RunAsync("upgrade", async () =>
+        {
+            foreach (NodeProcess node in nodes) await RestartAsync(node, Shell.Chronik);
+            await RestartAsync(nodes[1], old);
+            await RestartAsync(nodes[1], Shell.Chronik);
+            await Shell.RunAsync(Shell.Chronik, "cluster", "level", $"{FeatureLevel.Newest}", "-b", features.Cluster.Brokers);
+            await features.ProgressAsync();
+        });
+
+        async Task RestartAsync(NodeProcess node, string program)
+        {
+            Assert.Equal(0, await node.StopAsync());
+            node.Program = program;
+            await features.Cluster.StartAllAsync();
+            await features.Scenario.RecoveredAsync(node.Id);
+            await features.ProgressAsync();
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using Confluent.Kafka;
+
+namespace Chronik.EndToEnd.Tests.Soak;
+
+/// <summary>Reads the committed records of a topic from its beginning.</summary>
+internal sealed class TopicTail : IDisposable
+{
+    private readonly IConsumer<string, byte[]> _consumer;
+    private readonly HashSet<int> _ended = [];
+
+    public TopicTail(string brokers, string topic, int partitions = 1)
+    {
+        _consumer = new ConsumerBuilder<string, byte[]>(new ConsumerConfig
+        {
+            BootstrapServers = brokers,
+            GroupId = "tails",
+            EnableAutoCommit = false,
+            EnablePartitionEof = true,
+            AutoOffsetReset = AutoOffsetReset.Error,
+            ReconnectBackoffMaxMs = 1_000,
+        }).SetLogHandler((_, _) => { }).Build();
+        _consumer.Assign(Enumerable.Range(0, partitions).Select(partition => new TopicPartitionOffset(topic, partition, 0)));
+    }
+
+    public static async Task<List<ConsumeResult<string, byte[]>>> ReadAllAsync(string brokers, string topic, int partitions = 1)
+    {
+        using TopicTail tail = new(brokers, topic, partitions);
+        List<ConsumeResult<string, byte[]>> records = [];
+        await Eventually.TrueAsync(() =>
+        {
+            records.AddRange(tail.Take());
+            return tail._ended.Count == partitions;
+        }, $"{topic} is read to its end");
+        return records;
+    }
+
+    /// <summary>The records that have arrived since the last call.</summary>
+    public List<ConsumeResult<string, byte[]>> Take()
+    {
+        List<ConsumeResult<string, byte[]>> records = [];
+        while (_consumer.Consume(0) is { } result)
+        {
+            if (result.IsPartitionEOF) _ended.Add(result.Partition);
+            else records.Add(result);
+        }
+
+        return records;
+    }
+
+    public void Dispose() => _consumer.Dispose();
+}
