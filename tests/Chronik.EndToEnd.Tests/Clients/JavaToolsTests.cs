@@ -4,7 +4,7 @@ namespace Chronik.EndToEnd.Tests.Clients;
 
 /// <summary>Apache Kafka's own tools. Each run starts a virtual machine, so each test does several things.</summary>
 [Collection(BrokerCollection.Name)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class JavaToolsTests(BrokerFixture broker)
 {
     private const string Topics = "org.apache.kafka.tools.TopicCommand";
@@ -30,7 +30,6 @@ public sealed class JavaToolsTests(BrokerFixture broker)
     }
 
     [ClientFact(Client.Java)]
-    [Trait("Tier", "2")]
     public async Task Values_are_produced_and_consumed_in_a_group_that_is_described_and_reset()
     {
         string group = BrokerFixture.NewName("group");
@@ -60,7 +59,6 @@ public sealed class JavaToolsTests(BrokerFixture broker)
     }
 
     [ClientFact(Client.Java)]
-    [Trait("Tier", "2")]
     public async Task A_share_group_reads_is_described_reset_and_deleted()
     {
         string group = BrokerFixture.NewName("group");
@@ -94,7 +92,6 @@ public sealed class JavaToolsTests(BrokerFixture broker)
     }
 
     [ClientFact(Client.Java)]
-    [Trait("Tier", "2")]
     public async Task The_performance_tools_run()
     {
         await ToolAsync(Topics, "--create", "--topic", _topic, "--partitions", "3");

@@ -7,7 +7,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Senders on the port between nodes that are no nodes of the cluster.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class BadInputTests(ITestOutputHelper output)
 {
     [Fact]

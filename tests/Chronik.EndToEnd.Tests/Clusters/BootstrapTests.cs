@@ -4,7 +4,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Nodes that die before the cluster is created.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class BootstrapTests
 {
     [Fact]

@@ -7,12 +7,12 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Processes that end without warning (SIGKILL), one at a time and all at once, and one that is suspended (SIGSTOP).</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class CrashTests(ITestOutputHelper output)
 {
     /// <summary>One cluster serves for all four, because starting it takes longer than a kill.</summary>
     [Fact]
-    [Trait("Tier", "2")]
+    [Trait("Tier", "3")]
     public Task Nothing_is_lost_when_a_leader_a_follower_the_coordinator_or_the_controller_is_killed() =>
         Scenario.RunAsync(output, async scenario =>
         {
@@ -27,7 +27,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         });
 
     [Fact]
-    [Trait("Tier", "2")]
+    [Trait("Tier", "3")]
     public Task Nothing_is_lost_when_all_nodes_are_killed_at_once() => Scenario.RunAsync(output, async scenario =>
     {
         for (int round = 0; round < Requirements.Rounds; round++)
@@ -39,7 +39,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     });
 
     [Fact]
-    [Trait("Tier", "2")]
+    [Trait("Tier", "3")]
     public Task Nothing_is_lost_when_a_leader_is_suspended_and_resumed() => Scenario.RunAsync(output, async scenario =>
     {
         NodeId victim = await scenario.LeaderAsync();
@@ -53,7 +53,7 @@ public sealed class CrashTests(ITestOutputHelper output)
     });
 
     [Fact]
-    [Trait("Tier", "2")]
+    [Trait("Tier", "3")]
     public Task Writes_wait_while_most_nodes_are_down_and_continue_afterwards() => Scenario.RunAsync(output, async scenario =>
     {
         NodeProcess survivor = scenario.Cluster[await scenario.LeaderAsync()];

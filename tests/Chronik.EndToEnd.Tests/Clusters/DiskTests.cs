@@ -6,7 +6,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Lost, damaged and full disks.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class DiskTests(ITestOutputHelper output)
 {
     [Fact]
@@ -54,7 +54,7 @@ public sealed class DiskTests(ITestOutputHelper output)
     });
 
     [MountFact]
-    [Trait("Tier", "2")]
+    [Trait("Tier", "3")]
     public async Task A_full_disk_stops_only_its_own_node_and_loses_nothing()
     {
         // Enough for the write-ahead log and the test's records.

@@ -9,7 +9,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Nodes that join, and nodes that are lost for good.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class MembersTests(ITestOutputHelper output)
 {
     [Fact]

@@ -8,9 +8,8 @@ using Xunit.Abstractions;
 
 namespace Chronik.EndToEnd.Tests.Clusters;
 
-/// <summary>A cluster loses all its disks, and another one restores its records from the bucket.</summary>
+/// <summary>A cluster loses all its disks, and another one restores its records from the object store.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
 public sealed class ObjectStoreTests(ITestOutputHelper output)
 {
     private const string Topic = "orders";
@@ -19,14 +18,32 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
 
     private static readonly TimeSpan Writing = TimeSpan.FromSeconds(5);
 
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_cluster_that_lost_its_disks_is_restored_from_a_folder()
+    {
+        DirectoryInfo store = Directory.CreateTempSubdirectory("chronik-store-");
+        try
+        {
+            await LoseAndRestoreAsync(store.FullName);
+        }
+        finally
+        {
+            store.Delete(recursive: true);
+        }
+    }
+
     [MotoFact]
+    [Trait("Tier", "3")]
     public async Task A_cluster_that_lost_its_disks_is_restored_from_its_bucket()
     {
         using MotoServer server = await MotoServer.StartAsync();
-        string[] settings =
-        [
-            "--set", $"chronik.remote.store={server.Address}{MotoServer.Bucket}/one", "--set", "chronik.remote.upload-interval=500ms",
-        ];
+        await LoseAndRestoreAsync($"{server.Address}{MotoServer.Bucket}/one");
+    }
+
+    private async Task LoseAndRestoreAsync(string store)
+    {
+        string[] settings = ["--set", $"chronik.remote.store={store}", "--set", "chronik.remote.upload-interval=500ms"];
         Findings findings = new();
         long[] ends;
         long[] committed;

@@ -9,7 +9,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>The operators' commands on a cluster that clients use.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class OperationTests(ITestOutputHelper output)
 {
     private const int Partitions = 9;

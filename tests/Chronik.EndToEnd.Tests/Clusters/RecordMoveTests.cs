@@ -7,7 +7,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Three clients schedule records, and Java's share consumer rejects all that arrive.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class RecordMoveTests(ITestOutputHelper output)
 {
     private readonly ConcurrentDictionary<string, long> _due = [];

@@ -6,7 +6,7 @@ namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>Nodes that are stopped as operators do (SIGTERM): they transfer their leaderships first.</summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class RollingTests(ITestOutputHelper output)
 {
     [Fact]

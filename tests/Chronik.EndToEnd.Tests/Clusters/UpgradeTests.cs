@@ -7,11 +7,11 @@ using Xunit.Abstractions;
 namespace Chronik.EndToEnd.Tests.Clusters;
 
 /// <summary>
-/// Nodes are replaced by those of the next version, one after the other, under load. The old nodes run the old version if its program is
-/// available; otherwise this version imitates it, and uses only level 1.
+/// Nodes are replaced by those of the next version, one after the other, under load. This version imitates the old one, and uses only
+/// level 1. <see cref="Soak.ReleaseUpgradeTests"/> starts from a real release.
 /// </summary>
 [Collection(Scenario.Collection)]
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
     [Fact]

@@ -1,7 +1,7 @@
 namespace Chronik.EndToEnd.Tests.Standalone;
 
 /// <summary><c>chronik local</c>, as deploy/local/cluster calls it.</summary>
-[Trait("Tier", "3")]
+[Trait("Tier", "2")]
 public sealed class LocalClusterTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("chronik-local-").FullName;

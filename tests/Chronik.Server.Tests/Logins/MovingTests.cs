@@ -28,7 +28,7 @@ public sealed class MovingTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "3")]
+    [Trait("Tier", "2")]
     public async Task A_running_cluster_moves_from_plain_listeners_to_TLS_logins_and_rights()
     {
         (string, string)[] certificates = Certificates();

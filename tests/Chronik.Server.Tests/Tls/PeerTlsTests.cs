@@ -24,7 +24,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "3")]
+    [Trait("Tier", "2")]
     public async Task A_running_cluster_changes_from_plain_text_to_TLS_one_node_at_a_time()
     {
         await using TestCluster cluster = _cluster;
