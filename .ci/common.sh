@@ -11,6 +11,7 @@ trap 'rm -rf "$work"' EXIT
 results=$root/TestResults/$(basename "$0")
 rm -rf "$results"
 failed_steps=()
+run_limit=3600
 
 say() { printf '\n== %s (%ss)\n' "$1" "$SECONDS"; }
 
@@ -19,9 +20,14 @@ step() { # NAME COMMAND...
   "${@:2}" || failed_steps+=("$1")
 }
 
-# A test that hangs is named and ended after the limit, and a whole run after an hour, so that a result always comes.
+give_up() { # REASON
+  printf 'FAILED: %s\n0 passed, 1 failed\n' "$1"
+  exit 1
+}
+
+# A test that hangs is named and ended after the limit, and a whole run after run_limit seconds, so that a result always comes.
 run_tests() { # LIMIT OPTIONS...
-  timeout -k 30 60m dotnet test -c Release --nologo -v q --logger trx --results-directory "$results" \
+  timeout -k 30 "$run_limit" dotnet test -c Release --nologo -v q --logger trx --results-directory "$results" \
     --blame-hang-timeout "$1" --blame-hang-dump-type none "${@:2}"
 }
 
@@ -35,8 +41,7 @@ build_and_install_tools() {
   say 'build'
   wait "$build" && return
   cat "$work/build.log"
-  printf 'FAILED: build\n0 passed, 1 failed\n'
-  exit 1
+  give_up build
 }
 
 # Prints this machine's runtime identifier, such as linux-x64.
@@ -56,7 +61,7 @@ use_windows_release() { # ARCHIVE
 }
 
 # Prints the results of all test runs. The last line is "N passed, N failed"; the exit code is 0 when none has failed.
-report() {
+report() { # [--fail-on-skip]
   local tests=$work/tests.xml passed failed
   # One line for each test.
   cat "$results"/*.trx | tr '\r\n' '  ' | sed 's/<UnitTestResult /\n&/g; s/<\/Results>/\n/g' | grep '^<UnitTestResult ' >"$tests"
@@ -69,6 +74,7 @@ report() {
   outcome() { grep -E "^[^>]* outcome=\"($1)\"" "$tests"; }
   outcome NotExecuted | sed -E 's/^[^>]* testName="([^"]*)".*<Message>([^<]{0,200}).*/skipped: \1: \2/'
   outcome Failed | sed -E 's/^[^>]* testName="([^"]*)".*<Message>([^<]{0,900}).*/FAILED: \1: \2/'
+  if [ "${1:-}" = --fail-on-skip ] && outcome NotExecuted >/dev/null; then failed_steps+=('tests were skipped'); fi
   [ ${#failed_steps[@]} = 0 ] || printf 'FAILED: %s\n' "${failed_steps[@]}"
   passed=$(outcome Passed | wc -l) failed=$(outcome Failed | wc -l)
   # A step can also fail without a failed test: a release build, a linter, a crashed test host.

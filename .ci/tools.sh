@@ -4,6 +4,9 @@ if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
   missing=()
   for program in kcat chromium zip unzip; do command -v "$program" >/dev/null || missing+=("$program"); done
   command -v knotd >/dev/null || missing+=(knot)
+  command -v ip >/dev/null || missing+=(iproute2)
+  # The JDK, because tests run Java programs from their source.
+  command -v javac >/dev/null || missing+=(default-jdk-headless)
   command -v wine >/dev/null || missing+=(wine wine64)
   /usr/bin/python3 -c 'import kafka' 2>/dev/null || missing+=(python3-kafka)
   if [ ${#missing[@]} -gt 0 ]; then
@@ -31,11 +34,11 @@ if grep -q '^python ' <<<"$(.ci/lint --list)" && ! { command -v ruff && command 
   micromamba create -y -q -p "$work/python" -c conda-forge ruff mypy >"$work/python.log" 2>&1 || tail -3 "$work/python.log"
   export PATH="$PATH:$work/python/bin"
 fi
+if ! command -v moto_server >/dev/null && command -v micromamba >/dev/null; then
+  micromamba create -y -q -p "$work/moto" -c conda-forge moto >"$work/moto.log" 2>&1 || tail -3 "$work/moto.log"
+  export PATH="$PATH:$work/moto/bin"
+fi
 if command -v npm >/dev/null; then
   npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.1 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"
   export NODE_PATH="$work/node_modules${NODE_PATH:+:$NODE_PATH}"
 fi
-# Kafka's jars may be in a folder beside the checkout.
-for peers in "$root"/../*/peers "$root"/*/peers; do
-  [ -d "$peers/kafka/libs" ] && export CHRONIK_KAFKA_HOME="${CHRONIK_KAFKA_HOME:-$(cd "$peers/kafka" && pwd)}"
-done

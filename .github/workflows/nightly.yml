@@ -12,15 +12,23 @@ permissions:
 jobs:
   third-tier:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The upgrade test builds the last release.
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: ./.github/actions/test-tools
       # As root it installs the clients that tests need. Git lets root clone another user's repository only if that is listed as safe.
       - run: sudo git config --system --add safe.directory '*'
       - run: sudo --preserve-env env "PATH=$PATH" .ci/nightly 1800
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: nightly-results
+          path: TestResults
 
   # Fails if a package that we ship has a known vulnerability. Other builds omit this, because it needs the network.
   audit:

@@ -18,6 +18,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: ./.github/actions/test-tools
       # For .ci/lint. The runner has no micromamba, with which .ci/tools.sh would install them.
       - run: if .ci/lint --list | grep '^python '; then pipx install ruff && pipx install mypy; fi
       # As root it installs the clients that tests need, and runs the tests that cut networks and fill disks.
