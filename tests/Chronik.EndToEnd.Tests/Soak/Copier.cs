@@ -53,6 +53,9 @@ internal sealed class Copier : IDisposable
             if (_producer is null)
             {
                 ProducerConfig config = new() { BootstrapServers = _brokers, TransactionalId = "copier", Debug = Debug };
+
+                // By default, SendOffsetsToTransaction can hang after all brokers were down (docs/troubleshooting.md).
+                config.MetadataRecoveryStrategy = MetadataRecoveryStrategy.None;
                 _producer = new ProducerBuilder<Null, byte[]>(config).SetLogHandler((_, line) => _log.Add(line)).Build();
                 Retry(() => _producer.InitTransactions(CallTimeout));
             }
@@ -66,7 +69,7 @@ internal sealed class Copier : IDisposable
         }
         catch (ConsumeException failure) when (failure.Error.Reason.StartsWith(OffsetFetchFailed, StringComparison.Ordinal))
         {
-            // librdkafka does not ask the new coordinator, and never reads the assigned partitions (docs/groups.md).
+            // librdkafka does not ask the new coordinator, and never reads the assigned partitions (docs/troubleshooting.md).
             _log.Add($"the copier subscribes again: {failure.Message}");
             Restarts.Add(failure.Message);
             List<string> topics = _consumer.Subscription;

@@ -45,7 +45,8 @@ internal abstract class FeatureLoad(TestCluster cluster) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _abandon.CancelAsync();
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _running.WaitAsync(Eventually.Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_running.IsCompleted) return; // A call hangs in librdkafka, so its client must stay. The test has failed already.
         _clients.ForEach(client => client.Dispose());
         _abandon.Dispose();
     }
