@@ -9,6 +9,11 @@ public sealed class StoreTests
     [Trait("Tier", "2")]
     public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 10);
 
+    [Fact]
+    [Trait("Tier", "2")]
+    public void A_follower_that_had_no_space_applies_no_entries_that_a_snapshot_has_dropped() =>
+        Scenario.Seeds(RunKind.Store, 1, first: 2209);
+
     [Theory]
     [InlineData(89_000_173)]
     [InlineData(89_000_230)]
