@@ -88,7 +88,7 @@ public sealed class PlantTests
         { "DeliverAborted", 13, 200 },
         { "SkipBehind", 1, 200 },
         { "DeleteWaiting", 1, 200 },
-        { "FinishDeadApart", 39, 200 },
+        { "FinishDeadApart", 49, 200 },
         { "SkipPause", 1, 200 },
     };
 

@@ -40,7 +40,7 @@ internal static class WorldRun
         {
             KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true, CompactEvery = 0, IdempotentEvery = 0 },
             KnownFault.LostSchemas => run.WithFewRecords().WithStandby() with { HasSchemas = true },
-            KnownFault.RepeatedRegistration => run.WithFewRecords() with { HasSchemas = true },
+            KnownFault.RepeatedRegistration => Draw(seed) with { Known = fault, HasSchemas = true },
             KnownFault.UndescribedPartition => run.WithStore().WithOperator() with { Duration = 5_000_000, OperatorEvery = 200_000 },
             KnownFault.ClockFarAhead => schedule with { ClockStepEvery = 3_000_000 },
             KnownFault.SmallerTarget => schedule with { Partitions = 2 },
