@@ -80,7 +80,7 @@ internal sealed class FollowerLog(RaftState state, Members members, Replies repl
         }
 
         members.History.Install(index, membership, keeps);
-        state.CommitIndex = index;
+        if (state.CommitIndex < index) state.CommitIndex = index;
         if (state.DurableIndex < index) state.DurableIndex = index;
         LogIndex agreed = Agreed < index ? index : Agreed; // Every leader holds all committed entries.
         Agreed = agreed > state.Log.Last ? state.Log.Last : agreed;

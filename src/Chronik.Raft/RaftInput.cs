@@ -113,7 +113,7 @@ public readonly struct RaftInput
 
     /// <summary>
     /// A durable snapshot has replaced this node's state machine: everything up to <paramref name="index"/> is applied. Ignored if
-    /// <see cref="RaftCore.CommitIndex"/> has come as far already. Comes after <see cref="Installing"/>.
+    /// <see cref="RaftCore.AppliedIndex"/> has come as far already. Comes after <see cref="Installing"/>.
     /// </summary>
     /// <param name="next">The log end offset after that entry.</param>
     public static RaftInput Installed(LogIndex index, Term term, KafkaOffset next, Membership membership) =>

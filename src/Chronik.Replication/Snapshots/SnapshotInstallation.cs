@@ -242,6 +242,7 @@ internal sealed class SnapshotInstallation(
         }
 
         receiving.IsBeingMadeDurable = true;
+        receiving.DurableEnd = machine.Log.NextOffset;
         checkpoints.Write(point, install.State);
     }
 
@@ -260,7 +261,11 @@ internal sealed class SnapshotInstallation(
         checkpoints.IsInstalling = false;
         SnapshotEnd snapshot = receiving.Install!;
         SnapshotPoint point = snapshot.Point;
-        if (point.Index > _core.CommitIndex)
+
+        // Entries that were committed meanwhile may wait for disk space, and the WAL has dropped them. The snapshot takes their place,
+        // as long as its producers still describe the log.
+        bool replacesWaiting = point.Index > _core.AppliedIndex && machine.Log.NextOffset == receiving.DurableEnd;
+        if (point.Index > _core.CommitIndex || replacesWaiting)
         {
             Membership members = machine.Install(snapshot);
             held.ReleaseThrough(point.Index);
@@ -296,6 +301,9 @@ internal sealed class SnapshotInstallation(
         public ulong InstallAfter { get; set; }
 
         public bool IsBeingMadeDurable { get; set; }
+
+        /// <summary>The end of the log in the snapshot's checkpoint.</summary>
+        public KafkaOffset DurableEnd { get; set; }
 
         public bool IsInstalling => Install is not null;
 

@@ -378,6 +378,16 @@ public sealed class ReplicationTests
     }
 
     [Fact]
+    public void A_snapshot_replaces_committed_entries_that_are_not_applied()
+    {
+        Member follower = Follower();
+        follower.Step(RaftInput.Receive(Append(1, 0, 0, 1, 1, 1) with { Commit = new LogIndex(3) }));
+        follower.FinishAllWrites();
+        follower.Step(RaftInput.Installed(new LogIndex(2), new Term(1), KafkaOffset.Zero, follower.Core.Membership));
+        Assert.Equal((3, 3, 3, 2), Positions(follower.Core));
+    }
+
+    [Fact]
     public void A_snapshot_replaces_a_conflicting_log_7()
     {
         Member follower = Follower();
