@@ -1,5 +1,4 @@
 using System.Text;
-using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.Messages;
@@ -14,7 +13,7 @@ public sealed class ReadKeyTests
     private static readonly byte[] Key = [1];
 
     private readonly ReadKeyRequest _read = new() { Topic = "t", Key = Key, MaxRecords = 1 };
-    private readonly KeyIndex _index = new(new KeyMemory(1 << 20));
+    private readonly KeyIndex _index = new(new KeyMemory(1 << 20), hash: default);
 
     [Fact]
     public async Task A_read_has_the_records_that_arrive_before_its_confirmation()
