@@ -22,8 +22,17 @@ internal sealed class Applier(
     {
         bool wasShort = machine.HasShortage;
         List<LogEntry> committed = wasShort ? group.Core.Unapplied() : effects.Committed;
-        if (committed.Count == 0) return;
-        if (machine.TryApply(committed, leadership))
+        if (checkpoints.IsWritingSnapshot)
+        {
+            // The entries may be gone from the WAL, and the snapshot's state must still describe the log when it is installed.
+            machine.Shortage ??= "a snapshot is being installed";
+            RetryLater();
+        }
+        else if (committed.Count == 0)
+        {
+            machine.Shortage = null; // A snapshot has replaced the entries that waited.
+        }
+        else if (machine.TryApply(committed, leadership))
         {
             group.Core.Applied(committed[^1].Index);
             view.Publish();

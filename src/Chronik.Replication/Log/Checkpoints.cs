@@ -19,6 +19,9 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
     /// <summary>True while a snapshot is being made durable in place of everything applied.</summary>
     public bool IsInstalling { get; set; }
 
+    /// <summary>True while the storage writes the checkpoint of that snapshot. The WAL may drop the entries up to it at any time.</summary>
+    public bool IsWritingSnapshot { get; set; }
+
     /// <summary>
     /// Starts a checkpoint, or notes that one is wanted. It must wait for the previous checkpoint, for the installation of a snapshot, and
     /// until this node's WAL has all applied entries. Below feature level 2, it must also wait while the log has batches ahead of its

@@ -17,8 +17,6 @@ internal sealed class SnapshotInstallation(
     private readonly RaftCore _core = group.Core;
     private IncomingSnapshot? _receiving;
 
-    public bool IsBeingMadeDurable => _receiving is { IsBeingMadeDurable: true };
-
     public void Accept(SnapshotMessage offer)
     {
         if (_receiving is { } known && known.Is(offer.From, offer.Transfer))
@@ -231,7 +229,7 @@ internal sealed class SnapshotInstallation(
     /// <summary>Starts the checkpoint of the snapshot, once the disk has dropped the entries that contradict the snapshot.</summary>
     public void MakeDurable()
     {
-        if (_receiving is not { Install: { } install, IsBeingMadeDurable: false } receiving || checkpoints.IsInProgress) return;
+        if (_receiving is not { Install: { } install } receiving || checkpoints.IsInProgress || checkpoints.IsWritingSnapshot) return;
         if (receiving.InstallAfter > writes.Durable && !group.Has(ReplicaFault.InstallAtOnce)) return;
         SnapshotPoint point = install.Point;
         if (point.Index <= _core.CommitIndex)
@@ -241,8 +239,7 @@ internal sealed class SnapshotInstallation(
             return;
         }
 
-        receiving.IsBeingMadeDurable = true;
-        receiving.DurableEnd = machine.Log.NextOffset;
+        checkpoints.IsWritingSnapshot = true;
         checkpoints.Write(point, install.State);
     }
 
@@ -250,9 +247,9 @@ internal sealed class SnapshotInstallation(
     public void MadeDurable(bool isShort)
     {
         IncomingSnapshot receiving = _receiving!;
+        checkpoints.IsWritingSnapshot = false;
         if (isShort)
         {
-            receiving.IsBeingMadeDurable = false;
             applier.RetryLater();
             return;
         }
@@ -262,22 +259,13 @@ internal sealed class SnapshotInstallation(
         SnapshotEnd snapshot = receiving.Install!;
         SnapshotPoint point = snapshot.Point;
 
-        // Entries that were committed meanwhile may wait for disk space, and the WAL has dropped them. The snapshot takes their place,
-        // as long as its producers still describe the log.
-        bool replacesWaiting = point.Index > _core.AppliedIndex && machine.Log.NextOffset == receiving.DurableEnd;
-        if (point.Index > _core.CommitIndex || replacesWaiting)
-        {
-            Membership members = machine.Install(snapshot);
-            held.ReleaseThrough(point.Index);
-            raft.Step(RaftInput.Installed(point.Index, point.Term, point.NextOffset, members));
-            view.Publish();
-            group.Effects.Log($"{group.Name}: the snapshot of node {receiving.From} is complete, up to offset {machine.Log.NextOffset}");
-        }
-        else if (point.Index >= _core.FirstIndex && point.Index <= _core.AppliedIndex)
-        {
-            _core.Compact(point.Index); // The leader's entries were faster. The WAL has dropped those that the snapshot covers.
-        }
-
+        // Entries may have been committed meanwhile, but none was applied.
+        Invariant.Require(point.Index > _core.AppliedIndex);
+        Membership members = machine.Install(snapshot);
+        held.ReleaseThrough(point.Index);
+        raft.Step(RaftInput.Installed(point.Index, point.Term, point.NextOffset, members));
+        view.Publish();
+        group.Effects.Log($"{group.Name}: the snapshot of node {receiving.From} is complete, up to offset {machine.Log.NextOffset}");
         receiving.Receiver.Tell(SnapshotIsDurable.Instance);
     }
 
@@ -299,11 +287,6 @@ internal sealed class SnapshotInstallation(
 
         /// <summary>The snapshot must not be durable before this write.</summary>
         public ulong InstallAfter { get; set; }
-
-        public bool IsBeingMadeDurable { get; set; }
-
-        /// <summary>The end of the log in the snapshot's checkpoint.</summary>
-        public KafkaOffset DurableEnd { get; set; }
 
         public bool IsInstalling => Install is not null;
 

@@ -38,8 +38,10 @@ public sealed class ReplicaTests : ReplicaRig
         Assert.Equal(MessageKind.VoteReply, Assert.Single(_outside.Messages).Kind);
     }
 
-    [Fact]
-    public void The_log_starts_after_a_snapshot_although_entries_arrived_first()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Entries_that_are_committed_during_the_checkpoint_of_a_snapshot_wait_for_it(int commit)
     {
         Start(Self, Other, new NodeId(3));
         ReceiveEntries(3, commit: 0);
@@ -47,9 +49,10 @@ public sealed class ReplicaTests : ReplicaRig
         SendSnapshot(through: 2);
         Checkpoint snapshot = Assert.Single(_outside.Checkpoints);
         Assert.Equal(new LogIndex(2), snapshot.Index);
-        Commit(3);
-        Assert.Equal(new LogIndex(3), _replica.Core.AppliedIndex);
+        Commit(commit);
+        Assert.Equal((commit, 0), (_replica.Core.CommitIndex.Value, _replica.Core.AppliedIndex.Value));
         _replica.CheckpointEnded(failure: null);
+        Assert.Equal(new LogIndex(commit), _replica.Core.AppliedIndex);
         Assert.Equal(new LogIndex(3), _replica.Core.FirstIndex); // The WAL has released the first two.
     }
 
