@@ -22,11 +22,11 @@ internal sealed class Trace(TextWriter? output)
         Fingerprint = (mixed ^ (mixed >> 29) ^ (ulong)b) * Prime;
     }
 
-    public static string Header => "      time  node group  role  term   last commit applied  what";
+    public static string Header => "      time  node                   group  role  term   last commit applied  what";
 
     public void Line(long now, string node, string group, string state, string what) =>
         output?.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"{now / 1e6,10:F6}  {node,4} {group,5}  {state,-32}  {what}"));
+            CultureInfo.InvariantCulture, $"{now / 1e6,10:F6}  {node,4} {group,23}  {state,-32}  {what}"));
 
     public void Line(long now, string what) => Line(now, "-", "-", "", what);
 }
