@@ -65,16 +65,17 @@ internal sealed class PartitionRestore(
                 .Where(range => store.Exists(StoreKeys.Range(partition.Id, range), cancellation)),
         ];
         KafkaOffset end = planned is [.., var newest] ? newest.Next : KafkaOffset.Zero;
+        // The newest object's name contains the log's start. That object may be deleted by now, so use the plan.
+        KafkaOffset start = planned.Count > 0 ? RemoteRanges.BeginOf(planned) : KafkaOffset.Zero;
         IReadOnlyList<RemoteRange> ranges =
-            planned.All(there.Contains) ? planned : RemoteRanges.Choose(there.Where(range => range.Next <= end));
+            planned.All(there.Contains) ? planned : RemoteRanges.Choose(there.Where(range => range.Next > start && range.Next <= end));
         RemoteLogChange complete = new()
         {
             ExpectedEnd = view.Remote.End,
             End = ranges is [.., var last] ? last.Next : KafkaOffset.Zero,
             Added = ranges,
             CompletesRestore = true,
-            // The newest object's name contains the log's start. That object may be deleted by now, so use the plan.
-            LogStart = planned.Count > 0 ? RemoteRanges.BeginOf(planned) : KafkaOffset.Zero,
+            LogStart = start,
         };
         if (!replicas.ChangeRemoteLog(partition, complete, cancellation)) return;
         if (!replicas.Await(partition, published => !published.IsRestoring, CommitTimeout, cancellation)) return;
