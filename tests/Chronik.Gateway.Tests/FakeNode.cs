@@ -71,6 +71,9 @@ internal sealed class FakeNode : IBrokerNode, IDisposable
     /// <summary>What the replicas do with inputs about share groups.</summary>
     public Action<ShareInput> Shares { get; set; } = input => input.Refuse(KafkaError.NotLeaderOrFollower);
 
+    /// <summary>What waits at the replicas, for a limit of records; null if they do not lead.</summary>
+    public Func<int, IReadOnlyList<MoverStatus>?> Moves { get; set; } = _ => [];
+
     /// <summary>Reports of damage to the replicas.</summary>
     public int Damages;
 
@@ -331,6 +334,9 @@ internal sealed class FakeReplica(FakeNode node) : UntypedActor
                 break;
             case DescribeProducers:
                 Sender.Tell(Array.Empty<ProducerSummary>(), Self);
+                break;
+            case DescribeMoves describe:
+                Sender.Tell(new MovesDescribed(node.Moves(describe.MaxRecords)), Self);
                 break;
             default:
                 _holds = message == Hold;
