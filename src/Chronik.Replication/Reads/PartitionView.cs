@@ -21,6 +21,9 @@ public sealed record PartitionView
     /// <summary>Records from here to the start of <see cref="Log"/> are read from the object store.</summary>
     public required KafkaOffset LogStartOffset { get; init; }
 
+    /// <summary>The start of <see cref="Log"/> when this view was made. The log itself may begin later by now.</summary>
+    internal KafkaOffset LocalStartOffset { get; init; }
+
     /// <summary>Records below it are committed: durable on a majority, unless the topic's durability is relaxed.</summary>
     public required KafkaOffset HighWatermark { get; init; }
 

@@ -32,6 +32,7 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
             LeaderHint = leader.IsSome ? leader : lastOtherLeader,
             Epoch = core.Term.ToLeaderEpoch(),
             LogStartOffset = machine.LogStartOffset,
+            LocalStartOffset = machine.Log.LogStartOffset,
             HighWatermark = machine.Log.NextOffset,
             LogEndOffset = core.NextOffset,
             Log = machine.Log,
