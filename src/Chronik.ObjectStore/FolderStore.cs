@@ -20,6 +20,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         {
             using (IDiskFile file = disk.Open(unfinished, DiskOpen.CreateNew))
             {
+                Protect(unfinished);
                 file.Write(content.Span, 0);
                 file.Sync();
             }
@@ -68,6 +69,24 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
 
     public void Dispose()
     {
+    }
+
+    /// <summary>
+    /// Objects hold credentials and records. So other users may read a file only if they may write to the store, as nodes that run as
+    /// such users must.
+    /// </summary>
+    private void Protect(string path)
+    {
+        const UnixFileMode Others = UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
+        if (OperatingSystem.IsWindows() || File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherWrite)) return;
+        try
+        {
+            File.SetUnixFileMode(path, File.GetUnixFileMode(path) & ~Others);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            // On some network drives, the options of the mount decide about the mode.
+        }
     }
 
     /// <summary>Gives a file its final name; false if another file has that name.</summary>

@@ -16,6 +16,15 @@ public sealed class StoreTests : IDisposable
     [Fact]
     public void A_folder_keeps_what_was_written_first() => Check(StoreLocation.Open(_folder));
 
+    [LinuxFact]
+    [System.Runtime.Versioning.SupportedOSPlatform("linux")]
+    public void Other_users_cannot_read_the_objects_in_a_folder()
+    {
+        using IObjectStore store = StoreLocation.Open(_folder);
+        store.TryCreate("a", new byte[1], default);
+        Assert.False(File.GetUnixFileMode(Path.Combine(_folder, "a")).HasFlag(UnixFileMode.OtherRead));
+    }
+
     [MotoFact]
     [Trait("Tier", "2")]
     public async Task A_bucket_keeps_what_was_written_first()
