@@ -30,7 +30,7 @@ namespace Chronik.Broker;
 /// </remarks>
 internal sealed class NodeActor : ReceiveActor
 {
-    private readonly ObjectStoreWorker? _objectStore;
+    private readonly ObjectStoreWorker _objectStore;
 
     public NodeActor(NodeSetup setup)
     {
@@ -40,8 +40,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Context.ActorOf(Props.Create(() => new PeersActor(setup.Node.Peers)), PeersActor.Name);
         IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
-        if (setup.Node.ObjectStore is { } store)
-            _objectStore = new ObjectStoreWorker(setup.Node, setup.Partitions, store, Context.System);
+        _objectStore = new ObjectStoreWorker(setup.Node, setup.Partitions, Context.System);
         IActorRef groups = Context.ActorOf(
             Props.Create(() => new CoordinatorsActor(
                 TopicNames.ConsumerOffsets, setup.Groups.Coordinators, setup.Partitions, setup.Groups.Coordinator)),
@@ -78,7 +77,7 @@ internal sealed class NodeActor : ReceiveActor
         Receive<ReplicaEnded>(ended => setup.ReplicaSettled(ended.Group));
         Receive<Terminated>(_ =>
         {
-            _objectStore?.Dispose();
+            _objectStore.Dispose();
             setup.Controller.Failed(new InvalidOperationException(
                 "the list of this node's replicas cannot be read or written; the log says why"));
         });
@@ -96,7 +95,7 @@ internal sealed class NodeActor : ReceiveActor
 
     protected override void PostStop()
     {
-        _objectStore?.Dispose();
+        _objectStore.Dispose();
         base.PostStop();
     }
 

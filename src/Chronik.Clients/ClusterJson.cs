@@ -18,7 +18,11 @@ internal sealed record OperationAnswer(bool Ok, string? Error, string Message);
 internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyList<StuckReplica> Stuck, string? Reason);
 
 /// <summary>The topics that the object store has of a lost cluster, and that a new cluster restores.</summary>
-internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics);
+internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics)
+{
+    /// <summary>How the new cluster differs from the old one. Null from a node of an older version.</summary>
+    public IReadOnlyList<string>? Notes { get; init; }
+}
 
 /// <param name="Records">About how many records: the offsets from the start of each log to its end.</param>
 /// <param name="Missing">How many records between them are lost, because objects are missing.</param>

@@ -37,7 +37,13 @@ public static class FeatureLevel
     /// <summary>Level 5: brokers look into records. They know schemas, key indexes, schedules and dead letters.</summary>
     public const int RecordAware = 5;
 
-    public const int Newest = RecordAware;
+    /// <summary>
+    /// Level 6: the object store deletes late. It has the cluster's settings, users and ACLs, and signs that the cluster is alive. Topics
+    /// can be restored from the store of another cluster.
+    /// </summary>
+    public const int Recoverable = 6;
+
+    public const int Newest = Recoverable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch

@@ -25,6 +25,9 @@ public sealed record RestorePlan
 
     public required IReadOnlyList<RestoredTopic> Topics { get; init; }
 
+    /// <summary>Null if the previous cluster was below level 6.</summary>
+    public StoredSettings? Settings { get; init; }
+
     /// <summary>Makes the plan from the objects of an owner.</summary>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
     public static RestorePlan Make(IObjectStore store, int owner, CancellationToken cancellation)
@@ -56,6 +59,7 @@ public sealed record RestorePlan
             Epoch = epochs.Append(before?.Epoch ?? 0).Max() + EpochsApart, // Later leaders may not have written anything.
             NextProducerId = cluster.NextProducerId,
             Topics = topics,
+            Settings = cluster.Settings,
         };
     }
 
@@ -72,17 +76,30 @@ public sealed record RestorePlan
     private static RestoredTopic Look(IObjectStore store, StoredTopic topic, RestorePlan? before, CancellationToken cancellation)
     {
         TopicId id = new(topic.Id);
-        List<StoredObject> objects = [.. store.List(StoreKeys.Topic(id), cancellation)];
+        List<StoredObject> objects = topic.IsCopyDeleted ? [] : [.. store.List(StoreKeys.Topic(id), cancellation)];
         IReadOnlyList<RestoredPartition> restored =
             before?.Topics.FirstOrDefault(other => other.Topic.Id == topic.Id)?.Partitions ?? [];
+        ILookup<string, StoredObject> folders = objects.ToLookup(found => found.Key[..(found.Key.LastIndexOf('/') + 1)]);
+        PartitionId[] partitions = [.. Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(id, i))];
         return new RestoredTopic
         {
             Topic = topic,
-            LatestUpload = objects.Count > 0 ? objects.Max(found => found.Written) : null,
-            Partitions = [.. Enumerable.Range(0, topic.Partitions).Select(i => RestoredPartition.Of(
-                objects.Select(found => StoreKeys.RangeOf(new PartitionId(id, i), found.Key)).OfType<RemoteRange>()
-                    .Select(range => Restorable(range, i)).OfType<RemoteRange>()))],
+            LatestUpload = partitions.SelectMany(Uploads).Max(found => (DateTimeOffset?)found.Written),
+            Partitions = [.. partitions.Select(Choose)],
         };
+
+        IEnumerable<StoredObject> Uploads(PartitionId partition) =>
+            folders[StoreKeys.Partition(partition)].Where(found => StoreKeys.RangeOf(partition, found.Key) is not null);
+
+        RestoredPartition Choose(PartitionId partition)
+        {
+            IEnumerable<StoredObject> own = folders[StoreKeys.Partition(partition)];
+            // An older cluster that went on may have deleted offsets which its successor has used for other records.
+            long start = DeletionNote.Among(own, partition).Where(note => restored.Count == 0 || note.Epoch.Value > before!.Epoch)
+                .Select(note => note.LogStart?.Value).Append(restored.ElementAtOrDefault(partition.Partition)?.LogStart).Max() ?? 0;
+            IEnumerable<RemoteRange> ranges = own.Select(found => StoreKeys.RangeOf(partition, found.Key)).OfType<RemoteRange>();
+            return RestoredPartition.Of(ranges.Select(range => Restorable(range, partition.Partition)).OfType<RemoteRange>(), start);
+        }
 
         // An older cluster may have continued for a while after it was replaced. Its records count up to the point to which it was
         // restored.
@@ -114,12 +131,21 @@ public sealed record RestoredPartition
     /// <summary>The ranges as text, in order.</summary>
     public required IReadOnlyList<string> Ranges { get; init; }
 
+    /// <summary>The records before it were deleted, although the store may still keep them. Null if no note says so.</summary>
+    public long? LogStart { get; init; }
+
     [System.Text.Json.Serialization.JsonIgnore]
-    public KafkaOffset End => Chosen() is [.., var last] ? last.Next : KafkaOffset.Zero;
+    public KafkaOffset Begin => new(Math.Max(LogStart ?? 0, Chosen().Count > 0 ? RemoteRanges.BeginOf(Chosen()).Value : 0));
+
+    [System.Text.Json.Serialization.JsonIgnore]
+    public KafkaOffset End => Chosen() is [.., var last] ? last.Next : Begin;
 
     /// <summary>The parsed <see cref="Ranges"/>.</summary>
     public IReadOnlyList<RemoteRange> Chosen() => _chosen ??= [.. Ranges.Select(text => StoreKeys.Parse(text)).OfType<RemoteRange>()];
 
-    internal static RestoredPartition Of(IEnumerable<RemoteRange> stored) =>
-        new() { Ranges = [.. RemoteRanges.Choose(stored).Select(StoreKeys.Text)] };
+    internal static RestoredPartition Of(IEnumerable<RemoteRange> stored, long logStart) => new()
+    {
+        Ranges = [.. RemoteRanges.Choose(stored).Where(range => range.Next.Value > logStart).Select(StoreKeys.Text)],
+        LogStart = logStart > 0 ? logStart : null,
+    };
 }

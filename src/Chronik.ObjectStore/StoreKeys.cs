@@ -25,6 +25,12 @@ public static class StoreKeys
     /// <summary>The object with an owner's <see cref="StoredCluster"/>, as of an offset of its metadata.</summary>
     public static string Cluster(int owner, KafkaOffset metadata) => ClustersOf(owner) + Format(metadata.Value);
 
+    /// <summary>The prefix of an owner's signs of life.</summary>
+    internal static string SignsOf(int owner) => $"alive/{Format(owner)}/";
+
+    /// <summary>The empty object with which the controller of an epoch shows that its cluster runs.</summary>
+    internal static string Sign(int owner, LeaderEpoch epoch, long count) => $"{SignsOf(owner)}{Format(epoch.Value)}-{Format(count)}";
+
     /// <summary>The prefix of all objects of a topic.</summary>
     public static string Topic(TopicId topic) => $"topics/{topic}/";
 
@@ -60,10 +66,10 @@ public static class StoreKeys
         return parts.Length == 4 ? range : range with { Bytes = numbers[4], MaxTimestamp = numbers[5] };
     }
 
-    private static string Format(int number) => number.ToString("D10", CultureInfo.InvariantCulture);
+    internal static string Format(int number) => number.ToString("D10", CultureInfo.InvariantCulture);
 
-    private static string Format(long number) => number.ToString("D19", CultureInfo.InvariantCulture);
+    internal static string Format(long number) => number.ToString("D19", CultureInfo.InvariantCulture);
 
-    private static long Number(string text) =>
+    internal static long Number(string text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : -1;
 }

@@ -14,6 +14,19 @@ public sealed record StoredCluster
     public required long NextProducerId { get; init; }
 
     public required IReadOnlyList<StoredTopic> Topics { get; init; }
+
+    /// <summary>Null in format 1.</summary>
+    public StoredSettings? Settings { get; init; }
+}
+
+/// <summary>The metadata of a cluster, without its brokers and topics.</summary>
+public sealed record StoredSettings
+{
+    /// <summary>Metadata records: settings of all brokers and of groups, users, ACLs, quotas.</summary>
+    public required IReadOnlyList<byte[]> Records { get; init; }
+
+    /// <summary>The values for topics that do not set them. They may come from a file that is lost with the disks.</summary>
+    public required SortedDictionary<string, string> TopicDefaults { get; init; }
 }
 
 public sealed record StoredTopic
@@ -27,6 +40,10 @@ public sealed record StoredTopic
     public required int ReplicationFactor { get; init; }
 
     public required SortedDictionary<string, string> Configs { get; init; }
+
+    /// <summary>True if copying was turned off, so the topic's objects only wait for their deletion.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsCopyDeleted { get; init; }
 }
 
 /// <summary>A cluster that has claimed the store, as JSON. The one with the highest number owns the store.</summary>
@@ -42,8 +59,12 @@ public sealed record StoredOwner
 
 public static class StoredJson
 {
-    /// <summary>The version that is written, and the only one that is read.</summary>
     internal const int Format = 1;
+
+    /// <summary>Since level 6. Older programs must refuse such a store: they would restore objects that wait for their deletion.</summary>
+    internal const int FormatWithSettings = 2;
+
+    internal static int FormatOf(StoredSettings? settings) => settings is null ? Format : FormatWithSettings;
 
     public static byte[] ToBytes(StoredCluster cluster) =>
         JsonSerializer.SerializeToUtf8Bytes(cluster, StoredJsonContext.Default.StoredCluster);
@@ -64,9 +85,9 @@ public static class StoredJson
         try
         {
             T value = read() ?? throw new JsonException("it is empty");
-            return formatOf(value) == Format
+            return formatOf(value) is Format or FormatWithSettings
                 ? value
-                : throw new ObjectStoreException($"{key} has format {formatOf(value)}, this version reads {Format}");
+                : throw new ObjectStoreException($"{key} has format {formatOf(value)}, this version reads up to {FormatWithSettings}");
         }
         catch (JsonException damage)
         {

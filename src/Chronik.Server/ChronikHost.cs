@@ -350,6 +350,7 @@ public sealed class ChronikHost : IAsyncDisposable
                 {
                     UploadInterval = remote.UploadInterval,
                     CacheBytes = remote.CacheBytes,
+                    KeepDeleted = remote.KeepDeleted,
                 }
                 : null,
             Cluster = _options.Cluster is { } cluster

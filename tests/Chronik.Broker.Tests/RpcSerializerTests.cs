@@ -199,6 +199,10 @@ public sealed class RpcSerializerTests : IAsyncLifetime
             },
         ], ValidateOnly: true),
         new RestoreTopics([new TopicToRestore(Topic, new NewTopic { Name = "t", Configs = [new("a", "b")] })], 1_007, 17, true),
+        new RestoreTopics([new TopicToRestore(Topic, new NewTopic { Name = "t" }) { Source = new("/store", [new(3, 7)]) }], 1, 0)
+        {
+            Settings = new([[5, 0]], new Dictionary<string, string> { ["a"] = "b" }),
+        },
         new DeleteTopics([TopicReference.ByName("t"), TopicReference.ById(Topic)]),
         new CreatePartitions([new MorePartitions("t", 4, [[new NodeId(1)]]), new MorePartitions("u", 2)]),
         new AlterConfigs([new ConfigReplacement(ConfigResource.OfTopic("t"), [new("a", "b")])]),

@@ -12,6 +12,12 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     /// <summary>Memory for records that clients read from the store.</summary>
     public long CacheBytes { get; init; } = 128L << 20;
 
+    /// <summary>How long the store keeps objects that are no longer needed, so that a mistake does not destroy the backup.</summary>
+    public TimeSpan KeepDeleted { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>How often the controller shows in the store that its cluster runs.</summary>
+    internal TimeSpan SignInterval { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>The time limit for reading one object for clients.</summary>
     internal TimeSpan ReadDeadline { get; init; } = TimeSpan.FromSeconds(30);
 

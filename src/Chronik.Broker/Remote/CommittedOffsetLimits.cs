@@ -1,7 +1,6 @@
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.ObjectStore;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
@@ -21,9 +20,10 @@ internal static class CommittedOffsetLimits
     /// <summary>Returns a batch with corrected commits, or none when all offsets are valid.</summary>
     /// <param name="partition">The restored partition. Only those of __consumer_offsets contain commits.</param>
     /// <param name="view">Its complete content.</param>
-    /// <param name="plan">Contains the ends of the restored partitions.</param>
+    /// <param name="endOf">Returns the end of a restored partition; null for another one.</param>
     /// <param name="nowMs">The current time.</param>
-    public static IEnumerable<byte[]> Corrections(TopicPartition partition, PartitionView view, RestorePlan plan, long nowMs)
+    public static IEnumerable<byte[]> Corrections(
+        TopicPartition partition, PartitionView view, Func<TopicPartition, KafkaOffset?> endOf, long nowMs)
     {
         if (partition.Topic != TopicNames.ConsumerOffsets) return [];
         Commits commits = new();
@@ -33,7 +33,7 @@ internal static class CommittedOffsetLimits
         foreach ((byte[] key, byte[] value) in commits.Latest)
         {
             OffsetCommitValue commit = CoordinatorRecords.DecodeValue<OffsetCommitValue>(value);
-            if (plan.EndOf(PartitionOf(key)) is not { } end || commit.Offset <= end.Value) continue;
+            if (endOf(PartitionOf(key)) is not { } end || commit.Offset <= end.Value) continue;
             commit.Offset = end.Value;
             commit.LeaderEpoch = LeaderEpoch.Unknown.Value;
             batch.Add(

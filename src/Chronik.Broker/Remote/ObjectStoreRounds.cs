@@ -23,6 +23,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly ILoggingAdapter _logger;
     private readonly Random _random;
     private readonly StoreOwnership _ownership;
+    private readonly SignsOfLife _signs;
     private readonly RangeUpload _upload;
     private readonly RangeCleaner _cleaning;
     private readonly ClusterDescription _description;
@@ -48,9 +49,11 @@ internal sealed class ObjectStoreRounds : IDisposable
         _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId);
         _upload = new RangeUpload(node, replicas, options, store, _status);
         _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
-        _cleaning = new RangeCleaner(replicas, store, _deletions, node.Time, options.LateRequests);
-        _description = new ClusterDescription(node, store, options.CleaningDelay);
-        _restore = new PartitionRestore(node, replicas, store, _status, logger);
+        _signs = new SignsOfLife(store, _ownership, node.Time, options.SignInterval);
+        DeletionDelay delay = new(node, _signs, options);
+        _cleaning = new RangeCleaner(replicas, store, _deletions, delay, node.Time, options);
+        _description = new ClusterDescription(node, store, delay, options.CleaningDelay);
+        _restore = new PartitionRestore(node, replicas, store, _status, logger) { IsOwnStore = true };
     }
 
     /// <summary>True when <see cref="Run"/> would find no work.</summary>
@@ -58,8 +61,12 @@ internal sealed class ObjectStoreRounds : IDisposable
 
     private bool IsReady => _node.Level >= FeatureLevel.Compacting && _node.Storage.Identity.IsFormed;
 
-    private bool Describes => IsReady && (_description.IsDue || MayCleanDescriptions)
-        && _partitions.Find(PartitionId.Metadata) is { View.IsLeader: true };
+    private bool Describes => IsReady && (IsSignDue || _description.IsDue || MayCleanDescriptions) && Controller is not null;
+
+    /// <summary>The view of the metadata's log; null unless this node leads it.</summary>
+    private PartitionView? Controller => _partitions.Find(PartitionId.Metadata)?.View is { IsLeader: true } view ? view : null;
+
+    private bool IsSignDue => _node.Level >= FeatureLevel.Recoverable && _signs.IsDue;
 
     private bool MayCleanDescriptions => _description.IsCleaningDue && _deletions.MayTry;
 
@@ -103,15 +110,17 @@ internal sealed class ObjectStoreRounds : IDisposable
         if (!isOwner)
         {
             Report(
-                $"{_options.Store.Name} belongs to cluster {_ownership.OwnerId}, so this cluster copies nothing there. To restore that "
-                + "cluster's data, run 'chronik cluster restore'. Otherwise set chronik.remote.store to another store.");
+                $"{_options.Store.Name} belongs to cluster {_ownership.OwnerId}, so this cluster copies nothing there. If that "
+                + "cluster is lost, run 'chronik cluster restore'. Otherwise set chronik.remote.store to another store.");
             return false;
         }
 
-        if (describes) _description.Write(_ownership.Number, _ownership.Plan, cancellation);
+        ShowLife(cancellation);
+        if (describes && _description.IsDue) _description.Write(_ownership.Number, _ownership.Plan, cancellation);
         bool didSomething = false;
         foreach (Work work in due.OrderBy(work => work.Kind))
         {
+            ShowLife(cancellation); // A round can take minutes.
             if (!TryDo(work, cancellation)) continue;
             didSomething = true;
             _failures = 0; // The store works, so a later failure counts as the first one.
@@ -119,9 +128,15 @@ internal sealed class ObjectStoreRounds : IDisposable
 
         if (describes && MayCleanDescriptions && _ownership.Confirm(cancellation))
             _deletions.Try(() => _description.Clean(_ownership.Number, cancellation));
+        if (_signs.IsCleaningDue) _deletions.Try(() => _signs.Clean(cancellation));
         if (_problem is not null) _logger.Info("the object store can be used again");
         _problem = null;
         return didSomething;
+    }
+
+    private void ShowLife(CancellationToken cancellation)
+    {
+        if (IsSignDue && Controller is { } view) _signs.Write(view.Epoch, cancellation);
     }
 
     private List<Work> FindWork()
@@ -134,7 +149,7 @@ internal sealed class ObjectStoreRounds : IDisposable
         {
             if (_failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < _options.PauseAfterFailure) continue;
             PartitionView view = partition.View;
-            if (view.IsRestoring) due.Add(new Work(partition, view, WorkKind.Restore));
+            if (view.IsRestoring && TrialRounds.SourceOf(_node, partition) is null) due.Add(new Work(partition, view, WorkKind.Restore));
             if (!view.IsLeader || view.Failure is not null) continue;
             RangeUpload.Waiting waiting = _upload.FindWaiting(partition, view);
             bytes += waiting.Bytes;
@@ -166,7 +181,8 @@ internal sealed class ObjectStoreRounds : IDisposable
                     _cleaning.Clean(partition, view, cancellation);
                     return true;
                 default:
-                    return _ownership.Plan is { } plan && _restore.TryContinue(partition, plan, cancellation);
+                    return _ownership.Plan is { } plan
+                        && _restore.TryContinue(partition, plan.Find(partition.Id), plan.EndOf, cancellation);
             }
         }
         catch (Exception failure) when (failure is not ObjectStoreException && !cancellation.IsCancellationRequested)

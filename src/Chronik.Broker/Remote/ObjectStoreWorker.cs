@@ -1,11 +1,14 @@
 using Akka.Actor;
 using Akka.Event;
-using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
+using Chronik.Metadata;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>The thread that uses the object store, so that no other thread waits for it.</summary>
+/// <summary>
+/// The thread that uses the node's object store, so that no other thread waits for it. A second one starts when topics are restored from
+/// the store of another cluster.
+/// </summary>
 /// <remarks>
 /// <code>
 ///   worker -- RemoteLogChange --> replica, which makes it an entry of its log
@@ -14,25 +17,36 @@ namespace Chronik.Broker.Remote;
 /// </remarks>
 internal sealed class ObjectStoreWorker : IDisposable
 {
-    private readonly TimeSpan _firstPause;
-    private readonly ObjectStoreRounds _rounds;
     private readonly CancellationTokenSource _stop = new();
 
-    public ObjectStoreWorker(NodeContext node, LocalPartitions partitions, NodeObjectStore store, ActorSystem system)
+    public ObjectStoreWorker(NodeContext node, LocalPartitions partitions, ActorSystem system)
     {
-        _firstPause = store.Options.CheckInterval;
-        _rounds = new ObjectStoreRounds(
-            node, partitions, store.Options, new ReplicaCalls(node.Time), Logging.GetLogger(system, typeof(ObjectStoreWorker)),
-            Random.Shared, store.Status);
-        new Thread(Run) { Name = "chronik-object-store", IsBackground = true, Priority = ThreadPriority.BelowNormal }.Start();
+        node.Metadata.Changed += StartTrial;
+        if (node.ObjectStore is not { } store) return;
+        ObjectStoreRounds rounds = new(node, partitions, store.Options, new ReplicaCalls(node.Time), Logger(), Random.Shared, store.Status);
+        Start("chronik-object-store", store.Options.CheckInterval, rounds.Run);
+
+        ILoggingAdapter Logger() => Logging.GetLogger(system, typeof(ObjectStoreWorker));
+
+        void StartTrial(MetadataImage image)
+        {
+            if (!image.HasRestoreSources) return;
+            node.Metadata.Changed -= StartTrial;
+            Start("chronik-trial-restore", TimeSpan.Zero, new TrialRounds(node, partitions, new ReplicaCalls(node.Time), Logger()).Run);
+        }
     }
 
-    /// <summary>Ends the thread soon. Unfinished work is done after the next start, or by the next leader.</summary>
+    /// <summary>Ends the threads soon. Unfinished work is done after the next start, or by the next leader.</summary>
     public void Dispose() => _stop.Cancel();
 
-    private void Run()
+    /// <param name="round">Returns the pause before the next round.</param>
+    private void Start(string name, TimeSpan pause, Func<CancellationToken, TimeSpan> round)
     {
-        TimeSpan pause = _firstPause;
-        while (!_stop.Token.WaitHandle.WaitOne(pause)) pause = _rounds.Run(_stop.Token);
+        new Thread(Run) { Name = name, IsBackground = true, Priority = ThreadPriority.BelowNormal }.Start();
+
+        void Run()
+        {
+            while (!_stop.Token.WaitHandle.WaitOne(pause)) pause = round(_stop.Token);
+        }
     }
 }

@@ -13,21 +13,26 @@ namespace Chronik.Broker.Remote;
 /// which part comes next, so a new leader can continue.
 /// </summary>
 internal sealed class PartitionRestore(
-    NodeContext node, IReplicaCalls replicas, IObjectStore store, ObjectStoreStatus status, ILoggingAdapter logger)
+    NodeContext node, IReplicaCalls replicas, IObjectStore store, ObjectStoreStatus? status, ILoggingAdapter logger)
 {
     private const int ChunkBytes = 1 << 20;
     private const int FirstCoordinatorEpoch = 0;
 
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>False for the store of another cluster. The log must not name its objects, because their owner deletes them.</summary>
+    public required bool IsOwnStore { get; init; }
+
     /// <summary>Restores the next part.</summary>
+    /// <param name="endOf">Returns the end of any restored partition, for committed offsets.</param>
     /// <returns>False when this node does not lead the partition.</returns>
     /// <exception cref="ObjectStoreException">The store does not answer.</exception>
     /// <exception cref="InvalidDataException">An object is damaged.</exception>
-    public bool TryContinue(Partition partition, RestorePlan plan, CancellationToken cancellation)
+    public bool TryContinue(
+        Partition partition, RestoredPartition plan, Func<TopicPartition, KafkaOffset?> endOf, CancellationToken cancellation)
     {
         if (replicas.RestoreBatches(partition, BufferSlice.Empty, cancellation) is not { } end) return false;
-        IReadOnlyList<RemoteRange> ranges = plan.Find(partition.Id).Chosen();
+        IReadOnlyList<RemoteRange> ranges = plan.Chosen();
         foreach (RemoteRange range in ranges)
         {
             if (range.Next <= end) continue;
@@ -36,10 +41,11 @@ internal sealed class PartitionRestore(
             return true;
         }
 
+        if (end < plan.End) end = AppendGap(partition, ranges, end, plan.End, cancellation); // All records were deleted.
         AwaitCommit(partition, end, cancellation);
         PartitionView view = partition.Published;
         List<byte[]> corrections = [.. EndTransactions(partition, ranges, cancellation)];
-        if (corrections.Count == 0) corrections.AddRange(CommittedOffsetLimits.Corrections(partition.Name, view, plan, node.NowMs));
+        if (corrections.Count == 0) corrections.AddRange(CommittedOffsetLimits.Corrections(partition.Name, view, endOf, node.NowMs));
         if (corrections.Count > 0)
         {
             foreach (byte[] batch in corrections)
@@ -51,36 +57,40 @@ internal sealed class PartitionRestore(
             return true;
         }
 
-        Complete(partition, view, ranges, cancellation);
+        Complete(partition, view, plan, cancellation);
         return true;
     }
 
     /// <summary>Ends the restore: the partition serves clients from now on.</summary>
-    private void Complete(Partition partition, PartitionView view, IReadOnlyList<RemoteRange> planned, CancellationToken cancellation)
+    private void Complete(Partition partition, PartitionView view, RestoredPartition plan, CancellationToken cancellation)
     {
-        // The old cluster may have deleted objects since, and a listing may not show that yet.
-        HashSet<RemoteRange> there =
-        [
-            .. planned.Union(List(partition, cancellation))
-                .Where(range => store.Exists(StoreKeys.Range(partition.Id, range), cancellation)),
-        ];
-        KafkaOffset end = planned is [.., var newest] ? newest.Next : KafkaOffset.Zero;
-        // The newest object's name contains the log's start. That object may be deleted by now, so use the plan.
-        KafkaOffset start = planned.Count > 0 ? RemoteRanges.BeginOf(planned) : KafkaOffset.Zero;
-        IReadOnlyList<RemoteRange> ranges =
-            planned.All(there.Contains) ? planned : RemoteRanges.Choose(there.Where(range => range.Next > start && range.Next <= end));
+        IReadOnlyList<RemoteRange> ranges = IsOwnStore ? FindRemaining(partition, plan, cancellation) : [];
+        // Without ranges, the objects before the log's start must still be deleted.
+        KafkaOffset end = ranges is [.., var last] ? last.Next : plan.Begin;
         RemoteLogChange complete = new()
         {
             ExpectedEnd = view.Remote.End,
-            End = ranges is [.., var last] ? last.Next : KafkaOffset.Zero,
+            End = IsOwnStore ? end : KafkaOffset.Zero,
             Added = ranges,
             CompletesRestore = true,
-            LogStart = start,
+            LogStart = plan.Begin,
         };
         if (!replicas.ChangeRemoteLog(partition, complete, cancellation)) return;
         if (!replicas.Await(partition, published => !published.IsRestoring, CommitTimeout, cancellation)) return;
         view = partition.Published;
         logger.Info("{0} is restored: offsets {1} to {2}", partition.Name, view.LogStartOffset, view.HighWatermark);
+    }
+
+    /// <summary>The old cluster may have deleted objects since the plan was made, and a listing may not show that yet.</summary>
+    private IReadOnlyList<RemoteRange> FindRemaining(Partition partition, RestoredPartition plan, CancellationToken cancellation)
+    {
+        IReadOnlyList<RemoteRange> planned = plan.Chosen();
+        HashSet<RemoteRange> there =
+        [
+            .. planned.Union(List(partition, cancellation).Where(range => range.Next > plan.Begin && range.Next <= plan.End))
+                .Where(range => store.Exists(StoreKeys.Range(partition.Id, range), cancellation)),
+        ];
+        return planned.All(there.Contains) ? planned : RemoteRanges.Choose(there);
     }
 
     private void AppendRange(
@@ -102,7 +112,7 @@ internal sealed class PartitionRestore(
             KafkaOffset reached = AppendAll(partition, batches[..LengthUpTo(planned.Next, batches.Span)], end, cancellation);
             // The rest is a part of a batch without records that continues after this range.
             if (reached == end) AppendHole(partition, end, planned.Next, cancellation);
-            status.Restored(found.Content.Length);
+            status?.Restored(found.Content.Length);
         }
         catch (InvalidDataException damage)
         {

@@ -7,26 +7,29 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// Deletes a partition's objects that its log does not need: objects before the log's start, objects of leaders that were replaced before
-/// they could record them, and all objects when the topic is no longer copied.
+/// they could record them, and all objects when the topic is no longer copied. <see cref="KeptRanges"/> says when.
 /// </summary>
 internal sealed class RangeCleaner(
-    IReplicaCalls replicas, IObjectStore store, StoreDeletions deletions, TimeProvider time, TimeSpan lateRequests)
+    IReplicaCalls replicas, IObjectStore store, StoreDeletions deletions, DeletionDelay delay, TimeProvider time,
+    ObjectStoreOptions options)
 {
+    private readonly KeptRanges _kept = new(store, delay);
     private readonly Dictionary<PartitionId, long> _deletedAt = [];
-    private readonly Dictionary<PartitionId, (LeaderEpoch Epoch, RemoteRange? First)> _cleaned = [];
+    private readonly Dictionary<PartitionId, Cleaned> _cleaned = [];
 
     /// <summary>
-    /// True when objects may have to be deleted, because the leader or the log's ranges have changed, or when copying must start again.
+    /// True when objects may have to be deleted, because the leader or the log has changed, or their time has come. Also true when
+    /// copying must start again.
     /// </summary>
     public bool IsDue(Partition partition, PartitionView view)
     {
         if (view.Remote.End == KafkaOffset.Zero) return false;
         bool mayRestart = !view.Remote.Ranges.IsEmpty || !AwaitsLateRequests(partition);
         if (IsWantedAgain(view)) return mayRestart;
-        // The log can forget its ranges without the store.
-        if (!deletions.MayTry) return !view.Config.IsRemote && !view.Remote.Ranges.IsEmpty;
-        bool isClean = _cleaned.TryGetValue(partition.Id, out (LeaderEpoch Epoch, RemoteRange? First) last) && last == StateOf(view);
-        return !isClean || (!view.Config.IsRemote && mayRestart);
+        if (!view.Config.IsRemote && !view.Remote.Ranges.IsEmpty) return true; // The log can forget its ranges without the store.
+        if (!deletions.MayTry) return false;
+        if (!_cleaned.TryGetValue(partition.Id, out Cleaned last) || last.State != StateOf(view)) return true;
+        return last.Wait is { } wait ? time.GetElapsedTime(last.At) >= wait : !view.Config.IsRemote && mayRestart;
     }
 
     public void Clean(Partition partition, PartitionView view, CancellationToken cancellation)
@@ -40,8 +43,13 @@ internal sealed class RangeCleaner(
             return;
         }
 
-        if (!IsWantedAgain(view) && !deletions.Try(() => DeleteUnnamed(partition, view, cancellation))) return;
-        if ((view.Config.IsRemote && !IsWantedAgain(view)) || AwaitsLateRequests(partition)) return;
+        if (!IsWantedAgain(view))
+        {
+            if (!deletions.Try(() => DeleteUnnamed(partition, view, cancellation))) return;
+            if (view.Config.IsRemote || _cleaned[partition.Id].Wait is not null) return;
+        }
+
+        if (AwaitsLateRequests(partition)) return;
         // If the topic is copied again later, copying starts with its first record.
         RemoteLogChange restart = new() { ExpectedEnd = end, End = KafkaOffset.Zero, Forgets = true };
         replicas.ChangeRemoteLog(partition, restart, cancellation);
@@ -49,18 +57,20 @@ internal sealed class RangeCleaner(
 
     private void DeleteUnnamed(Partition partition, PartitionView view, CancellationToken cancellation)
     {
-        List<string> unnamed =
-        [
-            .. store.List(StoreKeys.Partition(partition.Id), cancellation).Select(found => found.Key)
-                .Where(key => StoreKeys.RangeOf(partition.Id, key) is { } range && view.Remote.MayDelete(range)),
-        ];
-        if (unnamed.Count > 0)
+        List<StoredObject> objects = [.. store.List(StoreKeys.Partition(partition.Id), cancellation)];
+        List<RemoteRange> unneeded =
+            [.. objects.Select(found => StoreKeys.RangeOf(partition.Id, found.Key)).OfType<RemoteRange>().Where(view.Remote.MayDelete)];
+        bool isCopyGone = !view.Config.IsRemote && unneeded.Count == 0; // It needs no more notes.
+        (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
+            ? _kept.Sort(partition.Id, view, objects, unneeded, cancellation)
+            : (unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range)), null);
+        if (keys.Count > 0)
         {
             _deletedAt[partition.Id] = time.GetTimestamp();
-            store.Delete(unnamed, cancellation);
+            store.Delete(keys, cancellation);
         }
 
-        _cleaned[partition.Id] = StateOf(view);
+        _cleaned[partition.Id] = new Cleaned(StateOf(view), time.GetTimestamp(), wait);
     }
 
     /// <summary>True when the topic must be copied again after its log has forgotten the store's objects.</summary>
@@ -71,8 +81,13 @@ internal sealed class RangeCleaner(
     /// records.
     /// </summary>
     private bool AwaitsLateRequests(Partition partition) =>
-        _deletedAt.TryGetValue(partition.Id, out long at) && time.GetElapsedTime(at) < lateRequests;
+        _deletedAt.TryGetValue(partition.Id, out long at) && time.GetElapsedTime(at) < options.LateRequests;
 
-    private static (LeaderEpoch Epoch, RemoteRange? First) StateOf(PartitionView view) =>
-        (view.Epoch, view.Remote.Ranges.IsEmpty ? null : view.Remote.Ranges[0]);
+    private static LogState StateOf(PartitionView view) =>
+        new(view.Epoch, view.LogStartOffset, view.Remote.Ranges.IsEmpty ? null : view.Remote.Ranges[0]);
+
+    private readonly record struct LogState(LeaderEpoch Epoch, KafkaOffset Start, RemoteRange? First);
+
+    /// <param name="Wait">From the timestamp <paramref name="At"/> until more objects may go; null if none waits.</param>
+    private readonly record struct Cleaned(LogState State, long At, TimeSpan? Wait);
 }

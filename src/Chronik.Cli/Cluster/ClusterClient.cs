@@ -35,8 +35,16 @@ internal sealed class ClusterClient : IDisposable
     public Task<PlanAnswer> PlanAsync(CancellationToken stop) =>
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 
-    public Task<RestoreAnswer> RestoreAsync(bool isDry, CancellationToken stop) => SendAsync(
-        HttpMethod.Post, $"/cluster/restore{(isDry ? "?dry-run=true" : "")}", ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);
+    /// <param name="from">The store of a trial, or null.</param>
+    public Task<RestoreAnswer> RestoreAsync(bool isDry, bool isForced, string? from, CancellationToken stop)
+    {
+        List<string> query = [];
+        if (from is not null) query.Add($"from={Uri.EscapeDataString(from)}");
+        if (isDry) query.Add("dry-run=true");
+        if (isForced) query.Add("force=true");
+        string path = $"/cluster/restore{(from is null ? "" : "/trial")}?{string.Join('&', query)}".TrimEnd('?');
+        return SendAsync(HttpMethod.Post, path, ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);
+    }
 
     public Task<OperationAnswer> AskAsync(HttpMethod method, string path, CancellationToken stop) =>
         SendAsync(method, path, ClusterJson.Default.OperationAnswer, stop);

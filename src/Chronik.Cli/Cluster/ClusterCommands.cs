@@ -36,6 +36,17 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     private readonly Option<bool> _cancel = new("--cancel") { Description = "Use the broker again; for balance, cancel all moves" };
 
+    private readonly Option<string> _from = new("--from")
+    {
+        Description = "Try the backup of a cluster that may still run: only read this store, as the brokers reach it",
+        HelpName = "STORE",
+    };
+
+    private readonly Option<bool> _force = new("--force")
+    {
+        Description = "Take chronik.remote.store without watching whether its cluster still runs",
+    };
+
     private readonly Argument<int?> _node = new("N")
     {
         Description = "The id of a broker",
@@ -83,11 +94,26 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
         Verb("standby", "Makes a broker a standby: it copies every partition, but never leads and has no vote",
             run => run.EmptyAsync(), _node, _cancel),
         Verb("balance", "Balances replicas and leaders, even if chronik.balancer.enabled is off", run => run.BalanceAsync(), _dry, _cancel),
-        Verb("restore", "Restores the topics of a lost cluster from chronik.remote.store into a new cluster",
-            run => run.RestoreAsync(), _dry),
+        Restore(),
     };
 
-    private Command Verb(string name, string description, Func<ClusterRun, Task<int>> action, params Symbol[] symbols)
+    private Command Restore()
+    {
+        Command restore = Verb(
+            "restore", "Restores the topics and settings of a lost cluster from chronik.remote.store into a new cluster",
+            (run, parsed) => run.RestoreAsync(parsed.GetValue(_force), parsed.GetValue(_from)), _dry, _from, _force);
+        restore.Validators.Add(given =>
+        {
+            if (given.GetResult(_from) is not null && given.GetResult(_force) is { Implicit: false })
+                given.AddError($"{Misuse.NameOf(given)} takes either --from or --force: a trial never takes the store");
+        });
+        return restore;
+    }
+
+    private Command Verb(string name, string description, Func<ClusterRun, Task<int>> action, params Symbol[] symbols) =>
+        Verb(name, description, (run, _) => action(run), symbols);
+
+    private Command Verb(string name, string description, Func<ClusterRun, ParseResult, Task<int>> action, params Symbol[] symbols)
     {
         Command command = new(name, description);
         foreach (Symbol symbol in symbols.Concat(HttpOptions))
@@ -104,7 +130,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             try
             {
                 using ClusterClient client = await ConnectAsync(parsed, security, stop);
-                return await action(new ClusterRun(client, terminal.Text, stop)
+                ClusterRun run = new(client, terminal.Text, terminal.Errors, stop)
                 {
                     Verb = name,
                     Node = parsed.GetValue(_node) ?? parsed.GetValue(_next),
@@ -113,7 +139,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
                     IsJson = parsed.GetValue(common.Json),
                     Waits = wait is null ? name != "add" : wait == Waits,
                     Timeout = seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
-                });
+                };
+                return await action(run, parsed);
             }
             catch (OperationCanceledException)
             {

@@ -6,8 +6,10 @@ using Chronik.Metadata;
 namespace Chronik.Cli;
 
 /// <summary>One run of a command of <c>chronik cluster</c>. Each command returns the exit code.</summary>
-internal sealed class ClusterRun(ClusterClient client, TextWriter output, CancellationToken stop)
+internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWriter errors, CancellationToken stop)
 {
+    private static readonly TimeSpan SilentWait = TimeSpan.FromSeconds(5);
+
     public required string Verb { get; init; }
 
     public required int? Node { get; init; }
@@ -68,9 +70,15 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, Cancel
         return IsDry || Cancels ? ExitCodes.Done : await Follow.BalanceAsync();
     }
 
-    public async Task<int> RestoreAsync()
+    /// <param name="from">The store of a trial, or null.</param>
+    public async Task<int> RestoreAsync(bool isForced, string? from)
     {
-        await ShowAsync(await client.RestoreAsync(IsDry, stop), ClusterJson.Default.RestoreAnswer, ClusterText.Of);
+        Task<RestoreAnswer> answer = client.RestoreAsync(IsDry, isForced, from, stop);
+        await Task.WhenAny(answer, Task.Delay(SilentWait, stop));
+        bool watches = !IsDry && !isForced && from is null;
+        if (!answer.IsCompleted)
+            await errors.WriteLineAsync($"reading the store{(watches ? ", and watching for 30 s whether its cluster runs" : "")} ...");
+        await ShowAsync(await answer, ClusterJson.Default.RestoreAnswer, ClusterText.Of);
         return IsDry ? ExitCodes.Done : await Follow.RestoreAsync();
     }
 

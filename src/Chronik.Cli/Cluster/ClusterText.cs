@@ -105,6 +105,7 @@ internal static class ClusterText
             return $"  {topic.Name}, {topic.Partitions} partitions: {latest}{missing}\n";
         });
         return $"The object store has these topics of the cluster {answer.ClusterId}:\n\n{string.Concat(lines)}\n"
+            + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
             + "Later records are lost. Transactions that were still open are aborted.";
     }
 

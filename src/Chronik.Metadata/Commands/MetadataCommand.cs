@@ -41,7 +41,7 @@ public sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Re
 
 /// <summary>
 /// Creates topics whose first records are in an object store. Returns one <see cref="ItemResult"/>: all topics are created, or none.
-/// Repeating the command does nothing.
+/// After a success, each line of its message names a difference from the old cluster. Repeating the command does nothing.
 /// </summary>
 /// <param name="Epoch">All leaders of these topics get higher epochs.</param>
 /// <param name="NextProducerId">Lower producer ids are never allocated.</param>
@@ -49,12 +49,24 @@ public sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Re
 public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epoch, long NextProducerId, bool ValidateOnly = false)
     : MetadataCommand
 {
-    public override int Since => FeatureLevel.Compacting;
+    /// <summary>Null if the old cluster has stored none.</summary>
+    public SettingsToRestore? Settings { get; init; }
+
+    public override int Since =>
+        Settings is not null || Topics.Any(topic => topic.Source is not null) ? FeatureLevel.Recoverable : FeatureLevel.Compacting;
 }
+
+/// <param name="Records">The old cluster's settings, users, ACLs and quotas, as encoded metadata records.</param>
+/// <param name="TopicDefaults">The values that its topics had if they did not set them.</param>
+public sealed record SettingsToRestore(IReadOnlyList<byte[]> Records, IReadOnlyDictionary<string, string> TopicDefaults);
 
 /// <param name="Id">The id in the old cluster, which the topic keeps.</param>
 /// <param name="Topic">The topic as it was. It gets fewer replicas if the cluster has fewer brokers.</param>
-public sealed record TopicToRestore(TopicId Id, NewTopic Topic);
+public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
+{
+    /// <summary>Null if the records come from the cluster's own store.</summary>
+    public RestoreSource? Source { get; init; }
+}
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
 public sealed record DeleteTopics(IReadOnlyList<TopicReference> Topics) : MetadataCommand;

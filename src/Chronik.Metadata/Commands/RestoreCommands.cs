@@ -2,33 +2,107 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Creates the topics of a lost cluster again, with their ids.</summary>
+/// <summary>Creates the topics of a lost cluster again, with their ids. Its settings, users, ACLs and quotas come with them.</summary>
 internal static class RestoreCommands
 {
     /// <summary>After a refusal, the caller must drop the records of the draft.</summary>
     public static ItemResult Restore(Draft draft, RestoreTopics restore)
     {
-        if (draft.Requires(FeatureLevel.Compacting, "To restore topics") is { } refusal)
-            return new ItemResult(refusal.Error, refusal.Message);
+        if (draft.Requires(restore.Since, "To restore topics") is { } refusal) return new ItemResult(refusal.Error, refusal.Message);
         // All topics were restored together. Topics that were deleted since stay deleted.
-        if (draft.Image.Topics.Values.Any(topic => topic.RestoredEpoch == restore.Epoch)) return new ItemResult(KafkaError.None, null);
-        if (draft.Image.Topics.Keys.Order(StringComparer.Ordinal).FirstOrDefault() is { } other)
-        {
-            string message = $"This cluster has the topic {other}. Topics can be restored only to a new cluster without topics. Keep "
-                + "clients away until then, because they create topics.";
-            return new ItemResult(KafkaError.InvalidRequest, message);
-        }
+        if (draft.Image.Topics.Values.Any(topic => IsFrom(restore, topic))) return new ItemResult(KafkaError.None, null);
+        if (RefuseTopics(draft.Image) is { } message) return new ItemResult(KafkaError.InvalidRequest, message);
 
         if (draft.Image.NextProducerId < restore.NextProducerId) draft.Add(new ProducerIdsAllocated(restore.NextProducerId));
-        int brokers = draft.Image.Brokers.Values.Count(broker => !broker.IsDraining);
+        RestoreNotes notes = new();
+        if (RestoreSettings(draft, restore.Settings?.Records ?? [], notes) is { } damage)
+            return new ItemResult(KafkaError.InvalidRequest, $"The settings cannot be restored: {damage}.");
+        List<KeyValuePair<string, string>> otherDefaults =
+        [
+            .. (restore.Settings?.TopicDefaults ?? MetadataImage.NoConfigs)
+                .Where(old => TopicConfigs.Find(old.Key) is not null && old.Value != ConfigCommands.DefaultOf(draft, old.Key)),
+        ];
+        int brokers = Math.Max(1, draft.Image.Brokers.Values.Count(broker => !broker.IsDraining));
         foreach (TopicToRestore wanted in restore.Topics)
         {
-            NewTopic topic = wanted.Topic with { ReplicationFactor = Math.Min(wanted.Topic.ReplicationFactor, Math.Max(1, brokers)) };
+            NewTopic topic = Fit(draft, wanted, brokers, otherDefaults, notes);
             if (TopicCommands.CreateOne(draft, TopicChangeKind.Restore, topic, () => wanted.Id) is { Error: not KafkaError.None } refused)
                 return new ItemResult(refused.Error, $"The topic {topic.Name} cannot be restored: {refused.Message}");
-            draft.Add(new TopicRestored(wanted.Id, restore.Epoch, topic.PartitionCount));
+            draft.Add(new TopicRestored(wanted.Id, restore.Epoch, topic.PartitionCount) { Source = wanted.Source });
         }
 
-        return new ItemResult(KafkaError.None, null);
+        return new ItemResult(KafkaError.None, notes.Text);
+    }
+
+    /// <summary>Why a cluster cannot restore another one; null if it can.</summary>
+    public static string? RefuseTopics(MetadataImage image) => image.Topics.Keys.Min(StringComparer.Ordinal) is { } topic
+        ? $"This cluster has the topic {topic}. Topics can be restored only to a new cluster without topics. Keep clients away until "
+            + "then, because they create topics."
+        : null;
+
+    /// <summary>The cluster whose store a trial reads goes on. So the epoch of a second plan may differ.</summary>
+    private static bool IsFrom(RestoreTopics restore, TopicImage topic) => restore.Topics is [{ Source: { } source }, ..]
+        ? topic.RestoreSource?.Store == source.Store
+        : topic.RestoreSource is null && topic.RestoredEpoch == restore.Epoch;
+
+    /// <summary>The new cluster's own values win. Otherwise an old password could lock out the operator who restores.</summary>
+    /// <returns>Why a record cannot be used; null if all can.</returns>
+    private static string? RestoreSettings(Draft draft, IReadOnlyList<byte[]> records, RestoreNotes notes)
+    {
+        MetadataImage own = draft.Image;
+        HashSet<string> users = [.. own.Security.Credentials.Keys.Select(user => user.Name)];
+        try
+        {
+            foreach (MetadataRecord record in records.Select(bytes => MetadataRecordCodec.Read(bytes)))
+            {
+                if (!MetadataBackup.Includes(record)) return $"{record.GetType().Name} is no part of a backup";
+                if (OwnValue(record) is { } name) notes.Add("The new cluster keeps its own value", name);
+                else if (record is not AclAdded acl || !own.Security.Acls.Contains(acl.Rule)) draft.Add(record);
+            }
+
+            return null;
+        }
+        catch (MetadataFormatException damage)
+        {
+            return damage.Message;
+        }
+
+        string? OwnValue(MetadataRecord record) => record switch
+        {
+            ScramChanged { User.Name: var user } when users.Contains(user) => $"the password of {user}",
+            ConfigChanged config when own.ConfigsOf(config.Resource).ContainsKey(config.Key) => $"{config.Key} of {config.Resource}",
+            QuotaChanged quota when own.Security.LimitOf(quota.Entity, quota.Key) is not null => $"a quota {quota.Key}",
+            _ => null,
+        };
+    }
+
+    /// <summary>Makes a topic behave as before, as far as the new cluster can. Another default retention would delete records.</summary>
+    private static NewTopic Fit(
+        Draft draft, TopicToRestore wanted, int brokers, List<KeyValuePair<string, string>> otherDefaults, RestoreNotes notes)
+    {
+        NewTopic topic = wanted.Topic;
+        List<KeyValuePair<string, string?>> configs = [];
+        foreach ((string key, string? value) in topic.Configs)
+        {
+            if (Obstacle(draft, wanted, key, value) is { } cause) notes.Add($"{key}={value} is dropped, because {cause}", topic.Name);
+            else configs.Add(new(key, value));
+        }
+
+        foreach ((string key, string value) in otherDefaults.Where(old => !configs.Exists(config => config.Key == old.Key)))
+        {
+            configs.Add(new(key, value));
+            notes.Add($"{key}={value} is set, because the new cluster has another default", topic.Name);
+        }
+
+        if (topic.ReplicationFactor > brokers) notes.Add($"The replication factor is lowered to {brokers}", topic.Name);
+        return topic with { Configs = configs, ReplicationFactor = Math.Min(topic.ReplicationFactor, brokers) };
+    }
+
+    private static string? Obstacle(Draft draft, TopicToRestore wanted, string key, string? value)
+    {
+        if (ConfigCommands.RefuseDataCenter(draft, key, value ?? "") is not null) return "no broker is in this data centre";
+        // Only in a trial. Without the setting, a cluster would delete the topic's objects from its own store.
+        bool lacksStore = wanted.Source is not null && !draft.Context.Settings.HasObjectStore;
+        return lacksStore && key == TopicConfigs.RemoteStorageEnable && value == "true" ? "the new cluster has no object store" : null;
     }
 }

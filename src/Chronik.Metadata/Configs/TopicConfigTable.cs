@@ -219,7 +219,8 @@ internal static class TopicConfigTable
             Name = RemoteDeleteOnDisable,
             Type = ConfigType.Boolean,
             Default = "false",
-            Doc = "Whether remote.storage.enable may be turned off. Everything that the object store has of the topic is deleted then.",
+            Doc = "Whether remote.storage.enable may be turned off. Everything that the object store has of the topic is deleted then, "
+                + "after chronik.remote.keep-deleted.",
         },
         new ConfigKey
         {

@@ -15,7 +15,8 @@ internal sealed record TopicRule(
 /// </summary>
 internal static class TopicRules
 {
-    private const TopicChangeKind SetConfigs = Create | Restore | Configure;
+    // No rule is for a restore. A change of the brokers' defaults can make a topic break one, and the topic must still come back.
+    private const TopicChangeKind SetConfigs = Create | Configure;
 
     /// <summary>The rules that need only the values in effect, which is all that <see cref="TopicConfigs.Conflict"/> has.</summary>
     public static readonly IReadOnlyList<(string Doc, Func<Func<string, string>, string?> Check)> OfValues =
@@ -29,7 +30,6 @@ internal static class TopicRules
     /// <summary>The client hears of the first rule that its change breaks.</summary>
     public static readonly IReadOnlyList<TopicRule> All =
     [
-        // A restored schedule waits for its target.
         new(Create, "A schedule's target exists, is not internal, and has no schedule.target, schema validation or key.index=versions.",
             ScheduleConfigs.RefuseTarget),
         new(Configure, "schedule.target and schedule.delay.ms never change.",
@@ -51,9 +51,9 @@ internal static class TopicRules
             change => KeyIndexConfigs.RefuseChange(change.Before.Configs, change.Configs)),
         new(Configure, "The registry's topic _schemas keeps cleanup.policy=compact, and cannot get durability=relaxed.",
             SchemasTopic.RefuseChange),
-        new(Create | Configure, "A topic that a schedule names cannot get schedule.target, schema validation or key.index=versions.",
+        new(SetConfigs, "A topic that a schedule names cannot get schedule.target, schema validation or key.index=versions.",
             MoveTargets.RefuseToStopSchedule),
-        new(Create | Configure, "A topic that takes a group's dead letters has the limits of a schedule's target, and is not compacted.",
+        new(SetConfigs, "A topic that takes a group's dead letters has the limits of a schedule's target, and is not compacted.",
             MoveTargets.RefuseToStopLetters),
         new(AddPartitions, "The registry's topic _schemas keeps its one partition.",
             SchemasTopic.RefuseChange, KafkaError.PolicyViolation),

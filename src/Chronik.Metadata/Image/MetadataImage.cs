@@ -94,6 +94,9 @@ public sealed class MetadataImage : ITopicCatalogue
     internal ImmutableDictionary<string, string> NamesByShape { get; private init; } =
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
 
+    /// <summary>True once a topic has a <see cref="TopicImage.RestoreSource"/>, so that nodes need not search for one.</summary>
+    internal bool HasRestoreSources { get; private init; }
+
     /// <summary>Applies a record that is not in the log yet.</summary>
     public MetadataImage Apply(MetadataRecord record) => Apply(record, KafkaOffset.Unknown);
 
@@ -107,11 +110,7 @@ public sealed class MetadataImage : ITopicCatalogue
         ClusterFormed formed => new MetadataImage(this) { ClusterId = formed.ClusterId },
         LevelChanged changed => ChangeLevel(changed),
         TopicCreated created => Create(created),
-        TopicRestored restored => With(TopicOf(restored.Id) with
-        {
-            RestoredEpoch = restored.Epoch,
-            RestoredPartitions = restored.Partitions,
-        }),
+        TopicRestored restored => Restore(restored),
         TopicDeleted deleted => Delete(deleted),
         PartitionsAdded added => AddPartitions(added),
         IsrChanged changed => ChangeIsr(changed),
@@ -170,6 +169,7 @@ public sealed class MetadataImage : ITopicCatalogue
         ReplicaCounts = from.ReplicaCounts;
         PreferredCounts = from.PreferredCounts;
         NamesByShape = from.NamesByShape;
+        HasRestoreSources = from.HasRestoreSources;
     }
 
     private MetadataImage ChangeLevel(LevelChanged changed)
@@ -195,6 +195,21 @@ public sealed class MetadataImage : ITopicCatalogue
             ReplicaCounts = Count(topic.Partitions, 1),
             PreferredCounts = CountPreferred(topic.Partitions, 1),
             NamesByShape = ShapeOf(topic.Name) is { } shape ? NamesByShape.Add(shape, topic.Name) : NamesByShape,
+        };
+    }
+
+    private MetadataImage Restore(TopicRestored restored)
+    {
+        TopicImage topic = TopicOf(restored.Id) with
+        {
+            RestoredEpoch = restored.Epoch,
+            RestoredPartitions = restored.Partitions,
+            RestoreSource = restored.Source,
+        };
+        return new MetadataImage(With(topic))
+        {
+            Version = Version + 1,
+            HasRestoreSources = HasRestoreSources || restored.Source is not null,
         };
     }
 

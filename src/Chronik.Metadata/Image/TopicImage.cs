@@ -21,6 +21,9 @@ public sealed record TopicImage
     /// <summary>Number of partitions that were restored from the object store.</summary>
     public int RestoredPartitions { get; init; }
 
+    /// <summary>Null unless the topic was restored from the store of another cluster.</summary>
+    public RestoreSource? RestoreSource { get; init; }
+
     /// <summary>The number of replicas of new partitions.</summary>
     public int ReplicationFactor => Partitions[0].Target.Length;
 }

@@ -79,8 +79,19 @@ public sealed record TopicCreated(
 /// <param name="Partitions">Number of restored partitions. Later ones were added afterwards.</param>
 public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : MetadataRecord
 {
-    public override int Since => FeatureLevel.Compacting;
+    /// <summary>Null if the records come from the cluster's own store, which has the plan.</summary>
+    public RestoreSource? Source { get; init; }
+
+    public override int Since => Source is null ? FeatureLevel.Compacting : FeatureLevel.Recoverable;
 }
+
+/// <summary>Where a restored topic's records come from, if that store is only read.</summary>
+/// <param name="Store">As in chronik.remote.store.</param>
+/// <param name="Partitions">By number.</param>
+public sealed record RestoreSource(string Store, IReadOnlyList<RestoredOffsets> Partitions);
+
+/// <summary>The offsets of a partition that are restored: from <paramref name="Begin"/> to before <paramref name="End"/>.</summary>
+public sealed record RestoredOffsets(long Begin, long End);
 
 public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
 

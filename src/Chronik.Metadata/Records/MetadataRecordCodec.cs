@@ -54,6 +54,8 @@ public static class MetadataRecordCodec
         RecordType.TopicCreated or RecordType.PartitionsAdded => 1,
         // 1 adds standbys.
         RecordType.BrokerDrainingChanged => 1,
+        // 1 adds the store of another cluster.
+        RecordType.TopicRestored => 1,
         _ => 0,
     };
 
@@ -85,10 +87,11 @@ public static class MetadataRecordCodec
 
                 break;
             case TopicRestored restored:
-                writer.Header(RecordType.TopicRestored);
+                writer.Header(RecordType.TopicRestored, version: restored.Source is null ? (byte)0 : (byte)1);
                 writer.Guid(restored.Id.Value);
                 writer.Number(restored.Epoch);
                 writer.Number(restored.Partitions);
+                if (restored.Source is not null) writer.Source(restored.Source);
                 break;
             case TopicDeleted deleted:
                 writer.Header(RecordType.TopicDeleted);
@@ -214,7 +217,10 @@ public static class MetadataRecordCodec
             RecordType.LevelChanged => new LevelChanged(reader.Int()),
             RecordType.TopicCreated => new TopicCreated(
                 reader.String(), new TopicId(reader.Guid()), reader.Partitions(version), reader.Configs()),
-            RecordType.TopicRestored => new TopicRestored(new TopicId(reader.Guid()), reader.Int(), reader.Int()),
+            RecordType.TopicRestored => new TopicRestored(new TopicId(reader.Guid()), reader.Int(), reader.Int())
+            {
+                Source = version >= 1 ? reader.Source() : null,
+            },
             RecordType.TopicDeleted => new TopicDeleted(new TopicId(reader.Guid())),
             RecordType.PartitionsAdded => new PartitionsAdded(new TopicId(reader.Guid()), reader.Int(), reader.Partitions(version)),
             RecordType.IsrChanged => new IsrChanged(
@@ -337,6 +343,17 @@ public static class MetadataRecordCodec
             buffer.Write(value.Span);
         }
 
+        public void Source(RestoreSource source)
+        {
+            String(source.Store);
+            Number(source.Partitions.Count);
+            foreach (RestoredOffsets offsets in source.Partitions)
+            {
+                Number(offsets.Begin);
+                Number(offsets.End);
+            }
+        }
+
         public void Nodes(ImmutableArray<NodeId> nodes)
         {
             Number(nodes.Length);
@@ -440,6 +457,14 @@ public static class MetadataRecordCodec
             }
 
             return partitions.MoveToImmutable();
+        }
+
+        public RestoreSource Source()
+        {
+            string store = String();
+            RestoredOffsets[] partitions = new RestoredOffsets[Count()];
+            for (int i = 0; i < partitions.Length; i++) partitions[i] = new RestoredOffsets(Number(), Number());
+            return new RestoreSource(store, partitions);
         }
 
         public ReassignmentChanged Reassignment()

@@ -26,7 +26,8 @@ public static class MetadataSnapshot
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
         {
             records.Add(new TopicCreated(topic.Name, topic.Id, topic.Partitions, topic.Configs));
-            if (topic.RestoredEpoch > 0) records.Add(new TopicRestored(topic.Id, topic.RestoredEpoch, topic.RestoredPartitions));
+            if (topic.RestoredEpoch > 0)
+                records.Add(new TopicRestored(topic.Id, topic.RestoredEpoch, topic.RestoredPartitions) { Source = topic.RestoreSource });
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 PartitionImage partition = topic.Partitions[i];

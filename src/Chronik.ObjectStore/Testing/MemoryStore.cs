@@ -13,10 +13,13 @@ public enum StoreFault
 public sealed class MemoryStore : IObjectStore
 {
     private readonly SortedDictionary<string, byte[]> _objects = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, DateTimeOffset> _written = [];
     private readonly Lock _lock = new();
 
     /// <summary>Chooses the fault of the next call.</summary>
     public Func<StoreFault> NextFault { get; set; } = () => StoreFault.None;
+
+    internal Func<DateTimeOffset> Clock { get; set; } = TimeProvider.System.GetUtcNow;
 
     public int Calls { get; private set; }
 
@@ -34,6 +37,7 @@ public sealed class MemoryStore : IObjectStore
     {
         if (_objects.TryGetValue(key, out byte[]? there)) return there.AsSpan().SequenceEqual(content.Span);
         _objects.Add(key, content.ToArray());
+        _written[key] = Clock();
         return true;
     });
 
@@ -43,11 +47,12 @@ public sealed class MemoryStore : IObjectStore
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
         Call(() => _objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Select(key => new StoredObject(key, DateTimeOffset.UnixEpoch)).ToList());
+            .Select(key => new StoredObject(key, _written[key])).ToList());
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Call(() =>
     {
-        foreach (string key in keys) _objects.Remove(key);
+        foreach (string key in keys)
+            if (_objects.Remove(key)) _written.Remove(key);
         return true;
     });
 

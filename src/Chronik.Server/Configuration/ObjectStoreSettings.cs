@@ -6,4 +6,8 @@ namespace Chronik.Server.Configuration;
 /// </param>
 /// <param name="UploadInterval">How long a record may wait to be copied. Key: <c>chronik.remote.upload-interval</c>.</param>
 /// <param name="CacheBytes">Memory for records that clients read from the store. Key: <c>chronik.remote.cache</c>.</param>
-public sealed record ObjectStoreSettings(string Location, TimeSpan UploadInterval, long CacheBytes);
+public sealed record ObjectStoreSettings(string Location, TimeSpan UploadInterval, long CacheBytes)
+{
+    /// <summary>How long the store keeps objects that are no longer needed. Key: <c>chronik.remote.keep-deleted</c>.</summary>
+    public TimeSpan KeepDeleted { get; init; } = TimeSpan.FromDays(1);
+}

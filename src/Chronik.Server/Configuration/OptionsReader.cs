@@ -326,10 +326,11 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         string store = Text(StoreKey);
         TimeSpan interval = Duration("chronik.remote.upload-interval");
         long cache = Size("chronik.remote.cache", 0);
+        TimeSpan keep = DurationOrZero("chronik.remote.keep-deleted", TimeSpan.FromDays(3650));
         if (store.Length == 0) return null;
         return StoreLocation.Refusal(store) is { } refusal
             ? throw Wrong(StoreKey, refusal)
-            : new ObjectStoreSettings(store, interval, cache);
+            : new ObjectStoreSettings(store, interval, cache) { KeepDeleted = keep };
     }
 
     private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))
@@ -432,6 +433,11 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
         _ = Named(key, (long)value.TotalMilliseconds);
         return value;
     }
+
+    private TimeSpan DurationOrZero(string key, TimeSpan most) =>
+        HoconUnits.Duration(layers.Get(key).Text) is { } value && value >= TimeSpan.Zero && value <= most
+            ? value
+            : throw Wrong(key, $"must be a duration such as 0, 12 h or 7 d, and at most {most.TotalDays:0} days");
 
     private int Milliseconds(string key) =>
         layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? Named(key, 0) : (int)Duration(key).TotalMilliseconds;

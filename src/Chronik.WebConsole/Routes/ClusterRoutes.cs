@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
+using Chronik.Broker.Remote;
 using Chronik.Clients;
 using Chronik.Http;
 using Chronik.Metadata;
@@ -40,6 +41,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         new("DELETE", "/cluster/moves", Operators, CancelMovesAsync),
         new("POST", "/cluster/level", Operators, context => WithDryRunAsync(context, RaiseLevelAsync)),
         new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
+        // A route of its own, because an older node would ignore a parameter, and take the store.
+        new("POST", "/cluster/restore/trial", Operators, context => WithDryRunAsync(context, TryRestoreAsync)),
     ];
 
     public override RouteAccess AccessWithoutRoute => Operators;
@@ -82,7 +85,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     public override Task NotFoundAsync(HttpContext context) => FailAsync(
         context, StatusCodes.Status404NotFound,
         "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
-        + "/cluster/balance, /cluster/moves, /cluster/level and /cluster/restore.");
+        + "/cluster/balance, /cluster/moves, /cluster/level, /cluster/restore and /cluster/restore/trial.");
 
     private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
     {
@@ -92,21 +95,23 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             : FailAsync(context, StatusCodes.Status400BadRequest, $"{text} is not the id of a broker");
     }
 
-    private static Task WithDryRunAsync(HttpContext context, Func<HttpContext, bool, Task> command)
+    private static Task WithDryRunAsync(HttpContext context, Func<HttpContext, bool, Task> command) =>
+        WithFlagAsync(context, "dry-run", isDry => command(context, isDry));
+
+    private static Task WithFlagAsync(HttpContext context, string name, Func<bool, Task> command)
     {
-        string dryRun = context.Request.Query["dry-run"].ToString();
-        return dryRun is "" or "false" or "true"
-            ? command(context, dryRun == "true")
-            : FailAsync(context, StatusCodes.Status400BadRequest, "dry-run is true or false");
+        string text = context.Request.Query[name].ToString();
+        return text is "" or "false" or "true"
+            ? command(text == "true")
+            : FailAsync(context, StatusCodes.Status400BadRequest, $"{name} is true or false");
     }
 
     private static RestoreAnswer Describe(RestorePlan plan) => new(plan.ClusterId, [.. plan.Topics.Select(topic =>
     {
-        IReadOnlyList<RemoteRange>[] partitions = [.. topic.Partitions.Select(partition => partition.Chosen())];
-        long missing = partitions.Sum(ranges => RemoteRanges.CountMissing(ranges));
-        long offsets = partitions.Where(ranges => ranges.Count > 0).Sum(ranges => ranges[^1].Next - RemoteRanges.BeginOf(ranges));
+        long missing = topic.Partitions.Sum(partition => RemoteRanges.CountMissing(partition.Chosen()));
+        long offsets = topic.Partitions.Sum(partition => partition.End - partition.Begin);
         return new RestoredTopicAnswer(
-            topic.Topic.Name, partitions.Length, offsets - missing, missing, topic.LatestUpload?.ToUniversalTime());
+            topic.Topic.Name, topic.Partitions.Count, offsets - missing, missing, topic.LatestUpload?.ToUniversalTime());
     })]);
 
     /// <param name="granted">The message if the command succeeds.</param>
@@ -182,12 +187,22 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     }
 
     /// <summary>Restores the topics of another cluster from the object store. A dry run lists them.</summary>
-    private async Task RestoreAsync(HttpContext context, bool isDry)
+    private Task RestoreAsync(HttpContext context, bool isDry) => context.Request.Query.ContainsKey("from")
+        ? FailAsync(context, StatusCodes.Status400BadRequest, "from belongs to /cluster/restore/trial")
+        : WithFlagAsync(context, "force", isForced => RunAsync(context, new RestoreRequest(isDry, isForced)));
+
+    /// <summary>Restores them from a store that is only read.</summary>
+    private Task TryRestoreAsync(HttpContext context, bool isDry) => context.Request.Query["from"] is [{ Length: > 0 } store]
+        ? RunAsync(context, new RestoreRequest(isDry, From: store))
+        : FailAsync(context, StatusCodes.Status400BadRequest, "from names one store, as chronik.remote.store does");
+
+    private async Task RunAsync(HttpContext context, RestoreRequest request)
     {
         try
         {
-            RestorePlan plan = await Node.Restore.RestoreAsync(isDry).ConfigureAwait(false);
-            await WriteAsync(context, StatusCodes.Status200OK, Describe(plan), ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
+            RestoreResult result = await Node.Restore.RestoreAsync(request).ConfigureAwait(false);
+            RestoreAnswer answer = Describe(result.Plan) with { Notes = result.Notes };
+            await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
         }
         catch (ObjectStoreException refused)
         {

@@ -56,7 +56,7 @@ internal sealed class ClusterNode : IAsyncDisposable
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, Storage.Meters, options.Time, _system) : null,
         };
         _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local)));
-        if (Context.ObjectStore is { } used) _worker = new ObjectStoreWorker(Context, _local, used, _system);
+        if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(Context, _local, _system);
         Storage.CheckpointWanted += partitionId => _partitions.Tell(new CheckpointNeeded(partitionId), ActorRefs.NoSender);
         _releaser = _system.ActorOf(Props.Create(() => new Releaser()));
         _system.EventStream.Subscribe(_releaser, typeof(SuppressedDeadLetter));

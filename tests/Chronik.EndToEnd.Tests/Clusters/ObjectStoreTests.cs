@@ -65,27 +65,39 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
             await CommitAsync(old.Client, committed);
             await Task.Delay(TimeSpan.FromSeconds(3)); // Until every node has seen the waiting records.
             await UploadedAsync(old);
+
+            // A trial has no store of its own, and leaves the running cluster alone.
+            await using TestCluster trial = await TestCluster.StartAsync(1, []);
+            string[] tried = ["cluster", "restore", "--from", store, "--timeout", "120", "--http", trial.Nodes[0].HttpAddress];
+            Assert.Contains("The replication factor is lowered to 1", await Shell.RunAsync(Shell.Chronik, tried), StringComparison.Ordinal);
+            await ReadAllAsync(trial, ends, findings);
+            Assert.Equal(committed, await CommittedAsync(trial.Client));
         }
 
         await using TestCluster fresh = await TestCluster.StartAsync(3, settings);
         string http = fresh.Nodes[0].HttpAddress;
         output.WriteLine(await Shell.RunAsync(Shell.Chronik, "cluster", "restore", "--dry-run", "--http", http));
-        output.WriteLine(await Shell.RunAsync(Shell.Chronik, "cluster", "restore", "--no-wait", "--http", http));
+        output.WriteLine(await Shell.RunAsync(Shell.Chronik, "cluster", "restore", "--force", "--no-wait", "--http", http));
         NodeProcess second = fresh.Nodes[1];
         second.Kill(); // During the restore.
         second.Start();
         await second.ReadyAsync();
         output.WriteLine(await Shell.RunAsync(Shell.Chronik, "cluster", "restore", "--timeout", "120", "--http", http));
 
+        await ReadAllAsync(fresh, ends, findings);
+        Assert.Equal(committed, await CommittedAsync(fresh.Client));
+        findings.AssertNone();
+    }
+
+    private static async Task ReadAllAsync(TestCluster cluster, long[] ends, Findings findings)
+    {
         Dictionary<int, long> positions = Enumerable.Range(0, Partitions).ToDictionary(i => i, _ => 0L);
-        using Reader reader = new(fresh.Client, Topic, i => ends[i], findings);
+        using Reader reader = new(cluster.Client, Topic, i => ends[i], findings);
         await Eventually.TrueAsync(async () =>
         {
             await reader.ReadAsync(positions, 100);
             return positions.All(position => position.Value >= ends[position.Key]);
         }, "every record is read");
-        Assert.Equal(committed, await CommittedAsync(fresh.Client));
-        findings.AssertNone();
     }
 
     private static Task UploadedAsync(TestCluster cluster) => Eventually.TrueAsync(async () =>

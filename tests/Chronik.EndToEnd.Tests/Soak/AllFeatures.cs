@@ -16,12 +16,14 @@ internal sealed class AllFeatures : IAsyncDisposable
     private readonly Workload _workload;
     private readonly List<FeatureLoad> _loads;
 
-    public AllFeatures(int nodes, ITestOutputHelper output)
+    /// <param name="more">Further options of the nodes.</param>
+    public AllFeatures(int nodes, ITestOutputHelper output, params string[] more)
     {
         Directory.CreateDirectory(Store);
         File.WriteAllText(PasswordFile, NodeProcess.AdminPassword);
         Cluster = new TestCluster(
-            nodes, _ => TestCluster.OnLoopback() with { RegistryPort = FreePort.Next(), LoginPort = FreePort.Next() }, Settings);
+            nodes, _ => TestCluster.OnLoopback() with { RegistryPort = FreePort.Next(), LoginPort = FreePort.Next() },
+            [.. Settings, .. more]);
         _workload = new Workload(Cluster.Client, replicas: 3, Partitions, keptTopics: 4);
         Scenario = new Scenario(Cluster, _workload, output);
 

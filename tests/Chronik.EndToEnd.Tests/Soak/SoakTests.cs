@@ -15,7 +15,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     [LinuxFact]
     public async Task All_features_keep_their_promises_under_faults_and_nothing_leaks()
     {
-        await using AllFeatures features = new(nodes: 4, output);
+        await using AllFeatures features = new(nodes: 4, output, "--set", "chronik.remote.keep-deleted=5s");
         Faults faults = new(features.Scenario, features.ProgressAsync);
         List<Growth> resources = Resources.Of(faults.Survivor, features.Store);
         await features.RunAsync("soak", async () =>

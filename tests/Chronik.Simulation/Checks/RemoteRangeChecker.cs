@@ -15,6 +15,7 @@ namespace Chronik.Simulation.Checks;
 internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check, Bucket bucket, RestoredPartition restores, int keys)
 {
     private readonly List<RemoteRange> _ranges = [];
+    private readonly Dictionary<string, long> _droppedAt = [];
 
     /// <summary>The end of the last range.</summary>
     public KafkaOffset End { get; private set; }
@@ -29,6 +30,9 @@ internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check,
     /// <summary>True when an object must not be deleted: the log names it, or it is still to be restored.</summary>
     public bool Needs(string key) =>
         StoreKeys.RangeOf(id, key) is { } range && (_ranges.Contains(range) || (!IsRestored && restores.Chosen().Contains(range)));
+
+    /// <summary>When the log's start moved past an object, by the store's clock; null if it has not.</summary>
+    public long? DroppedAt(string key) => _droppedAt.TryGetValue(key, out long at) ? at : null;
 
     /// <summary>Checks a committed entry.</summary>
     public void Apply(in LogEntry entry, ReadOnlySpan<byte> payload)
@@ -46,8 +50,7 @@ internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check,
         if (!change.CompletesRestore || IsRestored) return;
         IsRestored = true;
         if (_ranges.Count > 0) MoveLogStart(RemoteRanges.BeginOf(_ranges));
-        if (restores.Chosen() is { Count: > 0 } planned && RemoteRanges.BeginOf(planned) > LogStart)
-            throw Violation($"it begins at {LogStart}, and everything before {RemoteRanges.BeginOf(planned)} was deleted");
+        if (restores.Begin > LogStart) throw Violation($"it begins at {LogStart}, and everything before {restores.Begin} was deleted");
         check.Records.RequireRestored(LogStart.Value, keys);
     }
 
@@ -76,6 +79,8 @@ internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check,
     private void MoveLogStart(KafkaOffset start)
     {
         if (start > LogStart) LogStart = start;
+        foreach (RemoteRange range in _ranges.Where(range => range.Next <= LogStart))
+            _droppedAt[StoreKeys.Range(id, range)] = bucket.Clock();
         _ranges.RemoveAll(range => range.Next <= LogStart);
     }
 

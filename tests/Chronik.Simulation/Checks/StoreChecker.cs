@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Simulation.Store;
 using Chronik.Simulation.World;
@@ -15,6 +16,8 @@ internal sealed class StoreChecker
     {
         _sim = sim;
         _bucket = bucket;
+        long before = bucket.Clock(); // The time of the lost clusters.
+        bucket.Clock = () => before + sim.Now;
         sim.Topics.ForEach(group =>
         {
             RestoredPartition restores = plan?.Find(group.Id) ?? RestoredPartition.Empty;
@@ -29,6 +32,9 @@ internal sealed class StoreChecker
         {
             bool isNeeded = Partitions.Any(group => Of(group).Needs(key));
             if (isNeeded) throw new SimulationFailure($"{key} is deleted, and is needed");
+            long? kept = bucket.Clock() - Partitions.Max(group => Of(group).DroppedAt(key));
+            if (kept < sim.Parameters.Store!.KeepMicros && sim.Parameters.Level >= FeatureLevel.Recoverable)
+                throw new SimulationFailure($"{key} is deleted {kept / 1e6} s after its records, sooner than keep-deleted allows");
         };
     }
 
@@ -64,7 +70,7 @@ internal sealed class StoreChecker
 
     private IEnumerable<string> Unnamed() => Partitions.SelectMany(
         group => _bucket.List(StoreKeys.Partition(group.Id), late: 0)
-            .Select(found => found.Key).Where(key => !Of(group).Needs(key)));
+            .Select(found => found.Key).Where(key => StoreKeys.RangeOf(group.Id, key) is not null && !Of(group).Needs(key)));
 
     private void Require(Func<bool> condition, string problem)
     {

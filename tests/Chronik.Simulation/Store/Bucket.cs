@@ -10,10 +10,14 @@ internal sealed class Bucket
 
     private readonly SortedDictionary<string, byte[]> _objects = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ulong> _written = []; // Every object that was ever written.
+    private readonly Dictionary<string, long> _writtenAt = [];
     private readonly List<(string Key, bool IsThere)> _changes = [];
 
     /// <summary>Called before an object is deleted.</summary>
     public Action<string> Deletes { get; set; } = _ => { };
+
+    /// <summary>The store's own time, in microseconds.</summary>
+    public Func<long> Clock { get; set; } = () => 0;
 
     public IEnumerable<string> Keys => _objects.Keys;
 
@@ -27,6 +31,7 @@ internal sealed class Bucket
             throw new SimulationFailure($"{key} is written again with other content");
         if (_objects.TryGetValue(key, out byte[]? there)) return there.AsSpan().SequenceEqual(content);
         _objects.Add(key, content);
+        _writtenAt[key] = Clock();
         _changes.Add((key, true));
         return true;
     }
@@ -55,7 +60,7 @@ internal sealed class Bucket
         return
         [
             .. keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-                .Select(key => new StoredObject(key, DateTimeOffset.UnixEpoch)),
+                .Select(key => new StoredObject(key, DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(_writtenAt[key]))),
         ];
     }
 

@@ -48,7 +48,7 @@ internal sealed class LostCluster
         return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, _lost.Store!.Check.Of(group).LogStart);
     }
 
-    /// <summary>Runs the production command, and repeats it until the store has answered every request.</summary>
+    /// <summary>Runs the production command with --force, and repeats it until the store has answered every request.</summary>
     private RestorePlan Restore()
     {
         PublishedMetadata metadata = new();
@@ -58,7 +58,7 @@ internal sealed class LostCluster
         {
             try
             {
-                return restore.Restore(validateOnly: false).GetAwaiter().GetResult();
+                return restore.Restore(new RestoreRequest(IsForced: true)).GetAwaiter().GetResult().Plan;
             }
             catch (ObjectStoreException failure) when (failure.IsTransient)
             {
@@ -83,7 +83,7 @@ internal sealed class LostCluster
             RestoredPartition restored = Plan.Find(group.Id);
             if (restored.End < named.End)
                 throw new SimulationFailure($"group {group.Check.Name} is restored up to {restored.End}, its ranges end at {named.End}");
-            KafkaOffset begin = RemoteRanges.BeginOf(restored.Chosen());
+            KafkaOffset begin = restored.Begin;
             if (begin > named.LogStart)
                 throw new SimulationFailure($"group {group.Check.Name} is restored from {begin} on, it began at {named.LogStart}");
         }

@@ -41,6 +41,12 @@ internal sealed record StoreParameters
     /// <summary>True when the cluster runs on for a while after another one has replaced it. Needs <see cref="LosesAllAtOnce"/>.</summary>
     public bool GoesOn { get; init; }
 
+    /// <summary>How long the store keeps objects that are no longer needed.</summary>
+    public long KeepMicros { get; init; }
+
+    /// <summary>How often the controller writes a sign of life.</summary>
+    public long SignMicros { get; init; } = 2_000_000;
+
     public static StoreParameters Draw(ulong seed)
     {
         SimRandom random = new(seed ^ 0x570E);
@@ -58,6 +64,7 @@ internal sealed record StoreParameters
             LosesAllAtOnce = random.Chance(0.5),
             LocalBytes = random.Chance(0.5) ? random.Logarithmic(1 << 10, 32 << 10) : -1,
             GoesOn = random.Chance(0.6),
+            KeepMicros = random.Chance(0.7) ? random.Logarithmic(500_000, 20_000_000) : 0,
         };
     }
 }

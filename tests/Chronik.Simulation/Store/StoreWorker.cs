@@ -95,6 +95,8 @@ internal sealed class StoreWorker : IReplicaCalls
         ObjectStoreOptions options = new(new NodeStore(_sim, _thread, _random))
         {
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
+            KeepDeleted = TimeSpan.FromMicroseconds(p.KeepMicros),
+            SignInterval = TimeSpan.FromMicroseconds(p.SignMicros),
             RangeBytes = p.RangeBytes,
             PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
             CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),

@@ -70,7 +70,7 @@ public sealed class ObjectStoreTests
         World world = World.Operable(1, WithStore);
         RestoreTopics restore = new([Topic(Id, "a", 3), Topic(new TopicId(Guid.NewGuid()), "b", 1)], 1_007, 2_000_000);
         Assert.Empty(world.Do(restore with { ValidateOnly = true }).Records);
-        World.Granted(world.Do(restore).Results.Single());
+        Assert.Equal(new ItemResult(KafkaError.None, "The replication factor is lowered to 1: a, b."), world.Do(restore).Results.Single());
         TopicImage restored = world.Image.Topics["a"];
         Assert.Equal((Id, 1_007, 3, 1), (restored.Id, restored.RestoredEpoch, restored.RestoredPartitions, restored.ReplicationFactor));
         Assert.Equal((1_007, 3), (world.Config("a").RestoredEpoch, world.Config("a").RestoredPartitions));

@@ -23,11 +23,11 @@ public sealed class TopicRulesTests
     [InlineData("", "schedule.max.records=1", "needs schedule.target")]
     [InlineData("schedule.target=target", "cleanup.policy=compact", "needs cleanup.policy=delete")]
     [InlineData("schedule.target=target schedule.delay.ms=9", "schedule.max.delay.ms=8", "must not be above schedule.max.delay.ms")]
-    public void No_command_makes_a_topic_whose_settings_conflict(string valid, string added, string reason)
+    public void Only_a_restore_makes_a_topic_whose_settings_conflict(string valid, string added, string reason)
     {
         string both = $"{valid} {added}";
         Refused(Create("t", both), KafkaError.InvalidConfig, reason);
-        Refused(Restore(("t", both)), KafkaError.InvalidConfig, reason);
+        Granted(Restore(("t", both)));
         Granted(Create("t", valid));
         Refused(Set("t", added), KafkaError.InvalidConfig, reason);
     }

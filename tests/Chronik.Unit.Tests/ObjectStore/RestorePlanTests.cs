@@ -25,6 +25,24 @@ public sealed class RestorePlanTests
         Assert.True(second.NextProducerId > first.NextProducerId);
     }
 
+    [Fact]
+    public void Deletions_of_a_replaced_cluster_hide_no_records_of_its_successor()
+    {
+        StoredTopic topic = new() { Name = "orders", Id = _partition.Topic.Value, Partitions = 1, ReplicationFactor = 3, Configs = [] };
+        StoredCluster cluster = new() { ClusterId = "first", NextProducerId = 7, Topics = [topic] };
+        Create(StoreKeys.Cluster(owner: 1, new KafkaOffset(5)), StoredJson.ToBytes(cluster));
+        Copy(0, 10, epoch: 1);
+        DeletionNote.WriteStart(_store, _partition, new LeaderEpoch(1), new KafkaOffset(4), default);
+        RestorePlan first = RestorePlan.Make(_store, owner: 1, default);
+        Create(StoreKeys.Owner(2), StoredJson.ToBytes(new StoredOwner { ClusterId = "second", Restores = first }));
+        DeletionNote.WriteStart(_store, _partition, new LeaderEpoch(2), new KafkaOffset(500), default);
+        Copy(10, 15, first.Epoch + 1);
+
+        RestoredPartition second = RestorePlan.Make(_store, owner: 2, default).Find(_partition);
+
+        Assert.Equal((4, 15), (second.Begin.Value, second.End.Value));
+    }
+
     private void Copy(long first, long next, int epoch)
     {
         RemoteRange range = new(new KafkaOffset(first), new KafkaOffset(next), new LeaderEpoch(epoch), KafkaOffset.Zero);

@@ -1,0 +1,64 @@
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Remote;
+
+/// <summary>
+/// Delays the deletion of a partition's objects. The leader first writes a <see cref="DeletionNote"/>. An object may go when its note is
+/// old enough, and the log still does not need it. All state is in the store, so any leader can continue.
+/// </summary>
+internal sealed class KeptRanges(IObjectStore store, DeletionDelay delay)
+{
+    /// <summary>Writes the notes that are missing, and returns the keys that may be deleted now, notes last.</summary>
+    /// <param name="objects">All objects of the partition.</param>
+    /// <param name="unneeded">The ranges among them that the log will never name.</param>
+    /// <returns>Also when to ask again; null if nothing waits.</returns>
+    public (List<string> Keys, TimeSpan? Wait) Sort(
+        PartitionId partition, PartitionView view, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
+    {
+        // The notes of a cluster that this one has replaced may be about other records with the same offsets.
+        ILookup<bool, DeletionNote> isOwn = DeletionNote.Among(objects, partition)
+            .Where(note => note.Epoch.Value <= view.Epoch.Value).ToLookup(note => note.Epoch.Value > view.Config.RestoredEpoch);
+        List<Note> notes =
+        [
+            .. isOwn[true].Select(note => new Note(
+                note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], delay.LeftAfter(note.Object, cancellation))),
+        ];
+        // Copying was turned on again, and has reused the names. The time of such a note must not count for their next deletion.
+        List<Note> outdated = notes.FindAll(note => note.Unused.Any(range => view.Remote.FindFrom(range.First) == range));
+        notes.RemoveAll(outdated.Contains);
+        bool hasNewNote = WriteMissing(partition, view, notes, unneeded, cancellation);
+
+        List<Note> old = notes.FindAll(note => note.Left == TimeSpan.Zero);
+        KafkaOffset oldStart = StartIn(old);
+        List<string> keys =
+        [
+            .. unneeded.Where(range => range.Next <= oldStart || old.Exists(note => note.Unused.Contains(range)))
+                .Select(range => StoreKeys.Range(partition, range)),
+            // The note with the present start stays, because a restore begins there.
+            .. old.Where(note => note.LogStart is not { } start || start < view.LogStartOffset).Select(note => note.Key),
+            .. outdated.Select(note => note.Key),
+            .. isOwn[false].Select(note => note.Object.Key),
+        ];
+        // Only a listing has the timestamp of a new note.
+        return (keys, hasNewNote ? TimeSpan.Zero : notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));
+    }
+
+    private static KafkaOffset StartIn(List<Note> notes) => new(notes.Max(note => note.LogStart?.Value) ?? 0);
+
+    /// <summary>False if no note was missing.</summary>
+    private bool WriteMissing(
+        PartitionId partition, PartitionView view, List<Note> notes, List<RemoteRange> unneeded, CancellationToken cancellation)
+    {
+        bool hasMoved = view.LogStartOffset > StartIn(notes);
+        if (hasMoved) DeletionNote.WriteStart(store, partition, view.Epoch, view.LogStartOffset, cancellation);
+        List<RemoteRange> unlisted =
+            unneeded.FindAll(range => range.Next > view.LogStartOffset && !notes.Exists(note => note.Unused.Contains(range)));
+        if (unlisted.Count > 0) DeletionNote.WriteUnused(store, partition, view.Epoch, unlisted, cancellation);
+        return hasMoved || unlisted.Count > 0;
+    }
+
+    /// <param name="Left">How long its objects must still stay.</param>
+    private sealed record Note(string Key, KafkaOffset? LogStart, HashSet<RemoteRange> Unused, TimeSpan Left);
+}

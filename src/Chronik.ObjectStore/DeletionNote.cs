@@ -1,0 +1,51 @@
+using System.Text;
+using Chronik.Model;
+using Chronik.Protocol;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>
+/// Says that objects of a partition are no longer needed. The store's timestamp of the note says since when. A note either has the log's
+/// start in its name, and is empty. Or it lists ranges after that start, one in each line.
+/// </summary>
+/// <param name="Epoch">Of the leader that wrote it.</param>
+/// <param name="LogStart">Null if the note lists ranges.</param>
+internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, KafkaOffset? LogStart)
+{
+    private const string Start = "start";
+    private const string Unused = "unused";
+
+    /// <summary>The notes among objects.</summary>
+    public static IEnumerable<DeletionNote> Among(IEnumerable<StoredObject> objects, PartitionId partition)
+    {
+        string prefix = StoreKeys.Partition(partition);
+        foreach (StoredObject found in objects)
+        {
+            if (!found.Key.StartsWith(prefix, StringComparison.Ordinal)) continue;
+            if (found.Key[prefix.Length..].Split('-') is not [(Start or Unused) and var kind, var first, var second]) continue;
+            (long epoch, long number) = (StoreKeys.Number(first), StoreKeys.Number(second));
+            if (epoch is < 0 or > int.MaxValue || number < 0) continue;
+            yield return new DeletionNote(found, new LeaderEpoch((int)epoch), kind == Start ? new KafkaOffset(number) : null);
+        }
+    }
+
+    public static void WriteStart(
+        IObjectStore store, PartitionId partition, LeaderEpoch epoch, KafkaOffset logStart, CancellationToken cancellation) =>
+        store.TryCreate(KeyOf(partition, Start, epoch, logStart.Value), ReadOnlyMemory<byte>.Empty, cancellation);
+
+    public static void WriteUnused(
+        IObjectStore store, PartitionId partition, LeaderEpoch epoch, IEnumerable<RemoteRange> ranges, CancellationToken cancellation)
+    {
+        byte[] lines = Encoding.ASCII.GetBytes(string.Join('\n', ranges.Select(StoreKeys.Text)));
+        store.TryCreate(KeyOf(partition, Unused, epoch, Crc32C.Compute(lines)), lines, cancellation);
+    }
+
+    /// <summary>The ranges that the note lists; none if it is gone.</summary>
+    public IEnumerable<RemoteRange> ReadUnused(IObjectStore store, CancellationToken cancellation) =>
+        LogStart is null && store.Read(Object.Key, cancellation) is { } lines
+            ? Encoding.ASCII.GetString(lines).Split('\n').Select(StoreKeys.Parse).OfType<RemoteRange>()
+            : [];
+
+    private static string KeyOf(PartitionId partition, string kind, LeaderEpoch epoch, long number) =>
+        $"{StoreKeys.Partition(partition)}{kind}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(number)}";
+}
