@@ -83,9 +83,9 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         {
             File.SetUnixFileMode(path, File.GetUnixFileMode(path) & ~Others);
         }
-        catch (UnauthorizedAccessException)
+        catch (Exception refused) when (refused is UnauthorizedAccessException or IOException)
         {
-            // On some network drives, the options of the mount decide about the mode.
+            // Some mounted file systems have no modes. A disk that has failed also fails the write.
         }
     }
 
