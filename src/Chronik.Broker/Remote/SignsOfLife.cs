@@ -15,7 +15,7 @@ internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, 
 
     private long? _writtenAt;
     private long _count;
-    private long _cleanAt; // A count.
+    private long _cleanAt; // Old signs are deleted when the count passes it.
     private (long At, DateTimeOffset? Time)? _read;
 
     public bool IsDue => _writtenAt is not { } at || time.GetElapsedTime(at) >= interval;

@@ -40,7 +40,9 @@ internal static class RestoreCommands
             + "then, because they create topics."
         : null;
 
-    /// <summary>The cluster whose store a trial reads goes on. So the epoch of a second plan may differ.</summary>
+    /// <summary>
+    /// True if this restore has created the topic. A trial compares stores, because each of its plans may have another epoch.
+    /// </summary>
     private static bool IsFrom(RestoreTopics restore, TopicImage topic) => restore.Topics is [{ Source: { } source }, ..]
         ? topic.RestoreSource?.Store == source.Store
         : topic.RestoreSource is null && topic.RestoredEpoch == restore.Epoch;
