@@ -97,7 +97,7 @@ public sealed record RestorePlan
             // An older cluster that went on may have deleted offsets which its successor has used for other records.
             long start = DeletionNote.Among(own, partition).Where(note => restored.Count == 0 || note.Epoch.Value > before!.Epoch)
                 .Select(note => note.LogStart?.Value).Append(restored.ElementAtOrDefault(partition.Partition)?.LogStart).Max() ?? 0;
-            IEnumerable<RemoteRange> ranges = own.Select(found => StoreKeys.RangeOf(partition, found.Key)).OfType<RemoteRange>();
+            IEnumerable<RemoteRange> ranges = StoreKeys.RangesAmong(own, partition);
             return RestoredPartition.Of(ranges.Select(range => Restorable(range, partition.Partition)).OfType<RemoteRange>(), start);
         }
 

@@ -47,6 +47,10 @@ public static class StoreKeys
         return key.StartsWith(prefix, StringComparison.Ordinal) ? Parse(key[prefix.Length..]) : null;
     }
 
+    /// <summary>The partition's ranges among objects, which may include notes.</summary>
+    internal static IEnumerable<RemoteRange> RangesAmong(IEnumerable<StoredObject> objects, PartitionId partition) =>
+        objects.Select(found => RangeOf(partition, found.Key)).OfType<RemoteRange>();
+
     public static string Text(RemoteRange range)
     {
         string text = $"{Format(range.First.Value)}-{Format(range.Next.Value)}-{Format(range.Epoch.Value)}-{Format(range.LogStart.Value)}";

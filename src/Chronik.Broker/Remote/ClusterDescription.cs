@@ -78,10 +78,6 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
         StoredCluster? Read(string key) => store.Read(key, cancellation) is { } bytes ? StoredJson.ReadCluster(key, bytes) : null;
     }
 
-    private static bool IsCopyDeleted(TopicImage topic) => topic.Name != TopicNames.ConsumerOffsets
-        && topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "true"
-        && topic.Configs.GetValueOrDefault(TopicConfigs.RemoteDeleteOnDisable) == "true";
-
     private StoredCluster Describe(MetadataImage image)
     {
         StoredSettings? settings = image.Level < FeatureLevel.Recoverable ? null : new()
@@ -103,7 +99,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
                     Partitions = topic.Partitions.Length,
                     ReplicationFactor = topic.ReplicationFactor,
                     Configs = new SortedDictionary<string, string>(topic.Configs, StringComparer.Ordinal),
-                    IsCopyDeleted = settings is not null && IsCopyDeleted(topic),
+                    IsCopyDeleted = settings is not null && RemoteConfigs.IsCopyDeleted(topic),
                 }),
             ],
             Settings = settings,

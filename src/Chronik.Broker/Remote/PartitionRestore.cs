@@ -141,10 +141,7 @@ internal sealed class PartitionRestore(
     }
 
     private List<RemoteRange> List(Partition partition, CancellationToken cancellation) =>
-    [
-        .. store.List(StoreKeys.Partition(partition.Id), cancellation)
-            .Select(found => StoreKeys.RangeOf(partition.Id, found.Key)).OfType<RemoteRange>(),
-    ];
+        [.. StoreKeys.RangesAmong(store.List(StoreKeys.Partition(partition.Id), cancellation), partition.Id)];
 
     /// <summary>The size of all batches that end at or before an offset.</summary>
     private static int LengthUpTo(KafkaOffset offset, ReadOnlySpan<byte> batches)

@@ -58,8 +58,7 @@ internal sealed class RangeCleaner(
     private void DeleteUnnamed(Partition partition, PartitionView view, CancellationToken cancellation)
     {
         List<StoredObject> objects = [.. store.List(StoreKeys.Partition(partition.Id), cancellation)];
-        List<RemoteRange> unneeded =
-            [.. objects.Select(found => StoreKeys.RangeOf(partition.Id, found.Key)).OfType<RemoteRange>().Where(view.Remote.MayDelete)];
+        List<RemoteRange> unneeded = [.. StoreKeys.RangesAmong(objects, partition.Id).Where(view.Remote.MayDelete)];
         bool isCopyGone = !view.Config.IsRemote && unneeded.Count == 0; // It needs no more notes.
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
             ? _kept.Sort(partition.Id, view, objects, unneeded, cancellation)

@@ -37,8 +37,7 @@ internal sealed class TrialRounds(NodeContext node, LocalPartitions partitions, 
     private static RestoredPartition Choose(IObjectStore store, PartitionId id, RestoredOffsets offsets, CancellationToken cancellation)
     {
         KafkaOffset end = new(offsets.End);
-        IEnumerable<RemoteRange> ranges = store.List(StoreKeys.Partition(id), cancellation)
-            .Select(found => StoreKeys.RangeOf(id, found.Key)).OfType<RemoteRange>()
+        IEnumerable<RemoteRange> ranges = StoreKeys.RangesAmong(store.List(StoreKeys.Partition(id), cancellation), id)
             .Where(range => range.First < end).Select(range => range.Next > end ? range with { Next = end } : range);
         return RestoredPartition.Of(ranges, offsets.Begin);
     }

@@ -54,6 +54,10 @@ internal static class RemoteConfigs
             : null;
     }
 
+    /// <summary>True if the user has turned copying off, and confirmed the deletion. Committed offsets are always copied.</summary>
+    public static bool IsCopyDeleted(TopicImage topic) => topic.Name != TopicNames.ConsumerOffsets
+        && !IsSet(topic.Configs, RemoteStorageEnable) && IsSet(topic.Configs, RemoteDeleteOnDisable);
+
     private static string? RefuseLonger(Func<string, string> value, string local, string all)
     {
         long most = ConfigValues.Long(value(all));
