@@ -28,6 +28,10 @@ internal static class SchemasTopic
         };
     }
 
+    /// <summary>The schema ids that all recoveries leave out together. The metadata say it, because the topic may be lost.</summary>
+    public static int SkippedIds(MetadataImage image) =>
+        (int)Math.Min((long)RecoveryGaps.CountBefore(image.NextProducerId) * RecoveryGaps.SchemaIds, int.MaxValue);
+
     /// <summary>True if the registry needs a topic, so that commands must not harm it.</summary>
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
         topic.Name == Name && draft.Context.Settings.HasRegistry && Flaw(topic.Partitions.Length, topic.Configs) is null;

@@ -61,12 +61,13 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
         // Another node may have created the topic a moment ago.
         if (!image.Topics.ContainsKey(TopicNames.Schemas)) image = await readMetadata();
         if (image is null) return "the cluster has no controller";
-        if (image.Topics.TryGetValue(TopicNames.Schemas, out TopicImage? topic)) return await ReadAsync(topic);
+        int skippedIds = SchemasTopic.SkippedIds(image);
+        if (image.Topics.TryGetValue(TopicNames.Schemas, out TopicImage? topic)) return await ReadAsync(topic, skippedIds);
         _state = new RegistryState(RegistryImage.Empty, null, 0);
         return null;
     }
 
-    private async Task<string?> ReadAsync(TopicImage topic)
+    private async Task<string?> ReadAsync(TopicImage topic, int skippedIds)
     {
         if (_reader?.Topic != topic.Id.Value) _reader = new SchemaLogReader(topic.Id.Value, line => logger.Warning("{0}", line));
         long reportedAt = node.Time.GetTimestamp();
@@ -80,7 +81,7 @@ internal sealed class SchemaFollower(NodeContext node, SchemaLog log, Func<Task<
             reportedAt = node.Time.GetTimestamp();
         }
 
-        _state = new RegistryState(_reader.Image, topic, _reader.Next);
+        _state = new RegistryState(_reader.Skipping(skippedIds), topic, _reader.Next);
         return null;
     }
 }

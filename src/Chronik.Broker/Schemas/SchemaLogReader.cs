@@ -16,6 +16,9 @@ internal sealed class SchemaLogReader(Guid topic, Action<string> warn)
     /// <summary>The offset of the next page.</summary>
     public long Next { get; private set; }
 
+    /// <summary>Sets <see cref="RegistryImage.SkippedIds"/>. The image stays the same object while nothing changes.</summary>
+    public RegistryImage Skipping(int ids) => Image = Image.Skipping(ids);
+
     /// <summary>Applies the page that was read from <see cref="Next"/>. True if it reaches the end of the log.</summary>
     public bool Take(SchemaPage page)
     {

@@ -11,7 +11,7 @@ public static class TakenOver
     /// Number of producer ids to skip. The old cluster may have allocated them without this node's knowledge. If another producer got the
     /// same id, partitions would drop its first batches as duplicates.
     /// </summary>
-    public const long ProducerIdsLeftOut = 1_000_000;
+    public const long ProducerIdsLeftOut = RecoveryGaps.ProducerIds;
 
     /// <param name="image">The node's last image of the old cluster.</param>
     public static IReadOnlyList<MetadataRecord> Records(MetadataImage image, NodeId self, string clusterId)

@@ -15,10 +15,10 @@ public static class TakeOver
     /// Offsets that each partition skips after its last record. The old cluster may have given them to records that are lost. Consumers
     /// that had read those records continue after them, and miss no new record.
     /// </summary>
-    public const int OffsetsLeftOut = 10_000_000;
+    public const int OffsetsLeftOut = RecoveryGaps.Offsets;
 
     /// <summary>The old cluster may have had elections unknown here, and clients ignore a leader with a lower epoch.</summary>
-    public const int EpochsLeftOut = 1_000;
+    public const int EpochsLeftOut = RecoveryGaps.Epochs;
 
     /// <summary>False without metadata: the partitions would belong to no topic, and be deleted.</summary>
     public static bool IsPossible(NodeStorage storage) =>
@@ -80,7 +80,7 @@ public static class TakeOver
             {
                 entries.AddHole(OffsetsLeftOut);
                 foreach (CopiedTransaction one in open[partitionId])
-                    entries.AddBatch(TransactionMarkers.Build(one.ProducerId, one.Epoch, one.IsCommitted, coordinatorEpoch: 0, nowMs), 1);
+                    entries.AddBatch(TransactionMarkers.Build(one.ProducerId, one.Epoch, one.IsCommitted, coordinatorEpoch: 0, nowMs));
             }
 
             // All transactions have ended, so the transaction log can start empty. A producer with an unknown transactional id gets a new
@@ -154,18 +154,16 @@ public static class TakeOver
             Entries.Add(new LogEntry(_last, term, kind, _next, _pool.Copy(payload)));
         }
 
-        public void AddBatch(byte[] batch, int offsets)
+        public void AddBatch(byte[] batch)
         {
             RecordBatchStamp.Place(batch, _next, term.ToLeaderEpoch());
-            _next += offsets;
+            _next = new RecordBatchView(batch).NextOffset;
             Add(EntryKind.Batch, batch);
         }
 
         public void AddHole(int offsets)
         {
-            byte[] hole = new byte[EmptyBatch.Bytes];
-            EmptyBatch.WriteHole(hole, _next, _next + (offsets - 1), term.ToLeaderEpoch());
-            AddBatch(hole, offsets);
+            foreach (byte[] hole in RecoveryEnd.Holes(_next, _next + offsets, term.ToLeaderEpoch())) AddBatch(hole);
         }
 
         /// <summary>Moves the start of the log to its present end.</summary>

@@ -21,6 +21,13 @@ internal sealed class ChangeWriter(RegistryImage image)
         return Put(KeyOf(schema), schema.Content.WriteTo(value).Put("deleted", schema.IsDeleted));
     }
 
+    public ChangeWriter PutHighestId(string context)
+    {
+        JsonObject value = new() { ["highestId"] = image.HighestId(context) };
+        if (image.SkippedIds > 0) value["skippedIds"] = image.SkippedIds;
+        return Put(new RecordKey(RecordKey.Noop, context), value);
+    }
+
     public ChangeWriter Remove(RecordKey key)
     {
         _records.AddRange(image.SpellingsOf(key).Select(bytes => new SchemaRecord(bytes, null)));

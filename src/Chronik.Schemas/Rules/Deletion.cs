@@ -67,7 +67,7 @@ internal static class Deletion
         ChangeWriter change = new(image);
 
         // Clients cache ids for ever, and compaction will drop the records that show which ones were given.
-        change.Put(new RecordKey(RecordKey.Noop, context), new JsonObject { ["highestId"] = image.HighestId(context) });
+        change.PutHighestId(context);
         foreach (StoredSchema version in versions) change.Remove(version);
         if (image.Versions(subject).Skip(versions.Length).Any() || SubjectName.Parse(subject).Name is "") return change;
         if (image.Configs.ContainsKey(subject)) change.Remove(new RecordKey(RecordKey.Config, subject));

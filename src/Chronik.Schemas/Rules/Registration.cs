@@ -20,6 +20,7 @@ internal static class Registration
         string context = added.Context;
         if (!image.IsDeclared(context))
             change.Put(new RecordKey(RecordKey.Context, context), new JsonObject { ["tenant"] = "default", ["context"] = context });
+        if (image.UnrecordedSkip(context) != 0) change.PutHighestId(context); // Otherwise the next id would jump again.
         change.Put(added);
         bool isReplaced = known?.Id == added.Id && known.Version < added.Version;
         if (isReplaced && !image.Referrers(known!).Any()) change.Remove(known!);

@@ -13,6 +13,7 @@ internal sealed class RegistryImage
     private ImmutableDictionary<string, RegistryConfig> _configs;
     private ImmutableDictionary<string, string> _modes;
     private ImmutableDictionary<string, int> _highestIds;
+    private ImmutableDictionary<string, int> _skippedIds; // The part of SkippedIds that a context's highest id includes.
     private ImmutableHashSet<string> _declaredContexts;
     private ImmutableDictionary<RecordKey, byte[][]> _spellings; // Only of keys that were seen in another spelling than ours.
 
@@ -25,6 +26,8 @@ internal sealed class RegistryImage
         _configs = source?._configs ?? [];
         _modes = source?._modes ?? [];
         _highestIds = source?._highestIds ?? [];
+        _skippedIds = source?._skippedIds ?? [];
+        SkippedIds = source?.SkippedIds ?? 0;
         _declaredContexts = source?._declaredContexts ?? [SubjectName.DefaultContext];
         _spellings = source?._spellings ?? [];
     }
@@ -33,6 +36,9 @@ internal sealed class RegistryImage
 
     /// <summary>Soft-deleted versions count.</summary>
     public int VersionCount => _byContext.Count;
+
+    /// <summary>How many ids each context leaves out, for all recoveries of the cluster together. Lost schemas may have them.</summary>
+    public int SkippedIds { get; private init; }
 
     /// <summary>By subject or context, see <see cref="SubjectName"/>.</summary>
     public IReadOnlyDictionary<string, RegistryConfig> Configs => _configs;
@@ -112,7 +118,13 @@ internal sealed class RegistryImage
     /// <summary>The versions that refer to one, soft-deleted ones included.</summary>
     public IEnumerable<StoredSchema> Referrers(StoredSchema target) => _byReference.From(target.Subject, target.Version);
 
-    public int HighestId(string context) => _highestIds.GetValueOrDefault(context);
+    public RegistryImage Skipping(int ids) => ids == SkippedIds ? this : new(this) { SkippedIds = ids };
+
+    public int HighestId(string context) =>
+        (int)Math.Min(_highestIds.GetValueOrDefault(context) + Math.Max(0, UnrecordedSkip(context)), int.MaxValue);
+
+    /// <summary>The skipped ids that no record shows yet. Negative if the records were copied from a cluster that skipped more.</summary>
+    public long UnrecordedSkip(string context) => (long)SkippedIds - _skippedIds.GetValueOrDefault(context);
 
     public bool IsDeclared(string context) => _declaredContexts.Contains(context);
 
@@ -153,6 +165,7 @@ internal sealed class RegistryImage
                 break;
             case RecordKey.Noop:
                 RaiseHighestId(subject, value?.NumberField("highestId") ?? 0);
+                if (value is { } note) _skippedIds = _skippedIds.SetItem(subject, note.NumberField("skippedIds") ?? 0);
                 break;
             default:
                 throw Unreadable($"The keytype '{key.Type}' is unknown.");

@@ -1,0 +1,23 @@
+namespace Chronik.Model;
+
+/// <summary>
+/// How far numbers jump after a restore or a take-over. The lost cluster may have used numbers that its copy does not show, and clients
+/// remember them.
+/// </summary>
+internal static class RecoveryGaps
+{
+    /// <summary>A consumer that had read lost records continues after them, and misses no new record.</summary>
+    public const int Offsets = 1_000_000_000;
+
+    /// <summary>Clients ignore a leader whose epoch is lower than one that they have seen.</summary>
+    public const int Epochs = 1_000;
+
+    /// <summary>More than a cluster ever hands out, so that the next producer id also gives <see cref="CountBefore"/>.</summary>
+    public const long ProducerIds = 1_000_000_000_000;
+
+    /// <summary>Records name their schema by its id, and producers cache it.</summary>
+    public const int SchemaIds = 1_000_000;
+
+    /// <summary>Rises with each recovery of a cluster or of its predecessors; 0 if there was none.</summary>
+    public static int CountBefore(long nextProducerId) => (int)(nextProducerId / ProducerIds);
+}
