@@ -129,6 +129,8 @@ public sealed class ChronikNode : IBrokerNode
 
     public ClusterRestore Restore => _parts.Restore;
 
+    internal NodeBackup Backup => _parts.Backup;
+
     /// <summary>Number of replicas with a known leader, and of all replicas: the progress of <see cref="Ready"/>.</summary>
     public (int Led, int All) Progress => _parts.Readiness.Progress;
 

@@ -40,7 +40,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Context.ActorOf(Props.Create(() => new PeersActor(setup.Node.Peers)), PeersActor.Name);
         IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
-        _objectStore = new ObjectStoreWorker(setup.Node, setup.Partitions, Context.System);
+        _objectStore = new ObjectStoreWorker(setup.Node, setup.Partitions, setup.Backup.Copies, setup.Backup.Replicas, Context.System);
         IActorRef groups = Context.ActorOf(
             Props.Create(() => new CoordinatorsActor(
                 TopicNames.ConsumerOffsets, setup.Groups.Coordinators, setup.Partitions, setup.Groups.Coordinator)),
@@ -56,7 +56,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(
             Props.Create(() => new RpcActor(
                 controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares, setup.SchemaLog, setup.Moves)),
+                setup.Shares, setup.SchemaLog, setup.Moves, setup.Backup.Copies)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
@@ -148,6 +148,7 @@ internal sealed record NodeSetup(
     ShareRouter Shares,
     SchemaLog SchemaLog,
     MoveRouter Moves,
+    NodeBackup Backup,
     ControllerSetup Controller,
     CommandRouter Router,
     LeadershipsSetup Leaderships,

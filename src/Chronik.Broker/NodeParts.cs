@@ -94,10 +94,11 @@ internal sealed class NodeParts : IDisposable
         Operator = new ClusterOperator(
             _controller, Router, Locator, controllerActor,
             () => ((ExtendedActorSystem)system).Provider.DefaultAddress is { Host: { } host, Port: { } port } ? $"{host}:{port}" : null);
-        Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync);
+        Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync) { Predecessor = identity.Predecessor };
         Mover = new LeaderMover(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         NodeRpcClient calls = new(Node, _others);
+        Backup = new NodeBackup(Node, Partitions, calls, Restore);
         Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
         MetadataReader metadata = new(Partitions, Published);
         _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);
@@ -144,6 +145,8 @@ internal sealed class NodeParts : IDisposable
 
     public ClusterRestore Restore { get; }
 
+    public NodeBackup Backup { get; }
+
     public LeaderMover Mover { get; }
 
     public MarkerWriter Markers { get; }
@@ -182,6 +185,7 @@ internal sealed class NodeParts : IDisposable
         Shares,
         _schemaLog,
         _moves,
+        Backup,
         _controller,
         Router,
         new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { ElectionTimeout = options.ElectionTimeout },

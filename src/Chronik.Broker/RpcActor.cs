@@ -4,6 +4,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Model;
@@ -25,6 +26,7 @@ namespace Chronik.Broker;
 ///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
 ///   another node's registry - ReadSchemas, AppendSchemas -> rpc -- the replica of _schemas that leads here
 ///   another node's replica - AppendMove ----------------> rpc -- appended to the partition that is led here
+///   another node's backup -- DescribeCopies ------------> rpc, which answers
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>
@@ -34,7 +36,8 @@ internal sealed class RpcActor : ReceiveActor
 
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
-        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, MoveRouter? moves)
+        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, MoveRouter? moves,
+        PartitionCopies? copies)
     {
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);
@@ -47,6 +50,7 @@ internal sealed class RpcActor : ReceiveActor
         if (schemas is not null) Receive<ReadSchemas>(read => schemas.ReadHereAsync(read).PipeTo(Sender));
         if (schemas is not null) Receive<AppendSchemas>(append => schemas.AppendHereAsync(append).PipeTo(Sender));
         if (moves is not null) Receive<AppendMove>(append => moves.AppendHereAsync(append).PipeTo(Sender));
+        if (copies is not null) Receive<DescribeCopies>(request => Sender.Tell(copies.Answer(request)));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>

@@ -6,6 +6,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
+using Chronik.Broker.Remote;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
 
@@ -78,6 +79,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(MetadataPropagated))]
 [JsonSerializable(typeof(ReadSchemas))]
 [JsonSerializable(typeof(SchemaPage))]
+[JsonSerializable(typeof(DescribeCopies))]
+[JsonSerializable(typeof(CopiesDescribed))]
 [JsonSerializable(typeof(AppendMove))]
 [JsonSerializable(typeof(MoveAppended))]
 [JsonSerializable(typeof(AppendSchemas))]

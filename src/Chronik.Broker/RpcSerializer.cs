@@ -6,6 +6,7 @@ using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
+using Chronik.Broker.Remote;
 using Chronik.Broker.Schemas;
 
 namespace Chronik.Broker;
@@ -49,6 +50,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["metadata-shown-1"] = typeof(MetadataPropagated),
         ["read-schemas-1"] = typeof(ReadSchemas),
         ["schema-page-1"] = typeof(SchemaPage),
+        ["describe-copies-1"] = typeof(DescribeCopies),
+        ["copies-described-1"] = typeof(CopiesDescribed),
         ["append-move-1"] = typeof(AppendMove),
         ["move-appended-1"] = typeof(MoveAppended),
         ["append-schemas-1"] = typeof(AppendSchemas),

@@ -17,18 +17,6 @@ internal sealed record OperationAnswer(bool Ok, string? Error, string Message);
 /// <param name="Reason">Why the balancer is not moving them now; null if it is, or if there is nothing to move.</param>
 internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyList<StuckReplica> Stuck, string? Reason);
 
-/// <summary>The topics that the object store has of a lost cluster, and that a new cluster restores.</summary>
-internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics)
-{
-    /// <summary>How the new cluster differs from the old one. Null from a node of an older version.</summary>
-    public IReadOnlyList<string>? Notes { get; init; }
-}
-
-/// <param name="Records">About how many records: the offsets from the start of each log to its end.</param>
-/// <param name="Missing">How many records between them are lost, because objects are missing.</param>
-/// <param name="LatestUpload">Null if nothing was ever copied.</param>
-internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Records, long Missing, DateTimeOffset? LatestUpload);
-
 /// <summary>The JSON of the /cluster endpoints: names in camelCase, nodes as numbers, -1 for none.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, Converters = [typeof(NodeIdConverter)])]
@@ -36,6 +24,8 @@ internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Rec
 [JsonSerializable(typeof(OperationAnswer))]
 [JsonSerializable(typeof(PlanAnswer))]
 [JsonSerializable(typeof(RestoreAnswer))]
+[JsonSerializable(typeof(VerifyAnswer))]
+[JsonSerializable(typeof(List<KeptTopicAnswer>))]
 internal sealed partial class ClusterJson : JsonSerializerContext;
 
 internal sealed class NodeIdConverter : JsonConverter<NodeId>

@@ -1,6 +1,6 @@
 namespace Chronik.Model;
 
-/// <summary>A range of committed records that an object store holds as one object. The six values form the object's name.</summary>
+/// <summary>A range of committed records that an object store holds as one object. Its values form the object's name.</summary>
 /// <param name="Next">The offset after the last record.</param>
 /// <param name="Epoch">The epoch of the leader that wrote the object. So no two leaders write the same object.</param>
 /// <param name="LogStart">The partition's log start offset at that time.</param>
@@ -10,4 +10,13 @@ namespace Chronik.Model;
 /// retention time does not apply.
 /// </param>
 public readonly record struct RemoteRange(
-    KafkaOffset First, KafkaOffset Next, LeaderEpoch Epoch, KafkaOffset LogStart, long Bytes = 0, long MaxTimestamp = long.MaxValue);
+    KafkaOffset First, KafkaOffset Next, LeaderEpoch Epoch, KafkaOffset LogStart, long Bytes = 0, long MaxTimestamp = long.MaxValue)
+{
+    /// <summary>
+    /// 0, unless the object is a part of a compacted log that was copied again. It may then lack tombstones for the records in other
+    /// objects. The leader counts such objects, so that each has its own name.
+    /// </summary>
+    internal long Rewrite { get; init; }
+
+    internal bool IsRewritten => Rewrite > 0;
+}

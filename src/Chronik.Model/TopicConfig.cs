@@ -91,6 +91,12 @@ public sealed record TopicConfig
     /// <summary>delete.retention.ms: how long tombstones stay after the first compaction.</summary>
     public long DeleteRetentionMs { get; init; } = 24L * 60 * 60 * 1000;
 
+    /// <summary>True if new records go to the object store.</summary>
+    internal bool IsCopied => IsRemote && !IsCopyDisabled;
+
+    /// <summary>True if copying is off, and remote.log.delete.on.disable confirms that the copies may go.</summary>
+    internal bool IsCopyDeleted { get; init; }
+
     internal SchemaChecks SchemaChecks { get; init; }
 
     internal KeyIndexMode KeyIndex { get; init; }

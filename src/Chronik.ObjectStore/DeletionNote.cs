@@ -1,4 +1,3 @@
-using System.Text;
 using Chronik.Model;
 using Chronik.Protocol;
 
@@ -36,14 +35,14 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
     public static void WriteUnused(
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, IEnumerable<RemoteRange> ranges, CancellationToken cancellation)
     {
-        byte[] lines = Encoding.ASCII.GetBytes(string.Join('\n', ranges.Select(StoreKeys.Text)));
+        byte[] lines = StoreKeys.ToLines(ranges);
         store.TryCreate(KeyOf(partition, Unused, epoch, Crc32C.Compute(lines)), lines, cancellation);
     }
 
     /// <summary>The ranges that the note lists; none if it is gone.</summary>
     public IEnumerable<RemoteRange> ReadUnused(IObjectStore store, CancellationToken cancellation) =>
         LogStart is null && store.Read(Object.Key, cancellation) is { } lines
-            ? Encoding.ASCII.GetString(lines).Split('\n').Select(StoreKeys.Parse).OfType<RemoteRange>()
+            ? StoreKeys.ParseLines(lines).OfType<RemoteRange>()
             : [];
 
     private static string KeyOf(PartitionId partition, string kind, LeaderEpoch epoch, long number) =>

@@ -11,21 +11,37 @@ public static class RemoteRanges
     /// it is before the start of the log, and so on. Other objects were written by a leader that lost its leadership, or the store's
     /// answer, before their range was committed. Their records are in the chosen objects, too.
     /// </remarks>
-    public static List<RemoteRange> Choose(IEnumerable<RemoteRange> stored)
-    {
-        List<RemoteRange> ranges = [.. stored.OrderByDescending(range => range.Next).ThenByDescending(range => range.Epoch.Value)];
-        if (ranges.Count == 0) return [];
-        RemoteRange last = ranges.MaxBy(range => (range.Epoch.Value, range.Next));
-        List<RemoteRange> chosen = [last];
-        foreach (RemoteRange range in ranges)
-        {
-            bool precedes = range.Next <= chosen[^1].First && range.Epoch.Value <= chosen[^1].Epoch.Value;
-            if (precedes && range.Next > last.LogStart) chosen.Add(range);
-        }
+    public static List<RemoteRange> Choose(IEnumerable<RemoteRange> stored) => WithoutDeleted(ChooseKept([], stored));
 
+    /// <summary>As <see cref="Choose"/>, with the ranges before the log's start that the store still keeps.</summary>
+    /// <param name="listed">The ranges of a <see cref="RangeList"/>. They come first.</param>
+    internal static List<RemoteRange> ChooseKept(IReadOnlyList<RemoteRange> listed, IEnumerable<RemoteRange> stored)
+    {
+        HashSet<RemoteRange> there = [.. stored];
+        KafkaOffset end = listed.Count > 0 ? listed[^1].Next : KafkaOffset.Zero;
+        List<RemoteRange> later =
+        [
+            .. there.Where(range => !range.IsRewritten && range.First >= end)
+                .OrderByDescending(range => range.Next).ThenByDescending(range => range.Epoch.Value),
+        ];
+        List<RemoteRange> chosen = later.Count == 0 ? [] : [later.MaxBy(range => (range.Epoch.Value, range.Next))];
+        foreach (RemoteRange range in later)
+            if (Precedes(range, chosen[^1])) chosen.Add(range);
         chosen.Reverse();
-        return chosen;
+        return [.. listed.Where(there.Contains), .. chosen];
     }
+
+    internal static bool Precedes(RemoteRange range, RemoteRange next) => range.Next <= next.First && range.Epoch.Value <= next.Epoch.Value;
+
+    internal static List<RemoteRange> WithoutDeleted(List<RemoteRange> chosen) => chosen.FindAll(range => range.Next > chosen[^1].LogStart);
+
+    /// <summary>Where the ranges after the last gap begin.</summary>
+    internal static KafkaOffset StartWithoutGap(IReadOnlyList<RemoteRange> chosen) =>
+        chosen.Where((range, i) => i == 0 || chosen[i - 1].Next < range.First).LastOrDefault().First;
+
+    /// <summary>About how many records the ranges have between two offsets, without the offsets that recoveries have skipped.</summary>
+    internal static long CountRecords(IEnumerable<RemoteRange> chosen, KafkaOffset from, KafkaOffset to) => chosen.Sum(
+        range => Math.Max(0, Math.Min(range.Next.Value, to.Value) - Math.Max(range.First.Value, from.Value)) % RecoveryGaps.Offsets);
 
     /// <summary>Where the log begins. There must be at least one range.</summary>
     public static KafkaOffset BeginOf(IReadOnlyList<RemoteRange> chosen) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Chronik.Model;
 
 namespace Chronik.ObjectStore;
@@ -9,8 +10,8 @@ namespace Chronik.ObjectStore;
 /// </summary>
 public static class StoreKeys
 {
+    internal const string Clusters = "cluster/";
     private const string Owners = "owner/";
-    private const string Clusters = "cluster/";
 
     /// <summary>The object with a <see cref="StoredOwner"/>.</summary>
     public static string Owner(int number) => Owners + Format(number);
@@ -54,21 +55,32 @@ public static class StoreKeys
     public static string Text(RemoteRange range)
     {
         string text = $"{Format(range.First.Value)}-{Format(range.Next.Value)}-{Format(range.Epoch.Value)}-{Format(range.LogStart.Value)}";
-        return range.Bytes == 0 ? text : $"{text}-{Format(range.Bytes)}-{Format(range.MaxTimestamp)}";
+        if (range.Bytes > 0) text = $"{text}-{Format(range.Bytes)}-{Format(range.MaxTimestamp)}";
+        return range.IsRewritten ? $"{text}-{Format(range.Rewrite)}" : text;
     }
 
     /// <summary>Null if the text is no range.</summary>
     public static RemoteRange? Parse(string text)
     {
         string[] parts = text.Split('-');
-        if (parts.Length is not (6 or 4)) return null; // 4: written before ranges had sizes and times.
+        if (parts.Length is not (7 or 6 or 4)) return null; // 4: written before ranges had sizes and times.
         long[] numbers = [.. parts.Select(Number)];
         bool isRange = numbers.All(number => number >= 0) && numbers[1] > numbers[0] && numbers[2] <= int.MaxValue;
         if (!isRange) return null;
         RemoteRange range = new(
             new KafkaOffset(numbers[0]), new KafkaOffset(numbers[1]), new LeaderEpoch((int)numbers[2]), new KafkaOffset(numbers[3]));
-        return parts.Length == 4 ? range : range with { Bytes = numbers[4], MaxTimestamp = numbers[5] };
+        if (parts.Length == 4) return range;
+        return range with { Bytes = numbers[4], MaxTimestamp = numbers[5], Rewrite = numbers.ElementAtOrDefault(6) };
     }
+
+    /// <summary>A key up to its last slash.</summary>
+    internal static string FolderOf(string key) => key[..(key.LastIndexOf('/') + 1)];
+
+    /// <summary>The content of an object that lists ranges.</summary>
+    internal static byte[] ToLines(IEnumerable<RemoteRange> ranges) => Encoding.ASCII.GetBytes(string.Join('\n', ranges.Select(Text)));
+
+    internal static IEnumerable<RemoteRange?> ParseLines(byte[] lines) =>
+        Encoding.ASCII.GetString(lines).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Parse);
 
     internal static string Format(int number) => number.ToString("D10", CultureInfo.InvariantCulture);
 

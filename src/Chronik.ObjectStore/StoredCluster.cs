@@ -17,6 +17,16 @@ public sealed record StoredCluster
 
     /// <summary>Null in format 1.</summary>
     public StoredSettings? Settings { get; init; }
+
+    /// <summary>Null if the object is gone.</summary>
+    internal static StoredCluster? Read(IObjectStore store, string key, CancellationToken cancellation) =>
+        store.Read(key, cancellation) is { } bytes ? StoredJson.ReadCluster(key, bytes) : null;
+
+    /// <summary>Null if the owner has not described itself.</summary>
+    internal static StoredCluster? ReadLatest(IObjectStore store, int owner, CancellationToken cancellation) =>
+        store.List(StoreKeys.ClustersOf(owner), cancellation).Select(found => found.Key).Max(StringComparer.Ordinal) is { } key
+            ? Read(store, key, cancellation)
+            : null;
 }
 
 /// <summary>The metadata of a cluster, without its brokers and topics.</summary>
@@ -55,6 +65,20 @@ public sealed record StoredOwner
 
     /// <summary>The plan for taking over from the previous owner; null if the store was empty.</summary>
     public RestorePlan? Restores { get; init; }
+
+    /// <summary>
+    /// Not null if this object names no cluster, but ends the time of the previous owner: why that one must not change the store.
+    /// </summary>
+    [JsonInclude]
+    internal string? Closed { get; init; }
+
+    /// <summary>Null if the store has no owner with this number.</summary>
+    internal static StoredOwner? Read(IObjectStore store, int number, CancellationToken cancellation) =>
+        store.Read(StoreKeys.Owner(number), cancellation) is { } bytes ? StoredJson.ReadOwner(StoreKeys.Owner(number), bytes) : null;
+
+    /// <summary>False if another owner has the number.</summary>
+    internal bool TryWrite(IObjectStore store, int number, CancellationToken cancellation) =>
+        store.TryCreate(StoreKeys.Owner(number), StoredJson.ToBytes(this), cancellation);
 }
 
 public static class StoredJson

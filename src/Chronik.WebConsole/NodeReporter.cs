@@ -53,6 +53,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
             Problem = problem?.Text ?? _node.DiskProblem,
             Symptom = problem?.Symptom,
             Console = ConsoleAddress(),
+            Backup = _node.Backup.Status,
             Directory = status.DataDirectory,
             DiskTotal = status.TotalBytes,
             DiskFree = status.FreeBytes,

@@ -199,7 +199,7 @@ public sealed class RpcSerializerTests : IAsyncLifetime
             },
         ], ValidateOnly: true),
         new RestoreTopics([new TopicToRestore(Topic, new NewTopic { Name = "t", Configs = [new("a", "b")] })], 1_007, 17, true),
-        new RestoreTopics([new TopicToRestore(Topic, new NewTopic { Name = "t" }) { Source = new("/store", [new(3, 7)]) }], 1, 0)
+        new RestoreTopics([new TopicToRestore(Topic, new NewTopic { Name = "t" }) { Source = new("/store", Topic, ["{}"]) }], 1, 0)
         {
             Settings = new([[5, 0]], new Dictionary<string, string> { ["a"] = "b" }),
         },

@@ -23,6 +23,12 @@ internal sealed record NodeDescribed(
 {
     /// <summary>How complete its copy of the cluster is; null unless it is a standby.</summary>
     public StandbyStatus? Standby { get; init; }
+
+    /// <summary>Null without an object store, and from an older version.</summary>
+    public BackupStatus? Backup { get; init; }
+
+    /// <summary>Null if none of its replicas is being restored.</summary>
+    public IReadOnlyList<RestoreStatus>? Restores { get; init; }
 }
 
 /// <summary>Progress of a moving partition.</summary>

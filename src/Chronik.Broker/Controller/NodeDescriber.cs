@@ -21,6 +21,8 @@ internal sealed class NodeDescriber(ControllerSetup setup)
 
         MoveProgress?[] known = await Task.WhenAll(moves).ConfigureAwait(false);
         StorageStatus storage = setup.StorageStatus();
+        List<RestoreStatus> restores = RestoreStatus.ByTopic(setup.Partitions.All.Where(partition => partition.Published.IsRestoring)
+            .Select(partition => partition.Restore ?? new RestoreStatus(partition.Name.Topic, BytesLeft: 0, Problem: null)));
         return new NodeDescribed(
             Version,
             new DiskStatus(storage.DataDirectory, storage.TotalBytes, storage.FreeBytes, storage.Failure),
@@ -30,6 +32,8 @@ internal sealed class NodeDescriber(ControllerSetup setup)
                 transfer.BytesDone, transfer.BytesTotal, transfer.Remaining?.TotalSeconds))])
         {
             Standby = setup.Node.Copy is { } copy ? new StandbyStatus(setup.Node.CopyAge?.TotalSeconds, copy.MissingRecords) : null,
+            Backup = setup.Node.ObjectStore?.Describe(),
+            Restores = restores.Count > 0 ? restores : null,
         };
     }
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 
@@ -29,6 +30,8 @@ internal sealed class NodeObjectStore : IDisposable
 
     /// <summary>The store, with its requests counted.</summary>
     public IObjectStore Store { get; }
+
+    public BackupStatus Describe() => Status.Describe(Store.Name);
 
     /// <summary>Reads an object for a replica that is being filled, without keeping it in memory. Never fails.</summary>
     public Task<RangeRead> ReadForReplicaAsync(PartitionId partitionId, RemoteRange range)

@@ -32,5 +32,8 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     /// <summary>The longest time that a request can be under way. A deleted object's name is not used again within it.</summary>
     internal TimeSpan LateRequests { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>How often leaders compare the store with their logs, and copy missing objects again.</summary>
+    internal TimeSpan ComparisonInterval { get; init; } = TimeSpan.FromHours(1);
+
     internal TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Chronik.Metadata;
 using Chronik.Model;
 
 namespace Chronik.Broker.ObjectStore;
@@ -15,6 +16,8 @@ internal sealed class ObjectStoreStatus : IDisposable
     private long _cachedBytes;
     private long _pendingBytes;
     private double _pendingSeconds;
+    private int _lostObjects;
+    private volatile string? _problem;
     private int _isOwner = 1;
 
     public ObjectStoreStatus(NodeMeters node)
@@ -45,7 +48,21 @@ internal sealed class ObjectStoreStatus : IDisposable
         _meter.CreateObservableGauge(
             "chronik.remote.owned", () => Volatile.Read(ref _isOwner), "{node}",
             "Whether the object store belongs to this cluster; 0: another one has it, and nothing is copied.");
+        _meter.CreateObservableGauge(
+            "chronik.remote.lost.objects", () => Volatile.Read(ref _lostObjects), "{object}",
+            "Objects of partitions led by this node that the object store lacks, and that the brokers cannot copy again.");
+        _meter.CreateObservableGauge(
+            "chronik.remote.uncopied.topics", () => CountUncopied(), "{topic}",
+            "Topics whose new records are not copied to the object store, without those that set remote.storage.enable=false.");
     }
+
+    public Func<int> CountUncopied { get; set; } = () => 0;
+
+    /// <summary>Why nothing is copied; null while the store works.</summary>
+    public string? Problem { get => _problem; set => _problem = value; }
+
+    public BackupStatus Describe(string store) =>
+        new(store, Volatile.Read(ref _pendingSeconds), Volatile.Read(ref _pendingBytes), Volatile.Read(ref _lostObjects), Problem);
 
     public void Dispose() => _meter.Dispose();
 
@@ -61,8 +78,9 @@ internal sealed class ObjectStoreStatus : IDisposable
 
     public void Cached(long bytes) => Volatile.Write(ref _cachedBytes, bytes);
 
-    public void Pending(long bytes, TimeSpan age)
+    public void Pending(long bytes, TimeSpan age, int lostObjects)
     {
+        Volatile.Write(ref _lostObjects, lostObjects);
         Volatile.Write(ref _pendingBytes, bytes);
         Volatile.Write(ref _pendingSeconds, age.TotalSeconds);
     }

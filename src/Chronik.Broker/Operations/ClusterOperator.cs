@@ -72,6 +72,8 @@ public sealed class ClusterOperator
             Moves = balance?.Moves ?? census.Moves,
             Balancer = balance?.Status,
             Transfers = [.. facts.Values.Where(known => known is not null).SelectMany(known => known!.Transfers)],
+            Backup = BackupStatus.Of(facts.Values.Select(known => known?.Backup), RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
+            Restores = RestoreStatus.ByTopic(facts.Values.SelectMany(known => known?.Restores ?? [])),
         };
     }
 

@@ -76,7 +76,7 @@ internal sealed class Compactor : IDisposable
             long nowMs = _node.NowMs;
             CleaningNeed need = view.Log.NeedForCleaning(new CleaningTerms
             {
-                Limit = view.LastStableOffset,
+                Limit = view.CompactionLimit,
                 NowMs = nowMs,
                 MinLagMs = config.MinCompactionLagMs,
                 DeleteRetentionMs = config.DeleteRetentionMs,

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
 
@@ -60,6 +61,9 @@ public sealed class Partition
 
     /// <summary>The numbers of this replica that metrics and status pages show.</summary>
     internal ReplicaStatistics Statistics { get; }
+
+    /// <summary>How far this leader has restored the partition from an object store; null if it does not do that.</summary>
+    internal RestoreStatus? Restore { get; set; }
 
     public FetchWaiters Waiters { get; } = new();
 

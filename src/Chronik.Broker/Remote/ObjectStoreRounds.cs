@@ -24,22 +24,26 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly Random _random;
     private readonly StoreOwnership _ownership;
     private readonly SignsOfLife _signs;
-    private readonly RangeUpload _upload;
-    private readonly RangeCleaner _cleaning;
+    private readonly StoreSuccession _succession;
+    private readonly PartitionCopies _copies;
+    private readonly CopySteps _steps;
+    private readonly PositionUpload _positions;
     private readonly ClusterDescription _description;
     private readonly StoreDeletions _deletions;
-    private readonly PartitionRestore _restore;
+    private readonly RestoreJobs _restores;
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private long? _foreignSince; // When this node last saw that the store belongs to another cluster.
-    private string? _problem; // The logged problem, until it is solved.
+    private long _checkedAt; // Checks of the store before this timestamp are out of date.
+    private LeaderEpoch? _describedIn; // Another controller may have written a description since that epoch.
     private int _failures; // In a row.
 
     public ObjectStoreRounds(
-        NodeContext node, LocalPartitions partitions, ObjectStoreOptions options, IReplicaCalls replicas, ILoggingAdapter logger,
-        Random random, ObjectStoreStatus? status = null)
+        NodeContext node, LocalPartitions partitions, PartitionCopies copies, ObjectStoreOptions options, IReplicaCalls replicas,
+        ILoggingAdapter logger, Random random, ObjectStoreStatus? status = null)
     {
         _node = node;
         _partitions = partitions;
+        _copies = copies;
         _options = options;
         _replicas = replicas;
         _logger = logger;
@@ -47,17 +51,20 @@ internal sealed class ObjectStoreRounds : IDisposable
         _status = status ?? new ObjectStoreStatus(node.Storage.Meters);
         MeteredStore store = new(options.Store, _status);
         _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId);
-        _upload = new RangeUpload(node, replicas, options, store, _status);
+        _succession = new StoreSuccession(node, store, options);
         _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
         _signs = new SignsOfLife(store, _ownership, node.Time, options.SignInterval);
         DeletionDelay delay = new(node, _signs, options);
-        _cleaning = new RangeCleaner(replicas, store, _deletions, delay, node.Time, options);
+        RangeCleaner cleaner = new(replicas, store, _ownership, _deletions, delay, node.Time, options);
+        _steps = new CopySteps(node, replicas, store, options, _status, _ownership, cleaner, logger);
+        _positions = new PositionUpload(node, replicas, store, _ownership, _deletions, options);
         _description = new ClusterDescription(node, store, delay, options.CleaningDelay);
-        _restore = new PartitionRestore(node, replicas, store, _status, logger) { IsOwnStore = true };
+        _restores = new RestoreJobs(node, replicas, _status, logger) { OwnStore = store };
+        _checkedAt = node.Time.GetTimestamp();
     }
 
     /// <summary>True when <see cref="Run"/> would find no work.</summary>
-    public bool IsIdle => FindWork().Count == 0 && !Describes;
+    public bool IsIdle => FindWork().IsEmpty && !Describes && !IsCheckDue;
 
     private bool IsReady => _node.Level >= FeatureLevel.Compacting && _node.Storage.Identity.IsFormed;
 
@@ -67,6 +74,9 @@ internal sealed class ObjectStoreRounds : IDisposable
     private PartitionView? Controller => _partitions.Find(PartitionId.Metadata)?.View is { IsLeader: true } view ? view : null;
 
     private bool IsSignDue => _node.Level >= FeatureLevel.Recoverable && _signs.IsDue;
+
+    private bool IsCheckDue =>
+        IsReady && (_checkedAt < _copies.CheckWantedAt || _node.Time.GetElapsedTime(_checkedAt) >= _options.ComparisonInterval);
 
     private bool MayCleanDescriptions => _description.IsCleaningDue && _deletions.MayTry;
 
@@ -98,40 +108,57 @@ internal sealed class ObjectStoreRounds : IDisposable
     /// <summary>True when more work may be due.</summary>
     private bool RunOnce(CancellationToken cancellation)
     {
-        List<Work> due = FindWork();
-        bool describes = Describes;
-        if (due.Count == 0 && !describes) return false;
-        // Continue only for a restore, which makes this cluster the owner.
-        bool isForeign = _foreignSince is { } since && _node.Time.GetElapsedTime(since) < ForeignPause;
-        if (isForeign && due.TrueForAll(work => work.Kind != WorkKind.Restore)) return false;
-        bool isOwner = _ownership.Confirm(cancellation);
-        _status.Owned(isOwner);
-        _foreignSince = isOwner ? null : _node.Time.GetTimestamp();
-        if (!isOwner)
+        Work work = FindWork();
+        if (IsCheckDue)
         {
-            Report(
-                $"{_options.Store.Name} belongs to cluster {_ownership.OwnerId}, so this cluster copies nothing there. If that "
-                + "cluster is lost, run 'chronik cluster restore'. Otherwise set chronik.remote.store to another store.");
-            return false;
+            BeginCheck(work, cancellation);
+            return true;
         }
 
+        bool describes = Describes;
+        if ((work.IsEmpty && !describes) || !IsOwner(isRestoring: work.Restores.Count > 0, cancellation)) return false;
         ShowLife(cancellation);
-        if (describes && _description.IsDue) _description.Write(_ownership.Number, _ownership.Plan, cancellation);
+        Describe(cancellation);
+        _steps.Described.NextRound();
         bool didSomething = false;
-        foreach (Work work in due.OrderBy(work => work.Kind))
-        {
-            ShowLife(cancellation); // A round can take minutes.
-            if (!TryDo(work, cancellation)) continue;
-            didSomething = true;
-            _failures = 0; // The store works, so a later failure counts as the first one.
-        }
+        foreach (Partition partition in work.Restores)
+            didSomething |= TryDo(partition, () => _restores.TryContinue(partition, _ownership.Plan, cancellation), cancellation);
+        foreach ((PartitionCopy copy, PartitionView view, CopyStep step) in work.Steps.OrderBy(one => one.Step))
+            didSomething |= TryDo(copy.Partition, () => _steps.TryDo(step, copy, view, cancellation), cancellation);
+        if (!_ownership.IsOwner) return true; // The next round says why.
+        didSomething |= _positions.Continue(work.Positions, () => ShowLife(cancellation), cancellation);
 
         if (describes && MayCleanDescriptions && _ownership.Confirm(cancellation))
             _deletions.Try(() => _description.Clean(_ownership.Number, cancellation));
-        if (_signs.IsCleaningDue) _deletions.Try(() => _signs.Clean(cancellation));
-        if (_problem is not null) _logger.Info("the object store can be used again");
-        _problem = null;
+        if (_signs.IsCleaningDue && _ownership.IsOwner) _deletions.Try(() => _signs.Clean(cancellation));
+        if (_status.Problem is not null) _logger.Info("the object store can be used again");
+        _status.Problem = null;
         return didSomething;
+    }
+
+    private bool IsOwner(bool isRestoring, CancellationToken cancellation)
+    {
+        // A restore or a take-over makes this cluster the owner, so these do not wait.
+        bool isForeign = _foreignSince is { } since && _node.Time.GetElapsedTime(since) < ForeignPause;
+        if (isForeign && !isRestoring && !_succession.IsPossible) return false;
+        bool isOwner = _ownership.Confirm(cancellation) || (_succession.TryTake(cancellation) && _ownership.Confirm(cancellation));
+        _status.Owned(isOwner);
+        _foreignSince = isOwner ? null : _node.Time.GetTimestamp();
+        if (isOwner) return true;
+        Report(_succession.IsPossible ? $"watching whether the old cluster still uses {_options.Store.Name}" : _ownership.Refusal);
+        return false;
+    }
+
+    /// <summary>Objects may have been deleted by hand, or the store may be another one.</summary>
+    private void BeginCheck(Work work, CancellationToken cancellation)
+    {
+        long now = _node.Time.GetTimestamp();
+        _ownership.Check(cancellation);
+        _description.Doubt();
+        _steps.Described.Forget();
+        foreach (PartitionCopy copy in work.Led) copy.Positions.StoredChecksum = null;
+        _copies.Prune();
+        (_checkedAt, _foreignSince) = (now, null);
     }
 
     private void ShowLife(CancellationToken cancellation)
@@ -139,51 +166,52 @@ internal sealed class ObjectStoreRounds : IDisposable
         if (IsSignDue && Controller is { } view) _signs.Write(view.Epoch, cancellation);
     }
 
-    private List<Work> FindWork()
+    private void Describe(CancellationToken cancellation)
     {
-        List<Work> due = [];
-        if (!IsReady) return due;
+        if (Controller is not { } view) return;
+        if (_describedIn != view.Epoch) _description.Doubt();
+        _describedIn = view.Epoch;
+        if (_description.IsDue) _description.Write(_ownership.Number, _ownership.Plan, cancellation);
+    }
+
+    /// <summary>Also updates the metrics.</summary>
+    private Work FindWork()
+    {
+        Work work = new();
+        if (!IsReady) return work;
         long bytes = 0;
-        TimeSpan age = TimeSpan.Zero;
         foreach (Partition partition in _partitions.All)
         {
-            if (_failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < _options.PauseAfterFailure) continue;
+            bool rests = _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < _options.PauseAfterFailure;
             PartitionView view = partition.View;
-            if (view.IsRestoring && TrialRounds.SourceOf(_node, partition) is null) due.Add(new Work(partition, view, WorkKind.Restore));
-            if (!view.IsLeader || view.Failure is not null) continue;
-            RangeUpload.Waiting waiting = _upload.FindWaiting(partition, view);
-            bytes += waiting.Bytes;
-            TimeSpan waited = waiting.Bytes > 0 ? _node.Time.GetElapsedTime(waiting.Since) : TimeSpan.Zero;
-            if (waited > age) age = waited;
-            if (waiting.Bytes > 0 && _upload.IsDue(waiting, view)) due.Add(new Work(partition, view, WorkKind.Upload));
-            else if (_cleaning.IsDue(partition, view)) due.Add(new Work(partition, view, WorkKind.Clean));
+            if (view.IsRestoring && !rests && !TrialRounds.Restores(_node, partition)) work.Restores.Add(partition);
+            if (!view.IsLeader || view.Failure is not null || partition.Id == PartitionId.Metadata) continue;
+            PartitionCopy copy = _copies.Of(partition, view);
+            (CopyStep? step, long pending) = _steps.Observe(copy, view, _checkedAt);
+            if (step is not null && !rests) work.Steps.Add((copy, view, step.Value));
+            if (_positions.Observe(copy, view)) work.Positions.Add(copy);
+            work.Led.Add(copy);
+            // Positions and an unchecked copy count as one byte, so that 0 means that the store has everything.
+            bytes += Math.Max(pending, copy.BehindSince is null ? 0 : 1);
         }
 
-        _status.Pending(bytes, age);
-        return due;
+        if (work.Restores.Count == 0) _restores.Forget();
+        TimeSpan age = work.Led.Min(copy => copy.BehindSince) is { } since ? _node.Time.GetElapsedTime(since) : TimeSpan.Zero;
+        _status.Pending(bytes, age, work.Led.Sum(copy => copy.Lost.Count));
+        return work;
     }
 
     /// <summary>A failure in one partition does not stop the others, unless the store itself fails.</summary>
-    private bool TryDo(Work work, CancellationToken cancellation)
+    private bool TryDo(Partition partition, Func<bool> step, CancellationToken cancellation)
     {
-        (Partition partition, PartitionView view, WorkKind kind) = work;
+        if (!_ownership.IsOwner) return false;
+        ShowLife(cancellation); // A round can take minutes.
         try
         {
             _failedAt.Remove(partition.Id);
-            switch (kind)
-            {
-                case WorkKind.Upload:
-                    _upload.Upload(partition, view, cancellation);
-                    return true;
-                case WorkKind.Clean:
-                    // Check again, because the earlier work may have taken long, and deleted objects cannot be restored.
-                    if (!_ownership.Confirm(cancellation)) return false;
-                    _cleaning.Clean(partition, view, cancellation);
-                    return true;
-                default:
-                    return _ownership.Plan is { } plan
-                        && _restore.TryContinue(partition, plan.Find(partition.Id), plan.EndOf, cancellation);
-            }
+            if (!step()) return false;
+            _failures = 0; // The store works, so a later failure counts as the first one.
+            return true;
         }
         catch (Exception failure) when (failure is not ObjectStoreException && !cancellation.IsCancellationRequested)
         {
@@ -197,18 +225,21 @@ internal sealed class ObjectStoreRounds : IDisposable
 
     private void Report(string problem)
     {
-        if (problem == _problem) return;
+        if (problem == _status.Problem) return;
         _logger.Warning("{0}", problem);
-        _problem = problem;
+        _status.Problem = problem;
     }
 
-    /// <summary>In the order of urgency, because a failure of the store ends the round.</summary>
-    private enum WorkKind
+    private sealed class Work
     {
-        Restore,
-        Upload,
-        Clean,
-    }
+        public List<PartitionCopy> Led { get; } = [];
 
-    private sealed record Work(Partition Partition, PartitionView View, WorkKind Kind);
+        public List<Partition> Restores { get; } = [];
+
+        public List<(PartitionCopy Copy, PartitionView View, CopyStep Step)> Steps { get; } = [];
+
+        public List<PartitionCopy> Positions { get; } = [];
+
+        public bool IsEmpty => Restores.Count == 0 && Steps.Count == 0 && Positions.Count == 0;
+    }
 }

@@ -19,11 +19,12 @@ internal sealed class ObjectStoreWorker : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
 
-    public ObjectStoreWorker(NodeContext node, LocalPartitions partitions, ActorSystem system)
+    public ObjectStoreWorker(
+        NodeContext node, LocalPartitions partitions, PartitionCopies copies, IReplicaCalls replicas, ActorSystem system)
     {
         node.Metadata.Changed += StartTrial;
         if (node.ObjectStore is not { } store) return;
-        ObjectStoreRounds rounds = new(node, partitions, store.Options, new ReplicaCalls(node.Time), Logger(), Random.Shared, store.Status);
+        ObjectStoreRounds rounds = new(node, partitions, copies, store.Options, replicas, Logger(), Random.Shared, store.Status);
         Start("chronik-object-store", store.Options.CheckInterval, rounds.Run);
 
         ILoggingAdapter Logger() => Logging.GetLogger(system, typeof(ObjectStoreWorker));
@@ -32,7 +33,7 @@ internal sealed class ObjectStoreWorker : IDisposable
         {
             if (!image.HasRestoreSources) return;
             node.Metadata.Changed -= StartTrial;
-            Start("chronik-trial-restore", TimeSpan.Zero, new TrialRounds(node, partitions, new ReplicaCalls(node.Time), Logger()).Run);
+            Start("chronik-trial-restore", TimeSpan.Zero, new TrialRounds(node, partitions, replicas, Logger()).Run);
         }
     }
 

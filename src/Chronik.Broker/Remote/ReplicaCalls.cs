@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.Replication;
@@ -20,13 +21,16 @@ internal interface IReplicaCalls
     /// <summary>Waits for a condition; false after the timeout.</summary>
     bool Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation);
 
+    /// <summary>Asks all nodes. A partition is missing if no leader answers for it.</summary>
+    IReadOnlyList<CopyDescribed> DescribeCopies(DescribeCopies request, CancellationToken cancellation);
+
     /// <summary>Does not wait.</summary>
     void ReportDamage(Partition partition, string reason);
 }
 
-internal sealed class ReplicaCalls(TimeProvider time) : IReplicaCalls
+internal sealed class ReplicaCalls(NodeContext node, PartitionCopies copies, NodeRpcClient others) : IReplicaCalls
 {
-    private const int PollMs = 5;
+    private const int PollMs = 1;
 
     public bool ChangeRemoteLog(Partition partition, RemoteLogChange change, CancellationToken cancellation) =>
         partition.Replica.Ask<bool>(change, LocalAsk.Timeout, cancellation).GetAwaiter().GetResult();
@@ -36,14 +40,22 @@ internal sealed class ReplicaCalls(TimeProvider time) : IReplicaCalls
 
     public bool Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
-        long began = time.GetTimestamp();
+        long began = node.Time.GetTimestamp();
         while (!condition(partition.Published))
         {
-            if (time.GetElapsedTime(began) >= timeout) return false;
+            if (node.Time.GetElapsedTime(began) >= timeout) return false;
             if (cancellation.WaitHandle.WaitOne(PollMs)) cancellation.ThrowIfCancellationRequested();
         }
 
         return true;
+    }
+
+    public IReadOnlyList<CopyDescribed> DescribeCopies(DescribeCopies request, CancellationToken cancellation)
+    {
+        Task<object?[]> answers =
+            Task.WhenAll(node.Metadata.Image.Brokers.Keys.Where(id => id != node.Self).Select(id => others.AskAsync(id, request)));
+        IEnumerable<CopiesDescribed> all = answers.WaitAsync(cancellation).GetAwaiter().GetResult().OfType<CopiesDescribed>();
+        return [.. all.Append(copies.Answer(request)).SelectMany(answer => answer.Copies)];
     }
 
     public void ReportDamage(Partition partition, string reason) => partition.ReportDamage(reason);

@@ -9,7 +9,7 @@ namespace Chronik.Broker.Remote;
 /// </summary>
 internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, TimeProvider time, TimeSpan interval)
 {
-    private const int WatchedIntervals = 3; // An election or a slow request may delay a sign.
+    public const int WatchedIntervals = 3; // An election or a slow request may delay a sign.
     private const int LooksInInterval = 5;
     private const int DeletedTogether = 30;
 

@@ -1,4 +1,6 @@
+using Chronik.Model;
 using Chronik.ObjectStore;
+using Chronik.Replication;
 
 namespace Chronik.Broker.Remote;
 
@@ -13,10 +15,24 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
     /// <summary>The number of the latest known owner; 0 before the first read.</summary>
     public int Number { get; private set; }
 
-    /// <summary>The restore plan of this cluster; null when it is not the owner, or was not restored.</summary>
-    public RestorePlan? Plan => _owner?.ClusterId == clusterId() ? _owner.Restores : null;
+    /// <summary>As of the last request.</summary>
+    public bool IsOwner => _owner?.ClusterId == clusterId();
 
-    public string OwnerId => _owner?.ClusterId ?? "";
+    /// <summary>The restore plan of this cluster; null when it is not the owner, or was not restored.</summary>
+    public RestorePlan? Plan => IsOwner ? _owner!.Restores : null;
+
+    public string Refusal => RefusalOf(store, _owner);
+
+    /// <summary>Why this cluster copies nothing, and what the operator can do.</summary>
+    public static string RefusalOf(IObjectStore store, StoredOwner? owner) => owner?.Closed is { } cause
+        ? $"{store.Name} is closed, because {cause}: a broker was started from an old copy of its folder. This cluster copies nothing "
+            + "there. To get the newer records, run 'chronik cluster restore' in a new cluster. To go on without them, run 'chronik "
+            + "take-over', or set chronik.remote.store to another store."
+        : $"{store.Name} belongs to cluster {owner?.ClusterId}, so this cluster copies nothing there. If that "
+            + "cluster is lost, run 'chronik cluster restore'. Otherwise set chronik.remote.store to another store.";
+
+    /// <summary>The objects of former clusters have at most this epoch.</summary>
+    public int FormerEpochOf(PartitionId id, PartitionView view) => Math.Max(view.Config.RestoredEpoch, Plan?.FormerEpochOf(id) ?? 0);
 
     /// <summary>True when the store belongs to this cluster. An empty store gets this cluster as its first owner.</summary>
     public bool Confirm(CancellationToken cancellation)
@@ -24,8 +40,7 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
         if (Number == 0)
         {
             int latest = StoreKeys.LatestOwner(store, cancellation);
-            StoredOwner first = new() { ClusterId = clusterId() };
-            if (latest == 0) store.TryCreate(StoreKeys.Owner(1), StoredJson.ToBytes(first), cancellation);
+            if (latest == 0) new StoredOwner { ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
             TryReadOwner(Math.Max(1, latest), cancellation);
         }
 
@@ -33,15 +48,29 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
         {
         }
 
-        return _owner?.ClusterId == clusterId();
+        return IsOwner;
+    }
+
+    /// <summary>Writes this cluster's object again if it is gone, unless another cluster has found the store empty meanwhile.</summary>
+    public void Check(CancellationToken cancellation)
+    {
+        if (Number == 0 || TryReadOwner(Number, cancellation)) return;
+        bool isFree = StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(Number), cancellation).Any();
+        if (!IsOwner || !isFree || !_owner!.TryWrite(store, Number, cancellation)) (Number, _owner) = (0, null);
+    }
+
+    /// <summary>Makes all nodes of this cluster leave the store as it is. A restore or a take-over can still take it.</summary>
+    public void Close(string cause, CancellationToken cancellation)
+    {
+        new StoredOwner { Format = StoredJson.FormatWithSettings, ClusterId = "", Closed = cause }
+            .TryWrite(store, Number + 1, cancellation);
+        Confirm(cancellation);
     }
 
     private bool TryReadOwner(int number, CancellationToken cancellation)
     {
-        string key = StoreKeys.Owner(number);
-        if (store.Read(key, cancellation) is not { } bytes) return false;
-        _owner = StoredJson.ReadOwner(key, bytes);
-        Number = number;
+        if (StoredOwner.Read(store, number, cancellation) is not { } owner) return false;
+        (_owner, Number) = (owner, number);
         return true;
     }
 }

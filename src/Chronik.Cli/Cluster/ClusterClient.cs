@@ -46,8 +46,28 @@ internal sealed class ClusterClient : IDisposable
         return SendAsync(HttpMethod.Post, path, ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);
     }
 
+    /// <param name="progress">Gets each line before the result.</param>
+    public Task<VerifyAnswer> VerifyAsync(bool isQuick, Func<VerifyAnswer, Task> progress, CancellationToken stop) => SendAsync(
+        HttpMethod.Post, $"/cluster/backup/verify{(isQuick ? "?quick=true" : "")}", ClusterJson.Default.VerifyAnswer, stop,
+        eachLine: line => line.Ended ? Task.CompletedTask : progress(line));
+
+    /// <param name="topic">Null for all.</param>
+    public Task<List<KeptTopicAnswer>> KeptTopicsAsync(string? topic, CancellationToken stop) =>
+        SendAsync(HttpMethod.Get, KeptPath(topic ?? ""), ClusterJson.Default.ListKeptTopicAnswer, stop, RestoreTimeout);
+
+    /// <param name="parameters">Those without a value are left out.</param>
+    public Task<RestoreAnswer> RestoreTopicAsync(string topic, IEnumerable<(string Name, string? Value)> parameters, CancellationToken stop)
+    {
+        IEnumerable<string> query =
+            parameters.Where(one => one.Value is not null).Select(one => $"{one.Name}={Uri.EscapeDataString(one.Value!)}");
+        string path = $"{KeptPath(topic)}/restore?{string.Join('&', query)}";
+        return SendAsync(HttpMethod.Post, path, ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);
+    }
+
     public Task<OperationAnswer> AskAsync(HttpMethod method, string path, CancellationToken stop) =>
         SendAsync(method, path, ClusterJson.Default.OperationAnswer, stop);
+
+    private static string KeptPath(string topic) => $"/cluster/backup/topics/{Uri.EscapeDataString(topic)}";
 
     private string WhyNoTls(Exception cause)
     {
@@ -57,8 +77,12 @@ internal sealed class ClusterClient : IDisposable
             + $"If its chronik.http lacks https://, use --http http://{_http.BaseAddress!.Authority}";
     }
 
+    /// <param name="eachLine">
+    /// For an answer of several lines of JSON. The time limit is then for each line, and the last is returned.
+    /// </param>
     private async Task<T> SendAsync<T>(
-        HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? timeout = null)
+        HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? timeout = null,
+        Func<T, Task>? eachLine = null)
     {
         TimeSpan most = timeout ?? RequestTimeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -68,19 +92,20 @@ internal sealed class ClusterClient : IDisposable
         try
         {
             using HttpRequestMessage request = new(method, path);
-            using HttpResponseMessage response = await _http.SendAsync(request, limit.Token);
-            body = await response.Content.ReadAsStringAsync(limit.Token);
+            using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             isGranted = response.IsSuccessStatusCode;
+            bool hasLines = eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
+            body = hasLines ? await ReadLinesAsync(response) : await response.Content.ReadAsStringAsync(limit.Token);
         }
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
             stop.ThrowIfCancellationRequested();
             throw new NodeSilentException($"{_address}: no TLS: {WhyNoTls(e.GetBaseException())}");
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+        catch (Exception e) when (e is HttpRequestException or HttpIOException or OperationCanceledException)
         {
             stop.ThrowIfCancellationRequested();
-            string reason = e is HttpRequestException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
+            string reason = e is not OperationCanceledException ? e.GetBaseException().Message.ReplaceLineEndings(" ")
                 : limit.IsCancellationRequested ? $"no answer within {most.TotalSeconds:0} s"
                 : $"no connection within {HttpClients.ConnectTimeout.TotalSeconds} s";
             Uri node = _http.BaseAddress!;
@@ -98,6 +123,19 @@ internal sealed class ClusterClient : IDisposable
         catch (JsonException)
         {
             throw new CommandException($"{_address}{path} is not a node of this version: {body.Trim().ReplaceLineEndings(" ")}");
+        }
+
+        async Task<string> ReadLinesAsync(HttpResponseMessage response)
+        {
+            using StreamReader reader = new(await response.Content.ReadAsStreamAsync(limit.Token));
+            string last = "";
+            for (; await reader.ReadLineAsync(limit.Token) is { } line; last = line)
+            {
+                await eachLine!(JsonSerializer.Deserialize(line, type)!);
+                limit.CancelAfter(most);
+            }
+
+            return last;
         }
     }
 }

@@ -64,6 +64,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     /// <summary>The options of the commands that use HTTP. They may stand before or after the verb.</summary>
     private Option[] HttpOptions => [_http, _leaves, _waits, _timeout];
 
+    public Option<bool> DryRun => _dry;
+
     public Command Create()
     {
         Command cluster = WithHttpVerbs();
@@ -95,6 +97,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             run => run.EmptyAsync(), _node, _cancel),
         Verb("balance", "Balances replicas and leaders, even if chronik.balancer.enabled is off", run => run.BalanceAsync(), _dry, _cancel),
         Restore(),
+        new BackupCommands(this, terminal).Verify(),
     };
 
     private Command Restore()
@@ -116,12 +119,21 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     private Command Verb(string name, string description, Func<ClusterRun, ParseResult, Task<int>> action, params Symbol[] symbols)
     {
         Command command = new(name, description);
-        foreach (Symbol symbol in symbols.Concat(HttpOptions))
+        foreach (Symbol symbol in symbols)
         {
             if (symbol is Argument argument) command.Add(argument);
             else command.Add((Option)symbol);
         }
 
+        return OverHttp(command, name, canFollow: true, action);
+    }
+
+    /// <summary>Makes a command ask a node's HTTP port.</summary>
+    /// <param name="name">For <see cref="ClusterRun.Verb"/>.</param>
+    /// <param name="canFollow">True if it begins an operation that goes on without it.</param>
+    public Command OverHttp(Command command, string name, bool canFollow, Func<ClusterRun, ParseResult, Task<int>> action)
+    {
+        foreach (Option option in canFollow ? HttpOptions : [_http]) command.Add(option);
         command.SetAction(async (parsed, stop) =>
         {
             double seconds = parsed.GetValue(_timeout);

@@ -73,13 +73,27 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     /// <param name="from">The store of a trial, or null.</param>
     public async Task<int> RestoreAsync(bool isForced, string? from)
     {
-        Task<RestoreAnswer> answer = client.RestoreAsync(IsDry, isForced, from, stop);
-        await Task.WhenAny(answer, Task.Delay(SilentWait, stop));
-        bool watches = !IsDry && !isForced && from is null;
-        if (!answer.IsCompleted)
-            await errors.WriteLineAsync($"reading the store{(watches ? ", and watching for 30 s whether its cluster runs" : "")} ...");
-        await ShowAsync(await answer, ClusterJson.Default.RestoreAnswer, ClusterText.Of);
-        return IsDry ? ExitCodes.Done : await Follow.RestoreAsync();
+        string watching = !IsDry && !isForced && from is null ? ", and watching for 30 s whether its cluster runs" : "";
+        RestoreAnswer answer = await AwaitStoreAsync(client.RestoreAsync(IsDry, isForced, from, stop), watching);
+        await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, BackupText.OfCluster);
+        return IsDry || answer.Topics.Count == 0 ? ExitCodes.Done : await Follow.RestoreAsync();
+    }
+
+    public async Task<int> RestoreTopicAsync(string topic, IEnumerable<(string Name, string? Value)> parameters)
+    {
+        RestoreAnswer answer = await AwaitStoreAsync(client.RestoreTopicAsync(topic, parameters, stop));
+        await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, one => BackupText.OfTopic(one, IsDry));
+        return IsDry ? ExitCodes.Done : await Follow.RestoreAsync(answer.Topics[0].Name);
+    }
+
+    public Task<List<KeptTopicAnswer>> KeptTopicsAsync(string? topic) => AwaitStoreAsync(client.KeptTopicsAsync(topic, stop));
+
+    public async Task<int> VerifyAsync(bool isQuick)
+    {
+        VerifyAnswer answer = await client.VerifyAsync(isQuick, line => errors.WriteLineAsync(BackupText.Progress(line)), stop);
+        if (!answer.Ended) throw new CommandException("the node has stopped before the end of the check");
+        await ShowAsync(answer, ClusterJson.Default.VerifyAnswer, BackupText.Of);
+        return answer.FaultCount == 0 ? ExitCodes.Done : ExitCodes.Refused;
     }
 
     /// <summary>Prints a result as JSON or as text.</summary>
@@ -87,6 +101,13 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     {
         await output.WriteLineAsync(IsJson ? JsonSerializer.Serialize(result, type) : text(result));
         await output.FlushAsync(CancellationToken.None);
+    }
+
+    private async Task<T> AwaitStoreAsync<T>(Task<T> answer, string more = "")
+    {
+        await Task.WhenAny(answer, Task.Delay(SilentWait, stop));
+        if (!answer.IsCompleted) await errors.WriteLineAsync($"reading the store{more} ...");
+        return await answer;
     }
 
     private async Task AskAsync(HttpMethod method, string path)

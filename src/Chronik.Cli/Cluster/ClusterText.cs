@@ -36,6 +36,7 @@ internal static class ClusterText
             text.AppendLine(CultureInfo.InvariantCulture, $"balancer: {balancer.State}{left}{Left(balancer.SecondsLeft)}{why}");
         }
 
+        foreach (string line in BackupText.LinesOf(status)) text.AppendLine(line);
         text.AppendLine();
         Table nodes = new("node", "state", "rack", "leaders", "preferred", "replicas", "disk free", "version", "level", "kafka");
         foreach (NodeStatus node in status.Nodes) nodes.Add(Row(node));
@@ -94,21 +95,6 @@ internal static class ClusterText
             + (plan.Reason is null ? string.Empty : $"; nothing moves now: {plan.Reason}");
     }
 
-    public static string Of(RestoreAnswer answer)
-    {
-        IEnumerable<string> lines = answer.Topics.Select(topic =>
-        {
-            string latest = topic.LatestUpload is { } at
-                ? $"{topic.Records} records, the last ones copied at {at.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC"
-                : "no records: they are lost";
-            string missing = topic.Missing > 0 ? $"; {topic.Missing} earlier ones are missing" : "";
-            return $"  {topic.Name}, {topic.Partitions} partitions: {latest}{missing}\n";
-        });
-        return $"The object store has these topics of the cluster {answer.ClusterId}:\n\n{string.Concat(lines)}\n"
-            + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
-            + "Later records are lost. Transactions that were still open are aborted.";
-    }
-
     /// <summary>Formats the time that is left, rounded because it is an estimate; empty if unknown.</summary>
     public static string Left(double? seconds) => seconds switch
     {
@@ -153,7 +139,7 @@ internal static class ClusterText
         _ => $"{Size(disk.FreeBytes)} of {Size(disk.TotalBytes)}",
     };
 
-    private static string Size(long bytes) => bytes switch
+    public static string Size(long bytes) => bytes switch
     {
         < 1 << 20 => $"{(bytes + 1023) >> 10} KiB",
         < 1L << 30 => $"{bytes >> 20} MiB",

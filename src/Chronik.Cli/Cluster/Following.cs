@@ -83,10 +83,22 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     });
 
     /// <summary>Follows until every restored partition has a leader.</summary>
-    public Task<int> RestoreAsync() => FollowAsync(
-        status => status.Partitions.Leaderless == 0
+    public Task<int> RestoreAsync() => FollowAsync(status =>
+    {
+        (int all, int leaderless) = (status.Partitions.All, status.Partitions.Leaderless);
+        return leaderless == 0
             ? new(ExitCodes.Done, "all partitions are restored and serve clients")
-            : new(null, $"{status.Partitions.All - status.Partitions.Leaderless} of {status.Partitions.All} partitions are restored"));
+            : new(null, $"{all - leaderless} of {all} partitions are restored{BackupText.Left(status.Restores ?? [])}");
+    });
+
+    /// <summary>Follows until every partition of one topic has a leader.</summary>
+    public Task<int> RestoreAsync(string topic) => FollowAsync(status =>
+    {
+        List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
+        return restores.Count > 0 || status.UnderReplicated.Any(one => one.Topic == topic && !one.Leader.IsSome)
+            ? new(null, $"restoring {topic}{BackupText.Left(restores)}")
+            : new(ExitCodes.Done, $"{topic} is restored and serves clients");
+    });
 
     private static Step BalanceStep(ClusterStatus status)
     {
@@ -167,6 +179,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     private string GoesOn => run.Verb switch
     {
         "add" => "the node can still join",
+        BackupCommands.TopicRestore => "it continues; chronik cluster status shows it, and deleting the new topic cancels it",
         "restore" => "it continues; chronik cluster restore follows it again",
         var verb => $"it continues; chronik cluster {verb}{(run.Node is { } node ? $" {node}" : string.Empty)} --cancel cancels it",
     };

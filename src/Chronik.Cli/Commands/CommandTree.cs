@@ -53,14 +53,16 @@ internal static class CommandTree
     {
         common.ProfileName.CompletionSources.Add(_ => common.Profiles.Names);
         Runner run = new(common, terminal);
+        ClusterCommands cluster = new(common, terminal);
         Command root = new("chronik", "Works with topics, records and consumer groups of any Kafka broker, and manages clusters")
         {
             common.ProfileName, common.Config, common.Json, new HelpOption { Recursive = true },
-            new ClusterCommands(common, terminal).Create(), new ProfileCommands(common, terminal).Create(),
+            cluster.Create(), new ProfileCommands(common, terminal).Create(),
         };
         Command[] others =
         [
-            TopicCommands.Create(run), ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
+            TopicCommands.Create(run, new BackupCommands(cluster, terminal)),
+            ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
             new GetCommand(run).Create(), ScheduleCommands.Create(run), new DeadLetterCommands(run).Create(),
             new SchemaCommands(run).Create(),
             .. AccessCommands.Create(run), .. OperatorCommands.Create(run), CompletionCommand.Create(terminal),

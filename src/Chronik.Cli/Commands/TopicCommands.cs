@@ -8,9 +8,10 @@ namespace Chronik.Cli;
 /// <summary><c>chronik topic</c>: lists, describes and changes topics.</summary>
 internal static class TopicCommands
 {
-    public static Command Create(Runner run) => new("topic", "Lists, describes and changes topics")
+    public static Command Create(Runner run, BackupCommands backup) => new("topic", "Lists, describes and changes topics")
     {
         List(run), Describe(run), Add(run), TopicDeletion.Empty(run), TopicDeletion.Delete(run), ConfigCommand.Create(run), Grow(run),
+        backup.List(), backup.Restore(),
     };
 
     private static Command List(Runner run)

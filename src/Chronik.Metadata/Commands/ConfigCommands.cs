@@ -197,7 +197,7 @@ internal static class ConfigCommands
         ConfigResourceKind.Group =>
             GroupConfigs.Refusal(draft.Image, draft.Context, name, value) ?? DeadLetterConfigs.RefuseTarget(draft, name, value),
         ConfigResourceKind.ClientMetrics => ClientMetricsConfigs.Refusal(name, value),
-        _ => RefuseBrokerValue(name, value),
+        _ => RefuseBrokerValue(name, value) ?? RemoteConfigs.RefuseCopyAll(draft, name, value),
     };
 
     private static string? RefuseBrokerValue(string name, string value)

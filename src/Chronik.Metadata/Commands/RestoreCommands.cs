@@ -2,7 +2,10 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>Creates the topics of a lost cluster again, with their ids. Its settings, users, ACLs and quotas come with them.</summary>
+/// <summary>
+/// Creates the topics of a lost cluster again, with their ids. Its settings, users, ACLs and quotas come with them. To undo a mistake, it
+/// creates one topic from the objects of another.
+/// </summary>
 internal static class RestoreCommands
 {
     /// <summary>After a refusal, the caller must drop the records of the draft.</summary>
@@ -11,7 +14,8 @@ internal static class RestoreCommands
         if (draft.Requires(restore.Since, "To restore topics") is { } refusal) return new ItemResult(refusal.Error, refusal.Message);
         // All topics were restored together. Topics that were deleted since stay deleted.
         if (draft.Image.Topics.Values.Any(topic => IsFrom(restore, topic))) return new ItemResult(KafkaError.None, null);
-        if (RefuseTopics(draft.Image) is { } message) return new ItemResult(KafkaError.InvalidRequest, message);
+        bool isUndo = restore.Topics is [{ Source: { Store: null } }];
+        if (!isUndo && RefuseTopics(draft.Image) is { } message) return new ItemResult(KafkaError.InvalidRequest, message);
 
         if (draft.Image.NextProducerId < restore.NextProducerId) draft.Add(new ProducerIdsAllocated(restore.NextProducerId));
         RestoreNotes notes = new();
@@ -43,9 +47,12 @@ internal static class RestoreCommands
     /// <summary>
     /// True if this restore has created the topic. A trial compares stores, because each of its plans may have another epoch.
     /// </summary>
-    private static bool IsFrom(RestoreTopics restore, TopicImage topic) => restore.Topics is [{ Source: { } source }, ..]
-        ? topic.RestoreSource?.Store == source.Store
-        : topic.RestoreSource is null && topic.RestoredEpoch == restore.Epoch;
+    private static bool IsFrom(RestoreTopics restore, TopicImage topic) => restore.Topics switch
+    {
+        [{ Source.Store: { } store }, ..] => topic.RestoreSource?.Store == store,
+        [{ Source: not null } undone] => topic.Id == undone.Id,
+        _ => topic.RestoreSource is null && topic.RestoredEpoch == restore.Epoch,
+    };
 
     /// <summary>The new cluster's own values win. Otherwise an old password could lock out the operator who restores.</summary>
     /// <returns>Why a record cannot be used; null if all can.</returns>
@@ -92,6 +99,7 @@ internal static class RestoreCommands
 
         foreach ((string key, string value) in otherDefaults.Where(old => !configs.Exists(config => config.Key == old.Key)))
         {
+            if (key == TopicConfigs.RemoteStorageEnable && !NeedsCopy(draft, topic, value)) continue;
             configs.Add(new(key, value));
             notes.Add($"{key}={value} is set, because the new cluster has another default", topic.Name);
         }
@@ -100,10 +108,14 @@ internal static class RestoreCommands
         return topic with { Configs = configs, ReplicationFactor = Math.Min(topic.ReplicationFactor, brokers) };
     }
 
+    /// <summary>A topic stays in the backup if the old default had put it there. A new default may add topics.</summary>
+    private static bool NeedsCopy(Draft draft, NewTopic topic, string oldDefault) =>
+        oldDefault == "true" && draft.Context.Settings.HasObjectStore && !TopicNames.IsInternal(topic.Name);
+
     private static string? Obstacle(Draft draft, TopicToRestore wanted, string key, string? value)
     {
         if (ConfigCommands.RefuseDataCenter(draft, key, value ?? "") is not null) return "no broker is in this data centre";
-        // Only in a trial. Without the setting, a cluster would delete the topic's objects from its own store.
+        // Only in a trial. Without the setting, a cluster would stop copying the topic to its own store.
         bool lacksStore = wanted.Source is not null && !draft.Context.Settings.HasObjectStore;
         return lacksStore && key == TopicConfigs.RemoteStorageEnable && value == "true" ? "the new cluster has no object store" : null;
     }

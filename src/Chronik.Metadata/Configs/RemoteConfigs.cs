@@ -6,18 +6,62 @@ namespace Chronik.Metadata;
 /// <summary>What remote.storage.enable demands of a topic. The parameter <c>value</c> returns a config's value in effect.</summary>
 internal static class RemoteConfigs
 {
+    /// <summary>The brokers' default for remote.storage.enable.</summary>
+    public const string CopyAll = "log.remote.storage.enable";
+
     private const long AsRetention = -2; // In local.retention.*: use the value of retention.*.
+
+    /// <summary>
+    /// Committed offsets and schemas belong to the records, so they are always copied. A restore ends all transactions, so their log is
+    /// not. Below level 6 only a topic's own setting counts, because an older broker would delete the other copies.
+    /// </summary>
+    public static bool IsRemote(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings)
+    {
+        if (!settings.HasObjectStore) return false;
+        if (topic.Name == TopicNames.ConsumerOffsets) return true;
+        if (image.Level < FeatureLevel.Recoverable || TopicNames.IsInternal(topic.Name)) return IsSet(topic.Configs, RemoteStorageEnable);
+        return topic.Name == TopicNames.Schemas || IsRemote(key => Value(image, topic, node, settings, key));
+    }
+
+    /// <summary>True if the topic's new records go to the object store.</summary>
+    public static bool IsCopied(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings) =>
+        IsRemote(image, topic, node, settings) && !IsSet(topic.Configs, RemoteCopyDisable);
+
+    /// <summary>The users' topics whose new records a restore would lack.</summary>
+    public static IEnumerable<TopicImage> Uncopied(MetadataImage image, NodeId node, BrokerSettings settings) =>
+        image.Topics.Values.Where(topic => !TopicNames.IsInternal(topic.Name) && !IsCopied(image, topic, node, settings));
+
+    /// <summary>The values that the rules judge. <see cref="CopyAll"/> refuses no topic that says nothing about the store itself.</summary>
+    public static Func<string, string> JudgedValues(TopicChange change) =>
+        Array.Exists([RemoteStorageEnable, LocalRetentionMs, LocalRetentionBytes], change.Configs.ContainsKey)
+            ? change.Value
+            : key => key == RemoteStorageEnable ? "false" : change.Value(key);
 
     /// <summary>The config for which replicas read their own log; null if there is none.</summary>
     public static string? NeedOfLocalRecords(Func<string, string> value) =>
-        Array.Find([KeyIndex, ScheduleConfigs.Target], name => value(name) != Find(name)!.Default);
+        Array.Find([KeyIndex, ScheduleConfigs.Target], name => value(name) != Find(name)!.Default)
+        ?? (Compacts(CleanupPolicy, value(CleanupPolicy)) ? $"{CleanupPolicy}=compact" : null);
 
     public static long LocalRetention(Func<string, string> value, string local, string all) =>
         ConfigValues.Long(value(local)) is var set && set == AsRetention ? ConfigValues.Long(value(all)) : set;
 
-    public static string? RefuseCompaction(Func<string, string> value) => IsRemote(value) && Compacts(CleanupPolicy, value(CleanupPolicy))
-        ? "A compacted topic (cleanup.policy) cannot have remote.storage.enable=true."
-        : null;
+    /// <summary>How much of the copied records the brokers keep; -1 for no limit.</summary>
+    public static (long Ms, long Bytes) LocalLimits(Func<string, string> value) => NeedOfLocalRecords(value) is null
+        ? (LocalRetention(value, LocalRetentionMs, RetentionMs), LocalRetention(value, LocalRetentionBytes, RetentionBytes))
+        : (-1, -1); // Also if the brokers' defaults are shortened later.
+
+    public static string? RefuseCompaction(TopicChange change) =>
+        IsSet(change.Configs, RemoteStorageEnable) && Compacts(CleanupPolicy, change.Value(CleanupPolicy))
+            ? change.Draft.Requires(FeatureLevel.Recoverable, "A compacted topic with remote.storage.enable=true")?.Message
+            : null;
+
+    public static string? RefuseCopyAll(Draft draft, string name, string value)
+    {
+        if (name != CopyAll) return null;
+        return ConfigValues.Boolean(value) && !draft.Context.Settings.HasObjectStore
+            ? NoStoreFor(CopyAll)
+            : draft.Requires(FeatureLevel.Recoverable, CopyAll)?.Message;
+    }
 
     public static string? RefuseShorterLocalRetention(Func<string, string> value)
     {
@@ -39,7 +83,7 @@ internal static class RemoteConfigs
         if (!IsSet(change.Configs, RemoteStorageEnable)) return null;
         return change.Draft.Context.Settings.HasObjectStore
             ? change.Draft.Requires(FeatureLevel.Compacting, "To copy records to an object store")?.Message
-            : "This broker has no object store, so remote.storage.enable cannot be true. chronik.remote.store names one.";
+            : NoStoreFor(RemoteStorageEnable);
     }
 
     /// <summary>
@@ -47,16 +91,21 @@ internal static class RemoteConfigs
     /// </summary>
     public static string? RefuseDisabling(TopicChange change)
     {
-        bool disables = IsSet(change.Before.Configs, RemoteStorageEnable) && !IsSet(change.Configs, RemoteStorageEnable);
+        bool disables = IsRemote((change with { Configs = change.Before.Configs }).Value) && !IsRemote(change.Value);
         return disables && !IsSet(change.Configs, RemoteDeleteOnDisable)
             ? "The object store has records of this topic. To keep them there and copy no more, set remote.log.copy.disable=true. To "
                 + "delete them, set remote.log.delete.on.disable=true together with remote.storage.enable=false."
             : null;
     }
 
-    /// <summary>True if the user has turned copying off, and confirmed the deletion. Committed offsets are always copied.</summary>
-    public static bool IsCopyDeleted(TopicImage topic) => topic.Name != TopicNames.ConsumerOffsets
-        && !IsSet(topic.Configs, RemoteStorageEnable) && IsSet(topic.Configs, RemoteDeleteOnDisable);
+    /// <summary>
+    /// True if copying is off, and the user has confirmed the deletion. So a lost default of the brokers deletes nothing.
+    /// </summary>
+    public static bool IsCopyDeleted(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings) =>
+        IsSet(topic.Configs, RemoteDeleteOnDisable) && !IsRemote(image, topic, node, settings);
+
+    private static string NoStoreFor(string key) =>
+        $"This broker has no object store, so {key} cannot be true. chronik.remote.store names one.";
 
     private static string? RefuseLonger(Func<string, string> value, string local, string all)
     {

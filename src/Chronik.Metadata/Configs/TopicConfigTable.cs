@@ -225,10 +225,11 @@ internal static class TopicConfigTable
         new ConfigKey
         {
             Name = RemoteStorageEnable,
+            BrokerKey = RemoteConfigs.CopyAll,
             Type = ConfigType.Boolean,
             Default = "false",
             Doc = "Whether committed records are copied to the object store (chronik.remote.store). Brokers need not keep them all then "
-                + "(local.retention.ms), and a cluster that has lost its disks can be restored. Not for compacted topics.",
+                + "(local.retention.ms), and a cluster that has lost its disks can be restored.",
         },
         Ignored(
             "unclean.leader.election.enable",

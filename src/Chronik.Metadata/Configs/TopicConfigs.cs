@@ -81,7 +81,7 @@ public static class TopicConfigs
         string Value(string key) => TopicConfigs.Value(image, topic, node, settings, key);
         string[] policies = ConfigValues.List(Value(CleanupPolicy));
         KeyIndexMode keys = KeyIndexConfigs.ModeOf(topic.Configs);
-        bool staysLocal = RemoteConfigs.NeedOfLocalRecords(Value) is not null; // Also if the brokers' defaults are shortened later.
+        (long localMs, long localBytes) = RemoteConfigs.LocalLimits(Value);
         return new TopicConfig
         {
             IsCompacted = policies.Contains("compact"),
@@ -101,11 +101,10 @@ public static class TopicConfigs
             MinCompactionLagMs = ConfigValues.Long(Value(MinCompactionLagMs)),
             MaxCompactionLagMs = ConfigValues.Long(Value(MaxCompactionLagMs)),
             DeleteRetentionMs = ConfigValues.Long(Value(DeleteRetentionMs)),
-            // Committed offsets belong to the records. Without them, consumers of a restored cluster would start from the beginning.
-            IsRemote = settings.HasObjectStore
-                && (topic.Name == TopicNames.ConsumerOffsets || ConfigValues.Boolean(Value(RemoteStorageEnable))),
-            LocalRetentionMs = staysLocal ? -1 : RemoteConfigs.LocalRetention(Value, LocalRetentionMs, RetentionMs),
-            LocalRetentionBytes = staysLocal ? -1 : RemoteConfigs.LocalRetention(Value, LocalRetentionBytes, RetentionBytes),
+            IsRemote = RemoteConfigs.IsRemote(image, topic, node, settings),
+            IsCopyDeleted = RemoteConfigs.IsCopyDeleted(image, topic, node, settings),
+            LocalRetentionMs = localMs,
+            LocalRetentionBytes = localBytes,
             IsCopyDisabled = ConfigValues.Boolean(Value(RemoteCopyDisable)),
             RestoredEpoch = topic.RestoredEpoch,
             RestoredPartitions = topic.RestoredPartitions,

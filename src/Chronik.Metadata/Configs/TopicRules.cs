@@ -22,8 +22,8 @@ internal static class TopicRules
     public static readonly IReadOnlyList<(string Doc, Func<Func<string, string>, string?> Check)> OfValues =
     [
         ("min.compaction.lag.ms is not above max.compaction.lag.ms.", TopicConfigs.RefuseCompactionLags),
-        ("A topic with remote.storage.enable is not compacted.", RemoteConfigs.RefuseCompaction),
-        ("A topic with key.index or schedule.target has no shorter local retention.", RemoteConfigs.RefuseShorterLocalRetention),
+        ("A topic with compaction, key.index or schedule.target has no shorter local retention.",
+            RemoteConfigs.RefuseShorterLocalRetention),
         ("With remote.storage.enable, the local retention is not above the retention.", RemoteConfigs.RefuseLongerLocalRetention),
     ];
 
@@ -34,7 +34,9 @@ internal static class TopicRules
             ScheduleConfigs.RefuseTarget),
         new(Configure, "schedule.target and schedule.delay.ms never change.",
             change => ScheduleConfigs.RefuseChange(change.Before.Configs, change.Configs)),
-        .. OfValues.Select(rule => new TopicRule(SetConfigs, rule.Doc, change => rule.Check(change.Value))),
+        .. OfValues.Select(rule => new TopicRule(SetConfigs, rule.Doc, change => rule.Check(RemoteConfigs.JudgedValues(change)))),
+        new(SetConfigs, "Below level 6, a topic with remote.storage.enable is not compacted.",
+            RemoteConfigs.RefuseCompaction),
         new(SetConfigs, "chronik.schema.validation=payload needs the validation of keys or values.",
             change => SchemaConfigs.Conflict(change.Configs)),
         new(SetConfigs, "The other schedule.* settings need schedule.target.",

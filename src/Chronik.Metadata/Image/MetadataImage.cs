@@ -94,7 +94,7 @@ public sealed class MetadataImage : ITopicCatalogue
     internal ImmutableDictionary<string, string> NamesByShape { get; private init; } =
         ImmutableDictionary.Create<string, string>(StringComparer.Ordinal);
 
-    /// <summary>True once a topic has a <see cref="TopicImage.RestoreSource"/>, so that nodes need not search for one.</summary>
+    /// <summary>True once a topic comes from the store of another cluster, so that nodes need not search for one.</summary>
     internal bool HasRestoreSources { get; private init; }
 
     /// <summary>Applies a record that is not in the log yet.</summary>
@@ -209,7 +209,7 @@ public sealed class MetadataImage : ITopicCatalogue
         return new MetadataImage(With(topic))
         {
             Version = Version + 1,
-            HasRestoreSources = HasRestoreSources || restored.Source is not null,
+            HasRestoreSources = HasRestoreSources || restored.Source?.Store is not null,
         };
     }
 

@@ -21,7 +21,7 @@ public sealed record TopicImage
     /// <summary>Number of partitions that were restored from the object store.</summary>
     public int RestoredPartitions { get; init; }
 
-    /// <summary>Null unless the topic was restored from the store of another cluster.</summary>
+    /// <summary>Null unless the topic was restored from the objects of another cluster or of another topic.</summary>
     public RestoreSource? RestoreSource { get; init; }
 
     /// <summary>The number of replicas of new partitions.</summary>

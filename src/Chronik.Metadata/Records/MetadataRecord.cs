@@ -85,13 +85,11 @@ public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : Meta
     public override int Since => Source is null ? FeatureLevel.Compacting : FeatureLevel.Recoverable;
 }
 
-/// <summary>Where a restored topic's records come from, if that store is only read.</summary>
-/// <param name="Store">As in chronik.remote.store.</param>
-/// <param name="Partitions">By number.</param>
-public sealed record RestoreSource(string Store, IReadOnlyList<RestoredOffsets> Partitions);
-
-/// <summary>The offsets of a partition that are restored: from <paramref name="Begin"/> to before <paramref name="End"/>.</summary>
-public sealed record RestoredOffsets(long Begin, long End);
+/// <summary>Where a restored topic's records come from, if they are objects of another cluster or of another topic.</summary>
+/// <param name="Store">As in chronik.remote.store; null for the cluster's own.</param>
+/// <param name="Topic">The id under which that store has the records.</param>
+/// <param name="Partitions">By number: the outline of each partition's plan, as JSON.</param>
+public sealed record RestoreSource(string? Store, TopicId Topic, IReadOnlyList<string> Partitions);
 
 public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
 

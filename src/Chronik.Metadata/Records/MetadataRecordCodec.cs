@@ -346,12 +346,9 @@ public static class MetadataRecordCodec
         public void Source(RestoreSource source)
         {
             String(source.Store);
+            Guid(source.Topic.Value);
             Number(source.Partitions.Count);
-            foreach (RestoredOffsets offsets in source.Partitions)
-            {
-                Number(offsets.Begin);
-                Number(offsets.End);
-            }
+            foreach (string outline in source.Partitions) String(outline);
         }
 
         public void Nodes(ImmutableArray<NodeId> nodes)
@@ -461,10 +458,10 @@ public static class MetadataRecordCodec
 
         public RestoreSource Source()
         {
-            string store = String();
-            RestoredOffsets[] partitions = new RestoredOffsets[Count()];
-            for (int i = 0; i < partitions.Length; i++) partitions[i] = new RestoredOffsets(Number(), Number());
-            return new RestoreSource(store, partitions);
+            (string? store, TopicId topic) = (NullableString(), new TopicId(Guid()));
+            string[] partitions = new string[Count()];
+            for (int i = 0; i < partitions.Length; i++) partitions[i] = String();
+            return new RestoreSource(store, topic, partitions);
         }
 
         public ReassignmentChanged Reassignment()

@@ -35,6 +35,12 @@ public sealed record ClusterStatus
 
     /// <summary>The replicas that are being restored from snapshots, on all nodes.</summary>
     public required IReadOnlyList<TransferStatus> Transfers { get; init; }
+
+    /// <summary>By the nodes that answered; null without an object store.</summary>
+    public BackupStatus? Backup { get; init; }
+
+    /// <summary>Null from a node of an older version.</summary>
+    public IReadOnlyList<RestoreStatus>? Restores { get; init; }
 }
 
 /// <param name="Leader">The controller.</param>

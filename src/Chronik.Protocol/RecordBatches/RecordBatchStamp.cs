@@ -39,8 +39,13 @@ public static class RecordBatchStamp
     /// <summary>Makes a batch the first one of another idempotent producer.</summary>
     internal static void SetFirstOfProducer(Span<byte> batch, long producerId)
     {
-        BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchView.ProducerIdAt..], producerId);
         BinaryPrimitives.WriteInt32BigEndian(batch[RecordBatchView.BaseSequenceAt..], 0);
+        SetProducer(batch, producerId);
+    }
+
+    internal static void SetProducer(Span<byte> batch, long producerId)
+    {
+        BinaryPrimitives.WriteInt64BigEndian(batch[RecordBatchView.ProducerIdAt..], producerId);
         RenewCrc(batch);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
         if (!isWanted || machine.IsAhead || group.Node.Level() < FeatureLevel.Compacting) return null;
         return new CleaningTerms
         {
-            Limit = MayReplaceTo(),
+            Limit = group.Has(ReplicaFault.CompactUncopied) ? view.Current.LastStableOffset : view.Current.CompactionLimit,
             NowMs = group.Node.NowMs,
             MinLagMs = config.MinCompactionLagMs,
             DeleteRetentionMs = config.DeleteRetentionMs,
@@ -22,15 +22,6 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
             TombstonesTo = group.Has(ReplicaFault.DropTombstones) ? machine.Log.NextOffset : machine.Log.Compaction.TombstonesMayGoNowTo,
             LastOfProducers = machine.Producers.LastOffsets(),
         };
-    }
-
-    /// <summary>The object store must have both the old and the new record, or a restored cluster might have neither.</summary>
-    private KafkaOffset MayReplaceTo()
-    {
-        KafkaOffset stable = view.Current.LastStableOffset;
-        KafkaOffset copied = machine.Remote.End;
-        bool isCopied = group.Config is { IsRemote: true, IsCopyDisabled: false } && !group.Has(ReplicaFault.CompactUncopied);
-        return isCopied && copied < stable ? copied : stable;
     }
 
     /// <summary>Installs rewritten segments. The checkpoint makes them permanent, and frees the space of the old ones.</summary>

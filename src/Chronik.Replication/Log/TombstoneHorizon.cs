@@ -25,6 +25,7 @@ internal sealed class TombstoneHorizon(GroupContext group, StateMachine machine,
         RaftCore core = group.Core;
         if (!leadership.IsServing || group.Node.Level() < FeatureLevel.Compacting) return;
         if (machine.Log.Compaction.DurablyCleanedTo <= machine.Log.Compaction.TombstonesMayGoTo) return;
+        if (machine.LogStartOffset < machine.Log.LogStartOffset) return; // No member compacts the records that only the object store has.
         _asked = core.Membership;
         _answers.Clear();
         _answers[group.Self] = machine.Log.Compaction.DurablyCleanedTo;

@@ -35,6 +35,11 @@ public sealed record PartitionView
     /// <summary>What the share groups have finished, as far as it is committed.</summary>
     public ShareStates Shares { get; init; } = ShareStates.Empty;
 
+    internal MoveStates Moves { get; init; } = MoveStates.Empty;
+
+    /// <summary>The object store must have both the old and the new record, or a restored cluster might have neither.</summary>
+    internal KafkaOffset CompactionLimit => Config.IsCopied && Remote.End < LastStableOffset ? Remote.End : LastStableOffset;
+
     /// <summary>Null for a topic without key.index. Unlike the view, it changes.</summary>
     internal KeyIndex? Keys { get; init; }
 

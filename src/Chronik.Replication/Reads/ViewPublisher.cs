@@ -45,6 +45,7 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
             Isr = isLeader ? followers.InSync : core.Membership.Voters,
             Remote = machine.Remote,
             Shares = machine.Shares,
+            Moves = machine.Moves,
             Keys = machine.Keys,
             IsRestoring = machine.IsRestoring,
             Failure = Failure ?? (machine.IsRestoring ? "it is being restored from the object store" : null),

@@ -9,7 +9,8 @@ namespace Chronik.Replication;
 /// </summary>
 /// <remarks>
 /// Ranges are only added at the end. So an object that is not listed here, and ends at <see cref="End"/> or before, will never be listed:
-/// it may be deleted, even by a node that knows an older state.
+/// it may be deleted, even by a node that knows an older state. The exception is a rewrite, which replaces the last ranges. Only the
+/// leader that wrote its objects can list them.
 /// </remarks>
 public sealed class RemoteLog
 {
@@ -17,6 +18,7 @@ public sealed class RemoteLog
 
     private const byte Restored = 1;
     private const byte WithLogStart = 2; // The ranges also have sizes and times.
+    private const byte WithRewrites = 4; // Level 6.
 
     private RemoteLog(ImmutableList<RemoteRange> ranges, KafkaOffset end, bool isRestored, KafkaOffset logStart)
     {
@@ -36,13 +38,17 @@ public sealed class RemoteLog
     public bool IsRestored { get; }
 
     /// <summary>True if the object of this range is not listed here, and never will be.</summary>
-    public bool MayDelete(RemoteRange range) => range.Next <= End && FindFrom(range.First) != range;
+    public bool MayDelete(RemoteRange range) => range.Next <= End && !Lists(range);
 
     /// <summary>True if the ranges were forgotten, so that copying must begin again with the log's first record.</summary>
     public bool IsForgotten(KafkaOffset logStart) => Ranges.IsEmpty && End > logStart;
 
     /// <summary>Where the partition begins, maybe before the replicas' logs. Unknown: where the replica's log begins.</summary>
     internal KafkaOffset LogStart { get; }
+
+    internal bool HasRewrites => Ranges.Exists(range => range.IsRewritten);
+
+    internal bool Lists(RemoteRange range) => FindFrom(range.First) == range;
 
     internal bool IsEmpty => Ranges.IsEmpty && End == KafkaOffset.Zero && !IsRestored;
 
@@ -95,6 +101,7 @@ public sealed class RemoteLog
     {
         if (change.ExpectedEnd != End) return this;
         ImmutableList<RemoteRange> ranges = change.Forgets ? [] : Ranges;
+        if (!change.Forgets && change.Added is [{ IsRewritten: true } first, ..]) ranges = ranges.GetRange(0, IndexOf(first.First));
         return new RemoteLog(ranges.AddRange(change.Added), change.End, IsRestored || change.CompletesRestore, LogStart);
     }
 
@@ -108,10 +115,11 @@ public sealed class RemoteLog
 
     internal void WriteTo(BinaryWriter writer)
     {
+        bool hasRewrites = HasRewrites;
         writer.Write(End.Value);
-        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0)));
+        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0)));
         writer.Write(LogStart.Value);
-        Write(writer, Ranges);
+        Write(writer, Ranges, hasRewrites);
     }
 
     internal static RemoteLog ReadFrom(BinaryReader reader)
@@ -120,10 +128,10 @@ public sealed class RemoteLog
         byte flags = reader.ReadByte();
         bool isComplete = (flags & WithLogStart) != 0;
         KafkaOffset logStart = isComplete ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown;
-        return new RemoteLog([.. ReadRanges(reader, isComplete)], end, (flags & Restored) != 0, logStart);
+        return new RemoteLog([.. ReadRanges(reader, isComplete, (flags & WithRewrites) != 0)], end, (flags & Restored) != 0, logStart);
     }
 
-    internal static void Write(BinaryWriter writer, IReadOnlyCollection<RemoteRange> ranges)
+    internal static void Write(BinaryWriter writer, IReadOnlyCollection<RemoteRange> ranges, bool withRewrites = false)
     {
         writer.Write(ranges.Count);
         foreach (RemoteRange range in ranges)
@@ -134,10 +142,11 @@ public sealed class RemoteLog
             writer.Write(range.LogStart.Value);
             writer.Write(range.Bytes);
             writer.Write(range.MaxTimestamp);
+            if (withRewrites) writer.Write(range.Rewrite);
         }
     }
 
-    internal static RemoteRange[] ReadRanges(BinaryReader reader, bool areComplete)
+    internal static RemoteRange[] ReadRanges(BinaryReader reader, bool areComplete, bool withRewrites = false)
     {
         RemoteRange[] ranges = new RemoteRange[reader.ReadInt32()];
         for (int i = 0; i < ranges.Length; i++)
@@ -146,6 +155,7 @@ public sealed class RemoteLog
                 new KafkaOffset(reader.ReadInt64()), new KafkaOffset(reader.ReadInt64()), new LeaderEpoch(reader.ReadInt32()),
                 new KafkaOffset(reader.ReadInt64()));
             ranges[i] = areComplete ? range with { Bytes = reader.ReadInt64(), MaxTimestamp = reader.ReadInt64() } : range;
+            if (withRewrites) ranges[i] = ranges[i] with { Rewrite = reader.ReadInt64() };
         }
 
         return ranges;

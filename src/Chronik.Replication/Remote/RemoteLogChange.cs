@@ -5,6 +5,7 @@ namespace Chronik.Replication;
 /// <summary>The payload of an entry of kind <see cref="EntryKind.Remote"/>: a change of the <see cref="RemoteLog"/>.</summary>
 public sealed record RemoteLogChange
 {
+    private const byte VersionWithRewrites = 3; // Level 6.
     private const byte Version = 2;
     private const byte VersionWithoutSizes = 1;
 
@@ -27,7 +28,14 @@ public sealed record RemoteLogChange
     /// <summary>Where a restored partition begins, unless its ranges begin later. It becomes an entry of its own.</summary>
     public KafkaOffset LogStart { get; init; } = KafkaOffset.Zero;
 
+    /// <summary>If the first one is rewritten, they replace the ranges from there on.</summary>
     public IReadOnlyList<RemoteRange> Added { get; init; } = [];
+
+    /// <summary>Where the share groups of a restored partition continue. Each becomes an entry of its own.</summary>
+    internal IReadOnlyList<(string GroupId, KafkaOffset Start)> ShareStarts { get; init; } = [];
+
+    /// <summary>Where the schedule of a restored partition continues. It becomes an entry of its own.</summary>
+    internal ScheduleCursor? Cursor { get; init; }
 
     /// <summary>True if the change fills an empty <see cref="RemoteLog"/>.</summary>
     internal bool MayBeFirst => Added.Count > 0 || CompletesRestore;
@@ -40,13 +48,14 @@ public sealed record RemoteLogChange
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        writer.Write(Version);
+        bool hasRewrites = Added.Any(range => range.IsRewritten);
+        writer.Write(hasRewrites ? VersionWithRewrites : Version);
         writer.Write(Forgets);
         writer.Write(CompletesRestore);
         writer.Write(ExpectedEnd.Value);
         writer.Write(End.Value);
         writer.Write(LocalStart.Value);
-        RemoteLog.Write(writer, Added);
+        RemoteLog.Write(writer, Added, hasRewrites);
         writer.Flush();
         return bytes.ToArray();
     }
@@ -56,16 +65,17 @@ public sealed record RemoteLogChange
     {
         using BinaryReader reader = new(new MemoryStream(payload.ToArray(), writable: false));
         byte version = reader.ReadByte();
-        if (version is not (Version or VersionWithoutSizes))
-            throw new InvalidDataException($"an entry about the object store has format {version}, this version reads {Version}");
+        if (version is < VersionWithoutSizes or > VersionWithRewrites)
+            throw new InvalidDataException(
+                $"an entry about the object store has format {version}, this version reads {VersionWithRewrites}");
         return new RemoteLogChange
         {
             Forgets = reader.ReadBoolean(),
             CompletesRestore = reader.ReadBoolean(),
             ExpectedEnd = new KafkaOffset(reader.ReadInt64()),
             End = new KafkaOffset(reader.ReadInt64()),
-            LocalStart = version == Version ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown,
-            Added = RemoteLog.ReadRanges(reader, areComplete: version == Version),
+            LocalStart = version >= Version ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown,
+            Added = RemoteLog.ReadRanges(reader, areComplete: version >= Version, withRewrites: version == VersionWithRewrites),
         };
     }
 }

@@ -12,8 +12,6 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
 {
     private bool Restores => machine.IsRestoring && group.Core.HasCommittedInTerm && !machine.HasShortage;
 
-    private bool IsDeletionPending => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == EntryKind.LogStart);
-
     /// <summary>Gives all later elections terms above those of the cluster that a restored topic comes from.</summary>
     public void AdoptTerm()
     {
@@ -24,16 +22,20 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
     /// <returns>True if it was proposed. The change is valid once the view shows it.</returns>
     public bool ChangeLog(RemoteLogChange change)
     {
-        bool mayChange = change.CompletesRestore ? Restores : group.Core.HasCommittedInTerm;
+        // A second completion would move share groups and the schedule back after they have begun.
+        bool mayChange = change.CompletesRestore ? Restores && !IsPending(EntryKind.Remote) : group.Core.HasCommittedInTerm;
         if (!mayChange || group.Node.Level() < FeatureLevel.Compacting) return false;
         if (machine.Remote.IsEmpty && change.MayBeFirst)
         {
-            if (IsDeletionPending) return false; // The partition's start is not known yet.
+            if (IsPending(EntryKind.LogStart)) return false; // The partition's start is not known yet.
             change = change with { LocalStart = StartAfter(change) };
         }
 
         List<ProposedEntry> entries = [];
         if (change.LogStart > KafkaOffset.Zero) Add(EntryKind.LogStart, LogStartEntry.ToBytes(change.LogStart));
+        foreach ((string id, KafkaOffset start) in change.ShareStarts)
+            Add(EntryKind.Share, new ShareChange(ShareChangeKind.Start, id) { Start = start }.ToBytes());
+        if (change.Cursor is { } cursor) Add(EntryKind.Move, new MoveChange(MoveChange.Schedule, null) { Cursor = cursor }.ToBytes());
         Add(EntryKind.Remote, change.ToBytes());
         bool accepted = raft.Step(RaftInput.Propose(entries));
         foreach (ProposedEntry entry in entries) entry.Payload.Release();
@@ -62,10 +64,12 @@ internal sealed class RemoteStorage(GroupContext group, StateMachine machine, IS
         return entries.Count == 0 || raft.Step(RaftInput.Propose(entries)) ? group.Core.NextOffset : null;
     }
 
+    private bool IsPending(EntryKind kind) => group.Core.Unapplied(group.Core.LastIndex).Exists(entry => entry.Kind == kind);
+
     /// <summary>Where the partition begins once a change is applied.</summary>
     private KafkaOffset StartAfter(RemoteLogChange change)
     {
-        long restored = change.CompletesRestore ? Math.Max(change.LogStart.Value, change.AddedStart.Value) : 0;
+        long restored = Math.Max(change.LogStart.Value, change.CompletesRestore ? change.AddedStart.Value : 0);
         return new KafkaOffset(Math.Max(machine.LogStartOffset.Value, Math.Min(restored, group.Core.NextOffset.Value)));
     }
 }

@@ -10,6 +10,9 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
     private readonly List<NodeId> _unsent = []; // Members that cannot get a snapshot at the moment.
     private long _transfers;
 
+    /// <summary>The object store may have values whose tombstones have left a compacted log. A member must not get both parts.</summary>
+    private bool MayDifferFromStore => machine.Log.Cleaning.ChangedTo > machine.Log.LogStartOffset || machine.Remote.HasRewrites;
+
     public bool IsSending => _sending.Count > 0;
 
     public long Begun => _transfers;
@@ -31,7 +34,7 @@ internal sealed class OutgoingSnapshots(GroupContext group, StateMachine machine
             SnapshotRequest request = new(group.Name, peer, group.Id, ++_transfers, machine.Log, Point(), level)
             {
                 HasVote = group.Core.Membership.IsVoter(peer),
-                Remote = machine.Remote,
+                Remote = MayDifferFromStore ? RemoteLog.Empty : machine.Remote,
             };
             machine.Log.Compaction.FillsReplica = true;
             _sending.Add(peer, (_transfers, group.Effects.Send(request)));

@@ -18,6 +18,9 @@ public sealed record CleaningState(KafkaOffset CleanedTo, KafkaOffset Tombstones
 
     private const int StepsOfRetention = 32; // Passes remembered per retention time: a tombstone stays at most 1/32 longer.
 
+    /// <summary>Compaction may have changed the log below this offset.</summary>
+    internal KafkaOffset ChangedTo => CleanedTo > TombstonesTo ? CleanedTo : TombstonesTo;
+
     internal bool IsNone => CleanedTo == KafkaOffset.Zero && TombstonesTo == KafkaOffset.Zero && Passes.IsEmpty;
 
     /// <summary>Passes have reached all tombstones below this offset at least delete.retention.ms ago.</summary>

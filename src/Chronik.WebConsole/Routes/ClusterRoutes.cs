@@ -43,6 +43,10 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
         // A route of its own, because an older node would ignore a parameter, and take the store.
         new("POST", "/cluster/restore/trial", Operators, context => WithDryRunAsync(context, TryRestoreAsync)),
+        new("POST", "/cluster/backup/verify", Operators, context => WithFlagAsync(context, "quick", quick => VerifyAsync(context, quick))),
+        new("GET", "/cluster/backup/topics", Operators, ListKeptAsync),
+        new("GET", "/cluster/backup/topics/{topic}", Operators, ListKeptAsync),
+        new("POST", "/cluster/backup/topics/{topic}/restore", Operators, context => WithDryRunAsync(context, RestoreTopicAsync)),
     ];
 
     public override RouteAccess AccessWithoutRoute => Operators;
@@ -74,6 +78,10 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             Task answer = node() is null ? RefuseAsync(context, HttpRefusal.Starting) : next(context);
             await answer.ConfigureAwait(false);
         }
+        catch (ObjectStoreException refused)
+        {
+            await FailAsync(context, StatusCodes.Status409Conflict, refused.Message).ConfigureAwait(false);
+        }
         catch (Exception e) when (e is TimeoutException or MetadataAppendException or Akka.Actor.AskTimeoutException)
         {
             await FailAsync(context, StatusCodes.Status503ServiceUnavailable, e.Message, KafkaError.NotController).ConfigureAwait(false);
@@ -85,7 +93,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     public override Task NotFoundAsync(HttpContext context) => FailAsync(
         context, StatusCodes.Status404NotFound,
         "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
-        + "/cluster/balance, /cluster/moves, /cluster/level, /cluster/restore and /cluster/restore/trial.");
+        + "/cluster/balance, /cluster/moves, /cluster/level, /cluster/restore, /cluster/restore/trial, /cluster/backup/verify, "
+        + "/cluster/backup/topics and /cluster/backup/topics/NAME/restore.");
 
     private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
     {
@@ -105,14 +114,6 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             ? command(text == "true")
             : FailAsync(context, StatusCodes.Status400BadRequest, $"{name} is true or false");
     }
-
-    private static RestoreAnswer Describe(RestorePlan plan) => new(plan.ClusterId, [.. plan.Topics.Select(topic =>
-    {
-        long missing = topic.Partitions.Sum(partition => RemoteRanges.CountMissing(partition.Chosen()));
-        long offsets = topic.Partitions.Sum(partition => partition.End - partition.Begin);
-        return new RestoredTopicAnswer(
-            topic.Topic.Name, topic.Partitions.Count, offsets - missing, missing, topic.LatestUpload?.ToUniversalTime());
-    })]);
 
     /// <param name="granted">The message if the command succeeds.</param>
     private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
@@ -198,15 +199,45 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     private async Task RunAsync(HttpContext context, RestoreRequest request)
     {
+        (RestorePlan plan, IReadOnlyList<string> notes) = await Node.Restore.RestoreAsync(request).ConfigureAwait(false);
+        RestoreAnswer answer = new(plan.ClusterId, [.. plan.Topics.Select(NodeBackup.Describe)]) { Notes = notes };
+        await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
+    }
+
+    /// <summary>A check can take hours, so the answer has a line of JSON for each second. The last one is the result.</summary>
+    private async Task VerifyAsync(HttpContext context, bool isQuick)
+    {
+        (Task<VerifyAnswer> result, Func<VerifyAnswer> progress) = Node.Backup.Verify(readsRecords: !isQuick, context.RequestAborted);
+        context.Response.ContentType = "application/x-ndjson";
+        while (await Task.WhenAny(result, Task.Delay(TimeSpan.FromSeconds(1))).ConfigureAwait(false) != result)
+            await WriteLineAsync(progress()).ConfigureAwait(false);
+        await WriteLineAsync(await result.ConfigureAwait(false)).ConfigureAwait(false);
+
+        Task WriteLineAsync(VerifyAnswer line) =>
+            context.Response.WriteAsync(JsonSerializer.Serialize(line, ClusterJson.Default.VerifyAnswer) + "\n", context.RequestAborted);
+    }
+
+    private async Task ListKeptAsync(HttpContext context)
+    {
+        string? name = context.Request.RouteValues["topic"] as string;
+        List<KeptTopicAnswer> topics = await Node.Backup.ListAsync(name, context.RequestAborted).ConfigureAwait(false);
+        await WriteAsync(context, StatusCodes.Status200OK, topics, ClusterJson.Default.ListKeptTopicAnswer).ConfigureAwait(false);
+    }
+
+    private async Task RestoreTopicAsync(HttpContext context, bool isDry)
+    {
+        TopicRestoreRequest request;
         try
         {
-            RestoreResult result = await Node.Restore.RestoreAsync(request).ConfigureAwait(false);
-            RestoreAnswer answer = Describe(result.Plan) with { Notes = result.Notes };
-            await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
+            request = TopicRestoreQuery.Read((string)context.Request.RouteValues["topic"]!, context.Request.Query) with { IsDry = isDry };
         }
-        catch (ObjectStoreException refused)
+        catch (FormatException wrong)
         {
-            await FailAsync(context, StatusCodes.Status409Conflict, refused.Message).ConfigureAwait(false);
+            await FailAsync(context, StatusCodes.Status400BadRequest, wrong.Message).ConfigureAwait(false);
+            return;
         }
+
+        RestoreAnswer answer = await Node.Backup.RestoreAsync(request, context.RequestAborted).ConfigureAwait(false);
+        await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
     }
 }

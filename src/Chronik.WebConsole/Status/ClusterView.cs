@@ -133,6 +133,7 @@ internal sealed class ClusterView : IDisposable
                     Holds = image.ReplicaCounts.GetValueOrDefault(broker.Id),
                 }),
             ],
+            Backup = _node.Backup.SumUp(answers.Select(one => one.Answer?.Self?.Backup)),
             Samples = _heard.Together(),
         };
     }

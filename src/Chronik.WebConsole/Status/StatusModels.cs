@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Chronik.Broker.Partitions;
+using Chronik.Metadata;
 
 namespace Chronik.WebConsole;
 
@@ -106,6 +107,9 @@ internal sealed record NodeReport
     /// <summary>The address of the node's console; null from old versions, and if the system has chosen the port.</summary>
     public string? Console { get; init; }
 
+    /// <summary>Of the partitions that the node leads; null without an object store, and from old versions.</summary>
+    public BackupStatus? Backup { get; init; }
+
     public required string Directory { get; init; }
 
     public required long DiskTotal { get; init; }
@@ -169,6 +173,9 @@ internal sealed record ClusterReport
     public required IReadOnlyList<MoveCount> Moves { get; init; }
 
     public required IReadOnlyList<NodeRow> Nodes { get; init; }
+
+    /// <summary>Null without an object store.</summary>
+    public BackupStatus? Backup { get; init; }
 
     /// <summary>The samples of all nodes from the last 15 minutes, including nodes that are gone.</summary>
     public required SampleSeries Samples { get; init; }

@@ -1,4 +1,5 @@
 // Turns the report of the cluster into messages. An outage is one message, however many of its symptoms the report has.
+import { backupFindings } from './backup.js';
 import { clock, count, known, plural } from './format.js';
 
 /**
@@ -6,7 +7,8 @@ import { clock, count, known, plural } from './format.js';
  *   holds: number, report?: {problem?: string, symptom?: string, console?: string}}} Node
  * @typedef {{all: number, leaderless: number, underMinIsr: number, underReplicated: number, moving: number, starting: number}} Counts
  * @typedef {{from: number, to: number, replicas: number}} Move
- * @typedef {{self: number, controller: number, nodes: Node[], partitions: Counts, moves: Move[]}} Cluster
+ * @typedef {{self: number, controller: number, nodes: Node[], partitions: Counts, moves: Move[],
+ *   backup?: import('./backup.js').Backup}} Cluster
  */
 
 /**
@@ -137,5 +139,5 @@ export function findings(cluster) {
   const problems = [...new Set(unexplained.flatMap(node => node.report?.problem ?? []))];
   const ofNodes = problems.map(text =>
     ({ kind: 'warn', what: sentence(`${named(cluster.nodes.filter(node => node.report?.problem === text))}: ${text}`) }));
-  return [main, silence(cluster), ...ofNodes].filter(one => one !== null);
+  return [main, silence(cluster), ...ofNodes, ...backupFindings(cluster.backup)].filter(one => one !== null);
 }

@@ -2,6 +2,7 @@
 import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
+import { backupSummary } from './backup.js';
 import { ClusterCharts } from './charts.js';
 import { ClusterPicture } from './clusterPicture.js';
 import { count } from './format.js';
@@ -73,6 +74,7 @@ export function Overview({ session, cluster, groups, groupFindings }) {
         },
       ]} />
       ${picture}
+      ${isPresent && report.backup && html`<${Section} title="Backup"><p class="notice">${backupSummary(report.backup)}</p><//>`}
       <div class="pair">
         <${Section} title="Largest topics">
           ${session.refusal

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 using Chronik.Replication;
 using Microsoft.Extensions.Time.Testing;
@@ -85,7 +86,7 @@ public sealed class ObjectStoreCatchUpTests
     private static Task CopiedAsync(Partition partition, int ranges) =>
         Eventually.TrueAsync(() => partition.View.Remote.Ranges.Count == ranges);
 
-    private Task<ReplicaCluster> StartAsync(long localRetentionMs, TimeProvider? time = null)
+    private async Task<ReplicaCluster> StartAsync(long localRetentionMs, TimeProvider? time = null)
     {
         ClusterOptions options = new()
         {
@@ -93,6 +94,11 @@ public sealed class ObjectStoreCatchUpTests
             SnapshotTime = time ?? TimeProvider.System,
             ObjectStore = new ObjectStoreOptions(_store) { RangeBytes = 1 << 20, CheckInterval = TimeSpan.FromMilliseconds(10) },
         };
-        return ReplicaCluster.StartAsync(options: options);
+        ReplicaCluster cluster = await ReplicaCluster.StartAsync(options: options);
+        // Leaders copy only described partitions, and this cluster has no controller.
+        StoredTopic topic = new() { Name = "t", Id = cluster.Group.Topic.Value, Partitions = 1, ReplicationFactor = 3, Configs = [] };
+        StoredCluster description = new() { ClusterId = ReplicaCluster.ClusterId, NextProducerId = 0, Topics = [topic] };
+        _store.TryCreate(StoreKeys.Cluster(owner: 1, KafkaOffset.Zero), StoredJson.ToBytes(description), default);
+        return cluster;
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Event;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
 using Chronik.Replication;
@@ -26,6 +27,8 @@ internal sealed class NodeServices : IDisposable
     public NodeContext Context { get; }
 
     public LocalPartitions Partitions { get; } = new();
+
+    public PartitionCopies Copies => field ??= new(Context, Partitions);
 
     public NodeTasks Tasks { get; }
 

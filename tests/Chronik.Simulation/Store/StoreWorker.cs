@@ -56,6 +56,13 @@ internal sealed class StoreWorker : IReplicaCalls
         });
     }
 
+    IReadOnlyList<CopyDescribed> IReplicaCalls.DescribeCopies(DescribeCopies request, CancellationToken cancellation)
+    {
+        _thread.Pause(_random.Between(0, MailboxMicros));
+        IEnumerable<Node> answering = _sim.Nodes.Where(node => node.Store is not null && _random.Chance(0.9));
+        return [.. answering.SelectMany(node => node.Services!.Copies.Answer(request).Copies)];
+    }
+
     void IReplicaCalls.ReportDamage(Partition partition, string reason) => _node.Plan(
         _random.Between(0, MailboxMicros), () => _node.Replicas[_sim.IndexOf(partition.Id)]?.Suspect(reason));
 
@@ -103,7 +110,8 @@ internal sealed class StoreWorker : IReplicaCalls
         };
 
         using ObjectStoreRounds rounds = new(
-            services.Context, services.Partitions, options, this, NoLogger.Instance, new Random(_random.Next(int.MaxValue)));
+            services.Context, services.Partitions, services.Copies, options, this, NoLogger.Instance,
+            new Random(_random.Next(int.MaxValue)));
         for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, pause);
     }
 }

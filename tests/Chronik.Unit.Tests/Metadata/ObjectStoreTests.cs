@@ -9,24 +9,48 @@ public sealed class ObjectStoreTests
     private static readonly TopicId Id = new(new Guid("01234567-89ab-cdef-0123-456789abcdef"));
 
     [Fact]
-    public void A_topic_is_copied_where_brokers_have_a_store_unless_it_is_compacted()
+    public void A_topic_is_copied_where_brokers_have_a_store()
     {
         World.Refused(
             World.Operable().Create("a", 1, 1, ("remote.storage.enable", "true")), KafkaError.InvalidConfig, "chronik.remote.store");
         World.Refused(
             new World(1, WithStore).Create("a", 1, 1, ("remote.storage.enable", "true")), KafkaError.InvalidConfig, "chronik.level 3");
         World world = World.Operable(1, WithStore);
-        World.Refused(
-            world.Create("a", 1, 1, ("remote.storage.enable", "true"), ("cleanup.policy", "compact")), KafkaError.InvalidConfig,
-            "A compacted topic");
         World.Granted(world.Create("a", 1, 1, ("remote.storage.enable", "true")));
         World.Granted(world.Create("b", 1, 1));
         World.Granted(world.Create(TopicNames.ConsumerOffsets, 1, 1, ("cleanup.policy", "compact")));
         Assert.Equal(
             [true, false, true], ((string[])["a", "b", TopicNames.ConsumerOffsets]).Select(topic => world.Config(topic).IsRemote));
-        World.Refused(
-            world.Change(ConfigResource.OfTopic("a"), ("cleanup.policy", ConfigOperation.Set, "compact")), KafkaError.InvalidConfig,
-            "A compacted topic");
+    }
+
+    [Fact]
+    public void Compacted_topics_schemas_and_the_brokers_default_are_copied_from_level_6_on()
+    {
+        (string, string)[] both = [("remote.storage.enable", "true"), ("cleanup.policy", "compact")];
+        World world = new(1, new BrokerSettings([new("log.remote.storage.enable", "true")]) { HasObjectStore = true });
+        World.Granted(world.Do(new ChangeLevel(FeatureLevel.RecordAware)).Results.Single());
+        string[] topics = ["plain", TopicNames.Schemas, TopicNames.TransactionState];
+        foreach (string topic in topics) World.Granted(world.Create(topic, 1, 1));
+        World.Refused(world.Create("state", 1, 1, both), KafkaError.InvalidConfig, "A compacted topic", "chronik.level 6");
+        Assert.Equal([false, false, false], topics.Select(topic => world.Config(topic).IsRemote));
+
+        World.Granted(world.Do(new ChangeLevel(FeatureLevel.Recoverable)).Results.Single());
+
+        World.Granted(world.Create("state", 1, 1, both));
+        Assert.Equal([true, true, false], topics.Select(topic => world.Config(topic).IsRemote));
+    }
+
+    [Fact]
+    public void The_default_needs_a_store_and_keeps_no_compacted_topic_from_being_created()
+    {
+        (string, ConfigOperation, string?) all = ("log.remote.storage.enable", ConfigOperation.Set, "true");
+        World.Refused(World.Operable().Change(ConfigResource.AllBrokers, all), KafkaError.InvalidRequest, "chronik.remote.store");
+        World world = World.Operable(1, WithStore);
+        World.Granted(world.Change(ConfigResource.AllBrokers, all, ("log.local.retention.ms", ConfigOperation.Set, "1000")));
+
+        World.Granted(world.Create("state", 1, 1, ("cleanup.policy", "compact")));
+
+        Assert.Equal((true, -1), (world.Config("state").IsRemote, world.Config("state").LocalRetentionMs));
     }
 
     [Fact]

@@ -86,7 +86,7 @@ public sealed class RestoreSettingsTests
     [Fact]
     public void The_source_of_a_trial_survives_the_log_and_its_restatement()
     {
-        RestoreSource source = new("/backup", [new RestoredOffsets(3, 1L << 40)]);
+        RestoreSource source = new("/backup", Topic().Id, ["""{"ranges":[],"from":3}"""]);
         Granted(_new.Do(new RestoreTopics([Topic() with { Source = source }], 1, 0)).Results.Single());
 
         MetadataImage read = _new.Image.ToRecords().Select(record => MetadataRecordCodec.Read(MetadataRecordCodec.ToBytes(record)))

@@ -15,7 +15,7 @@ public sealed class TopicRulesTests
 
     [Theory]
     [InlineData("min.compaction.lag.ms=9", "max.compaction.lag.ms=8", "(9) > max.compaction.lag.ms (8)")]
-    [InlineData("remote.storage.enable=true", "cleanup.policy=compact", "A compacted topic")]
+    [InlineData("remote.storage.enable=true local.retention.ms=1", "cleanup.policy=compact", "needs all its records on the brokers")]
     [InlineData("remote.storage.enable=true local.retention.ms=1", "key.index=on", "key.index needs all its records")]
     [InlineData("remote.storage.enable=true schedule.target=target", "local.retention.bytes=1", "schedule.target needs all its records")]
     [InlineData("remote.storage.enable=true retention.ms=5", "local.retention.ms=6", "must not be above retention.ms")]

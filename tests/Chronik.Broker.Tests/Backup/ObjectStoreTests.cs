@@ -12,14 +12,13 @@ using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Xunit;
+using static Chronik.Broker.Tests.BackupSteps;
 
 namespace Chronik.Broker.Tests;
 
 /// <summary>Copies records to the object store, and restores them into an empty cluster.</summary>
 public sealed class ObjectStoreTests
 {
-    private static readonly KeyValuePair<string, string?> Remote = new("remote.storage.enable", "true");
-
     private readonly MemoryStore _store = new();
 
     [Fact]
@@ -42,7 +41,7 @@ public sealed class ObjectStoreTests
         TopicId id;
         await using (NodeFixture old = await StartAsync())
         {
-            Partition partition = await old.CreateAsync("orders", 1, Remote);
+            Partition partition = await old.CreateAsync("orders", 1, Copied);
             foreach (string value in values) await old.AppendAsync(partition, value);
             await UploadedAsync(partition);
             Assert.True(partition.View.Remote.Ranges.Count > 5);
@@ -58,15 +57,16 @@ public sealed class ObjectStoreTests
         Partition restored = await ServedAsync(fresh, "orders");
         Assert.Equal(id, restored.Id.Topic);
         Assert.Equal(values, NodeFixture.Values(restored));
+        await UploadedAsync(restored);
         int objects = CountObjects();
         AppendResult next = await fresh.AppendAsync(restored, "next");
-        Assert.Equal(new KafkaOffset(200), next.BaseOffset);
+        Assert.Equal(new KafkaOffset(200 + Gap), next.BaseOffset);
         Assert.True(restored.View.Epoch.Value > epoch.Value + 1);
         Assert.Equal(epoch, restored.View.Epochs.EpochAt(KafkaOffset.Zero));
 
         // Only new records are uploaded.
         await UploadedAsync(restored);
-        Assert.Equal(new KafkaOffset(200), restored.View.Remote.Ranges[^1].First);
+        Assert.Equal(new KafkaOffset(200 + Gap), restored.View.Remote.Ranges[^1].First);
         Assert.InRange(CountObjects(), objects + 1, objects + 2);
         listener.RecordObservableInstruments();
         string[] moved = ["requests", "uploaded.bytes", "restored.bytes", "owned"];
@@ -82,7 +82,7 @@ public sealed class ObjectStoreTests
     {
         await using (NodeFixture old = await StartAsync())
         {
-            Partition partition = await old.CreateAsync("orders", 1, Remote);
+            Partition partition = await old.CreateAsync("orders", 1, Copied);
             for (int i = 0; i < 50; i++) await old.AppendAsync(partition, $"{i} {new string('x', 1000)}");
             await UploadedAsync(partition);
             int before = ObjectsOf(partition).Count;
@@ -105,7 +105,7 @@ public sealed class ObjectStoreTests
     public async Task An_object_names_the_start_of_the_log_also_if_records_are_deleted_just_before_its_upload()
     {
         await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options() with { UploadInterval = TimeSpan.Zero });
-        Partition partition = await node.CreateAsync("orders", 1, Remote);
+        Partition partition = await node.CreateAsync("orders", 1, Copied);
         await node.AppendAsync(partition, "copied");
         await UploadedAsync(partition);
         await ConfigureAsync(node, ("remote.log.copy.disable", "true"));
@@ -128,13 +128,13 @@ public sealed class ObjectStoreTests
     }
 
     [Fact]
-    public async Task A_restored_schedule_waits_for_the_time_to_deliver_from()
+    public async Task A_restored_schedule_whose_target_was_not_copied_waits_for_the_time_to_deliver_from()
     {
         (string Key, string Time) resume = ("schedule.resume.at", "2020-01-01T00:00Z");
         await using (NodeFixture old = await StartAsync())
         {
             await old.CreateAsync("due", 1);
-            Partition schedule = await old.CreateAsync("orders", 1, Remote, new("schedule.target", "due"), new(resume.Key, resume.Time));
+            Partition schedule = await old.CreateAsync("orders", 1, Copied, new("schedule.target", "due"), new(resume.Key, resume.Time));
             await old.AppendAsync(schedule, "tea");
             await UploadedAsync(schedule);
         }
@@ -248,8 +248,8 @@ public sealed class ObjectStoreTests
         await using (NodeFixture old = await StartAsync())
         {
             Partition partition = await CreateAsync(old, "0");
-            await AppendAsync(old, partition, producer: 1, sequence: 0);
-            await AppendAsync(old, partition, producer: 2, sequence: 0);
+            await AppendInTransactionAsync(old, partition, producer: 1, sequence: 0);
+            await AppendInTransactionAsync(old, partition, producer: 2, sequence: 0);
             await EndAsync(old, partition, producer: 1, isCommit);
             Assert.Equal(new KafkaOffset(1), partition.View.LastStableOffset); // The second transaction starts there.
             await Eventually.TrueAsync(() => partition.View.Remote.End == new KafkaOffset(1));
@@ -258,12 +258,12 @@ public sealed class ObjectStoreTests
         await using NodeFixture fresh = await StartAsync();
         await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         Partition restored = await ServedAsync(fresh, "orders");
-        Assert.Equal((2, 2), (restored.View.HighWatermark.Value, restored.View.LastStableOffset.Value));
+        Assert.Equal((2 + Gap, 2 + Gap), (restored.View.HighWatermark.Value, restored.View.LastStableOffset.Value));
         Assert.Equal(isCommit, !restored.View.Transactions.IsAborted(1, KafkaOffset.Zero));
 
         // Readers get the same records from the store.
         await UploadedAsync(restored);
-        await RetainedAsync(restored, 2);
+        await RetainedAsync(restored, 2 + Gap);
         RangeRead read = await fresh.Node.RemoteReader!.ReadAsync(restored, restored.View.Remote.FindFrom(KafkaOffset.Zero)!.Value);
         Assert.Equal(isCommit, !read.Content!.AbortedBetween(KafkaOffset.Zero, new KafkaOffset(1)).Any());
     }
@@ -275,14 +275,14 @@ public sealed class ObjectStoreTests
         await using (NodeFixture old = await StartAsync())
         {
             Partition partition = await CreateAsync(old, "-1");
-            await AppendAsync(old, partition, producer: 1, sequence: 0);
-            await AppendAsync(old, partition, producer: 2, sequence: 0);
+            await AppendInTransactionAsync(old, partition, producer: 1, sequence: 0);
+            await AppendInTransactionAsync(old, partition, producer: 2, sequence: 0);
             await EndAsync(old, partition, producer: 1, isCommit: false);
             await Eventually.TrueAsync(() => partition.View.Remote.End == new KafkaOffset(1));
             await EndAsync(old, partition, producer: 2, isCommit: true);
             await UploadedAsync(partition);
             lost = ObjectsOf(partition)[^1];
-            await AppendAsync(old, partition, producer: 1, sequence: 1);
+            await AppendInTransactionAsync(old, partition, producer: 1, sequence: 1);
             await EndAsync(old, partition, producer: 1, isCommit: true);
             await UploadedAsync(partition);
         }
@@ -291,7 +291,7 @@ public sealed class ObjectStoreTests
         await using NodeFixture fresh = await StartAsync();
         await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         PartitionView view = (await ServedAsync(fresh, "orders")).View;
-        Assert.Equal((6, 6), (view.HighWatermark.Value, view.LastStableOffset.Value));
+        Assert.Equal((6 + Gap, 6 + Gap), (view.HighWatermark.Value, view.LastStableOffset.Value));
         Assert.Equal((true, false), (view.Transactions.IsAborted(1, KafkaOffset.Zero), view.Transactions.IsAborted(1, new KafkaOffset(4))));
     }
 
@@ -302,7 +302,7 @@ public sealed class ObjectStoreTests
         string newest;
         await using (NodeFixture old = await StartAsync())
         {
-            Partition partition = await old.CreateAsync("orders", 1, Remote);
+            Partition partition = await old.CreateAsync("orders", 1, Copied);
             for (int i = 0; i < 20; i++) await old.AppendAsync(partition, $"{i} {new string('x', 1000)}");
             await UploadedAsync(partition);
             await partition.DeleteRecordsAsync(new KafkaOffset(5));
@@ -315,7 +315,7 @@ public sealed class ObjectStoreTests
         bool isDeleted = false;
         _store.NextFault = () =>
         {
-            bool hasAll = fresh.Node.Find(new TopicPartition("orders", 0)) is { View: { IsRestoring: true, HighWatermark.Value: 21 } };
+            bool hasAll = fresh.Node.Find(new TopicPartition("orders", 0)) is { View: { IsRestoring: true, HighWatermark.Value: > 21 } };
             if (!hasAll || isDeleted) return StoreFault.None;
             isDeleted = true;
             _store.Delete([newest], default);
@@ -324,7 +324,7 @@ public sealed class ObjectStoreTests
         await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         Partition restored = await ServedAsync(fresh, "orders");
         Assert.True(isDeleted);
-        Assert.Equal((5, 21), (restored.View.LogStartOffset.Value, restored.View.HighWatermark.Value));
+        Assert.Equal((5, 21 + Gap), (restored.View.LogStartOffset.Value, restored.View.HighWatermark.Value));
     }
 
     [Fact]
@@ -332,7 +332,7 @@ public sealed class ObjectStoreTests
     {
         await using (NodeFixture old = await StartAsync())
         {
-            Partition orders = await old.CreateAsync("orders", 1, Remote);
+            Partition orders = await old.CreateAsync("orders", 1, Copied);
             Partition lost = await old.CreateAsync("lost");
             Partition offsets = await old.CreateAsync(TopicNames.ConsumerOffsets);
             for (int i = 0; i < 10; i++) await old.AppendAsync(orders, $"{i}");
@@ -357,8 +357,8 @@ public sealed class ObjectStoreTests
             latest[CoordinatorRecords.DecodeKey<OffsetCommitKey>(record.Key.ToArray()).Topic] =
                 CoordinatorRecords.DecodeValue<OffsetCommitValue>(record.Value.ToArray()).Offset;
         });
-        Assert.Equal(Math.Min(7, restored.View.HighWatermark.Value), latest["orders"]);
-        Assert.Equal(0, latest["lost"]);
+        Assert.Equal(restored.View.HighWatermark.Value - Gap > 7 ? 7 : restored.View.HighWatermark.Value, latest["orders"]);
+        Assert.Equal(Gap, latest["lost"]);
         Assert.Equal(5, latest["unknown"]);
     }
 
@@ -366,13 +366,13 @@ public sealed class ObjectStoreTests
     public async Task A_store_of_another_cluster_is_left_alone()
     {
         await using NodeFixture first = await StartAsync();
-        Partition partition = await first.CreateAsync("orders", 1, Remote);
+        Partition partition = await first.CreateAsync("orders", 1, Copied);
         await first.AppendAsync(partition, "one");
         await UploadedAsync(partition);
         int objects = CountObjects();
 
         await using NodeFixture second = await StartAsync();
-        Partition other = await second.CreateAsync("orders", 1, Remote);
+        Partition other = await second.CreateAsync("orders", 1, Copied);
         await second.AppendAsync(other, "two");
 
         // Each round notes the age of waiting records. The second wait ends after a whole round in which the upload was due.
@@ -393,7 +393,7 @@ public sealed class ObjectStoreTests
         await using NodeFixture node = await NodeFixture.StartAsync(objectStore: options);
         for (int i = 0; i < 4; i++)
         {
-            Partition partition = await node.CreateAsync($"topic-{i}", 1, Remote);
+            Partition partition = await node.CreateAsync($"topic-{i}", 1, Copied);
             await node.AppendAsync(partition, "one");
             await UploadedAsync(partition);
             await Eventually.TrueAsync(() => _store.Objects.Any(stored => stored.Key.StartsWith("cluster/", StringComparison.Ordinal)
@@ -406,7 +406,7 @@ public sealed class ObjectStoreTests
     {
         await using (NodeFixture old = await StartAsync())
         {
-            Partition partition = await old.CreateAsync("orders", 1, Remote);
+            Partition partition = await old.CreateAsync("orders", 1, Copied);
             await old.AppendAsync(partition, "one");
             await UploadedAsync(partition);
         }
@@ -433,23 +433,10 @@ public sealed class ObjectStoreTests
     {
         await using NodeFixture node = await NodeFixture.StartAsync();
         IReadOnlyList<ItemResult> results = await node.Node.SubmitAsync(
-            new CreateTopics([new NewTopic { Name = "orders", Configs = [Remote] }]), Eventually.Timeout);
+            new CreateTopics([new NewTopic { Name = "orders", Configs = [Copied] }]), Eventually.Timeout);
         Assert.Equal(KafkaError.InvalidConfig, results[0].Error);
         Assert.StartsWith("This broker has no object store", results[0].Message);
     }
-
-    private static async Task AppendAsync(NodeFixture node, Partition partition, long producer, int sequence)
-    {
-        RecordBatchBuilder batch = new() { ProducerId = producer, ProducerEpoch = 0, BaseSequence = sequence, IsTransactional = true };
-        BufferSlice bytes = node.Buffers.Copy(batch.Add(1_000, null, "value"u8.ToArray()).Build());
-        KafkaOffset end = partition.View.LogEndOffset;
-        partition.Append(new AppendRequest(bytes, RequiredAcks.All, null, 0) { ConfirmedAt = end });
-        bytes.Release();
-        await Eventually.TrueAsync(() => partition.View.HighWatermark == end + 1);
-    }
-
-    private static Task EndAsync(NodeFixture node, Partition partition, long producer, bool isCommit) =>
-        partition.AppendAsync(node.Buffers, TransactionMarkers.Build(producer, 0, isCommit, 0, 1_000)).WaitAsync(Eventually.Timeout);
 
     private Task<NodeFixture> StartAsync() => NodeFixture.StartAsync(objectStore: Options());
 
@@ -465,34 +452,11 @@ public sealed class ObjectStoreTests
     };
 
     private static Task<Partition> CreateAsync(NodeFixture node, string localRetentionMs) =>
-        node.CreateAsync("orders", 1, Remote, new("retention.ms", "-1"), new("local.retention.ms", localRetentionMs));
-
-    private static async Task ConfigureAsync(NodeFixture node, params (string Key, string Value)[] configs)
-    {
-        List<ConfigChange> changes = [.. configs.Select(config => new ConfigChange(config.Key, ConfigOperation.Set, config.Value))];
-        IReadOnlyList<ItemResult> results = await node.Node.SubmitAsync(
-            new IncrementalAlterConfigs([new ConfigAlteration(ConfigResource.OfTopic("orders"), changes)]), Eventually.Timeout);
-        Assert.Equal(KafkaError.None, results.Single().Error);
-    }
+        node.CreateAsync("orders", 1, Copied, new("retention.ms", "-1"), new("local.retention.ms", localRetentionMs));
 
     /// <summary>The start of the partition, the start of the broker's own log, and the end.</summary>
     private static (long, long, long) Bounds(Partition partition) =>
         (partition.View.LogStartOffset.Value, partition.View.Log.LogStartOffset.Value, partition.View.HighWatermark.Value);
-
-    private static async Task RetainedAsync(Partition partition, long localStart)
-    {
-        partition.Replica.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
-        await Eventually.TrueAsync(() => partition.View.Log.LogStartOffset == new KafkaOffset(localStart));
-    }
-
-    private static Task UploadedAsync(Partition partition) =>
-        Eventually.TrueAsync(() => partition.View.Remote.End == partition.View.HighWatermark);
-
-    private static async Task<Partition> ServedAsync(NodeFixture node, string topic)
-    {
-        await Eventually.TrueAsync(() => node.Node.Find(new TopicPartition(topic, 0)) is { View.IsLeader: true });
-        return node.Node.Find(new TopicPartition(topic, 0))!;
-    }
 
     /// <summary>For how many seconds records have waited for their upload.</summary>
     private static double PendingAge(NodeFixture node) => Gauge(node, "chronik.remote.pending.age");

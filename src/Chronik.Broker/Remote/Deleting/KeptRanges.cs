@@ -8,7 +8,7 @@ namespace Chronik.Broker.Remote;
 /// Delays the deletion of a partition's objects. The leader first writes a <see cref="DeletionNote"/>. An object may go when its note is
 /// old enough, and the log still does not need it. All state is in the store, so any leader can continue.
 /// </summary>
-internal sealed class KeptRanges(IObjectStore store, DeletionDelay delay)
+internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, DeletionDelay delay)
 {
     /// <summary>Writes the notes that are missing, and returns the keys that may be deleted now, notes last.</summary>
     /// <param name="objects">All objects of the partition.</param>
@@ -18,20 +18,23 @@ internal sealed class KeptRanges(IObjectStore store, DeletionDelay delay)
         PartitionId partition, PartitionView view, List<StoredObject> objects, List<RemoteRange> unneeded, CancellationToken cancellation)
     {
         // The notes of a cluster that this one has replaced may be about other records with the same offsets.
+        int formerEpoch = ownership.FormerEpochOf(partition, view);
         ILookup<bool, DeletionNote> isOwn = DeletionNote.Among(objects, partition)
-            .Where(note => note.Epoch.Value <= view.Epoch.Value).ToLookup(note => note.Epoch.Value > view.Config.RestoredEpoch);
+            .Where(note => note.Epoch.Value <= view.Epoch.Value).ToLookup(note => note.Epoch.Value > formerEpoch);
         List<Note> notes =
         [
             .. isOwn[true].Select(note => new Note(
                 note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], delay.LeftAfter(note.Object, cancellation))),
         ];
         // Copying was turned on again, and has reused the names. The time of such a note must not count for their next deletion.
-        List<Note> outdated = notes.FindAll(note => note.Unused.Any(range => view.Remote.FindFrom(range.First) == range));
+        List<Note> outdated = notes.FindAll(note => note.Unused.Any(view.Remote.Lists));
         notes.RemoveAll(outdated.Contains);
         bool hasNewNote = WriteMissing(partition, view, notes, unneeded, cancellation);
 
         List<Note> old = notes.FindAll(note => note.Left == TimeSpan.Zero);
         KafkaOffset oldStart = StartIn(old);
+        List<RangeList> lists = [.. RangeList.Among(objects, partition).Where(list => list.Epoch <= view.Epoch.Value)];
+        int settled = lists.FindLastIndex(list => list.Epoch > formerEpoch && delay.LeftAfter(list.Object, cancellation) == TimeSpan.Zero);
         List<string> keys =
         [
             .. unneeded.Where(range => range.Next <= oldStart || old.Exists(note => note.Unused.Contains(range)))
@@ -40,6 +43,7 @@ internal sealed class KeptRanges(IObjectStore store, DeletionDelay delay)
             .. old.Where(note => note.LogStart is not { } start || start < view.LogStartOffset).Select(note => note.Key),
             .. outdated.Select(note => note.Key),
             .. isOwn[false].Select(note => note.Object.Key),
+            .. lists.Take(settled).Select(list => list.Object.Key),
         ];
         // Only a listing has the timestamp of a new note.
         return (keys, hasNewNote ? TimeSpan.Zero : notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));

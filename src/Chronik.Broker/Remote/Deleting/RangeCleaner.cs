@@ -7,13 +7,14 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// Deletes a partition's objects that its log does not need: objects before the log's start, objects of leaders that were replaced before
-/// they could record them, and all objects when the topic is no longer copied. <see cref="KeptRanges"/> says when.
+/// they could record them, those that a rewrite has replaced, and all objects when the copy is turned off. <see cref="KeptRanges"/> says
+/// when.
 /// </summary>
 internal sealed class RangeCleaner(
-    IReplicaCalls replicas, IObjectStore store, StoreDeletions deletions, DeletionDelay delay, TimeProvider time,
+    IReplicaCalls replicas, IObjectStore store, StoreOwnership ownership, StoreDeletions deletions, DeletionDelay delay, TimeProvider time,
     ObjectStoreOptions options)
 {
-    private readonly KeptRanges _kept = new(store, delay);
+    private readonly KeptRanges _kept = new(store, ownership, delay);
     private readonly Dictionary<PartitionId, long> _deletedAt = [];
     private readonly Dictionary<PartitionId, Cleaned> _cleaned = [];
 
@@ -26,16 +27,19 @@ internal sealed class RangeCleaner(
         if (view.Remote.End == KafkaOffset.Zero) return false;
         bool mayRestart = !view.Remote.Ranges.IsEmpty || !AwaitsLateRequests(partition);
         if (IsWantedAgain(view)) return mayRestart;
-        if (!view.Config.IsRemote && !view.Remote.Ranges.IsEmpty) return true; // The log can forget its ranges without the store.
+        if (MustForget(view)) return true; // The log can forget its ranges without the store.
         if (!deletions.MayTry) return false;
         if (!_cleaned.TryGetValue(partition.Id, out Cleaned last) || last.State != StateOf(view)) return true;
-        return last.Wait is { } wait ? time.GetElapsedTime(last.At) >= wait : !view.Config.IsRemote && mayRestart;
+        return last.Wait is { } wait ? time.GetElapsedTime(last.At) >= wait : IsGivenUp(view) && mayRestart;
     }
+
+    /// <summary>Makes the cleaning due, because the store may have changed.</summary>
+    public void Doubt(PartitionId partition) => _cleaned.Remove(partition);
 
     public void Clean(Partition partition, PartitionView view, CancellationToken cancellation)
     {
         KafkaOffset end = view.Remote.End;
-        if (!view.Config.IsRemote && !view.Remote.Ranges.IsEmpty)
+        if (MustForget(view))
         {
             // First the log forgets its ranges. After that commit, the next call deletes the objects.
             RemoteLogChange forget = new() { ExpectedEnd = end, End = end, Forgets = true };
@@ -46,7 +50,7 @@ internal sealed class RangeCleaner(
         if (!IsWantedAgain(view))
         {
             if (!deletions.Try(() => DeleteUnnamed(partition, view, cancellation))) return;
-            if (view.Config.IsRemote || _cleaned[partition.Id].Wait is not null) return;
+            if (!IsGivenUp(view) || _cleaned[partition.Id].Wait is not null) return;
         }
 
         if (AwaitsLateRequests(partition)) return;
@@ -58,8 +62,8 @@ internal sealed class RangeCleaner(
     private void DeleteUnnamed(Partition partition, PartitionView view, CancellationToken cancellation)
     {
         List<StoredObject> objects = [.. store.List(StoreKeys.Partition(partition.Id), cancellation)];
-        List<RemoteRange> unneeded = [.. StoreKeys.RangesAmong(objects, partition.Id).Where(view.Remote.MayDelete)];
-        bool isCopyGone = !view.Config.IsRemote && unneeded.Count == 0; // It needs no more notes.
+        List<RemoteRange> unneeded = [.. StoreKeys.RangesAmong(objects, partition.Id).Where(range => MayDelete(range, view))];
+        bool isCopyGone = IsGivenUp(view) && unneeded.Count == 0; // It needs no more notes.
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
             ? _kept.Sort(partition.Id, view, objects, unneeded, cancellation)
             : (unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range)), null);
@@ -71,6 +75,16 @@ internal sealed class RangeCleaner(
 
         _cleaned[partition.Id] = new Cleaned(StateOf(view), time.GetTimestamp(), wait);
     }
+
+    /// <summary>
+    /// A later leader may yet list its rewritten objects. Records that a recovery has left behind stay until they expire.
+    /// </summary>
+    private static bool MayDelete(RemoteRange range, PartitionView view) =>
+        view.Remote.MayDelete(range) && range.Epoch.Value <= view.Epoch.Value && (IsGivenUp(view) || !CopyCheck.IsBeyondLog(range, view));
+
+    private static bool MustForget(PartitionView view) => view.Config.IsCopyDeleted && !view.Remote.Ranges.IsEmpty;
+
+    private static bool IsGivenUp(PartitionView view) => !view.Config.IsRemote && view.Remote.Ranges.IsEmpty;
 
     /// <summary>True when the topic must be copied again after its log has forgotten the store's objects.</summary>
     private static bool IsWantedAgain(PartitionView view) => view.Config.IsRemote && view.Remote.IsForgotten(view.LogStartOffset);

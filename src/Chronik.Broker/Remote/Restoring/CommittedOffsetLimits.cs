@@ -1,6 +1,7 @@
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
@@ -9,23 +10,24 @@ using Chronik.Replication;
 namespace Chronik.Broker.Remote;
 
 /// <summary>
-/// Lowers committed offsets that lie beyond the end of a restored partition. Otherwise a group would skip the records that get these
-/// offsets next.
+/// Moves a group that has read all restored records of a partition to the first new one. The group then skips no record, and the skipped
+/// offsets do not show as its lag.
 /// </summary>
 internal static class CommittedOffsetLimits
 {
+    private const int CommitsInBatch = 200; // Each may have 4 KiB of the client's metadata.
     private const short OffsetVersion = 4;
     private const short ExpiringOffsetVersion = 1;
 
-    /// <summary>Returns a batch with corrected commits, or none when all offsets are valid.</summary>
+    /// <summary>Returns batches with corrected commits, or none when all offsets are valid.</summary>
     /// <param name="partition">The restored partition. Only those of __consumer_offsets contain commits.</param>
     /// <param name="view">Its complete content.</param>
-    /// <param name="endOf">Returns the end of a restored partition; null for another one.</param>
+    /// <param name="planOf">Returns the plan of a restored partition; null for another one.</param>
     /// <param name="nowMs">The current time.</param>
     public static IEnumerable<byte[]> Corrections(
-        TopicPartition partition, PartitionView view, Func<TopicPartition, KafkaOffset?> endOf, long nowMs)
+        TopicPartition partition, PartitionView view, Func<TopicPartition, RestoredPartition?> planOf, long nowMs)
     {
-        if (partition.Topic != TopicNames.ConsumerOffsets) return [];
+        if (partition.Topic != TopicNames.ConsumerOffsets) yield break;
         Commits commits = new();
         CommittedRecords.ForEachBatch(view, commits.Take);
         RecordBatchBuilder batch = new();
@@ -33,15 +35,17 @@ internal static class CommittedOffsetLimits
         foreach ((byte[] key, byte[] value) in commits.Latest)
         {
             OffsetCommitValue commit = CoordinatorRecords.DecodeValue<OffsetCommitValue>(value);
-            if (endOf(PartitionOf(key)) is not { } end || commit.Offset <= end.Value) continue;
-            commit.Offset = end.Value;
+            if (planOf(PartitionOf(key)) is not { } plan || commit.Offset < plan.End.Value || commit.Offset == plan.Resume.Value) continue;
+            commit.Offset = plan.Resume.Value;
             commit.LeaderEpoch = LeaderEpoch.Unknown.Value;
             batch.Add(
                 nowMs, key, CoordinatorRecords.EncodeValue(commit, commit.ExpireTimestamp >= 0 ? ExpiringOffsetVersion : OffsetVersion));
-            count++;
+            if (++count < CommitsInBatch) continue;
+            yield return batch.Build();
+            (batch, count) = (new(), 0);
         }
 
-        return count > 0 ? [batch.Build()] : [];
+        if (count > 0) yield return batch.Build();
     }
 
     private static bool IsCommit(ReadOnlySpan<byte> key)

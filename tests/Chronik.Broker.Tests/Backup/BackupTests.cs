@@ -6,13 +6,13 @@ using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 using Xunit;
+using static Chronik.Broker.Tests.BackupSteps;
 
 namespace Chronik.Broker.Tests;
 
 /// <summary>Neither a mistake nor a restore destroys the backup.</summary>
 public sealed class BackupTests : IDisposable
 {
-    private static readonly KeyValuePair<string, string?> Remote = new("remote.storage.enable", "true");
     private static readonly TimeSpan Keep = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Long = TimeSpan.FromDays(1);
 
@@ -63,7 +63,7 @@ public sealed class BackupTests : IDisposable
         await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         Partition restored = await ServedAsync(fresh);
 
-        Assert.Equal((start, 30), (restored.View.LogStartOffset.Value, restored.View.HighWatermark.Value));
+        Assert.Equal((start, 30 + Gap), (restored.View.LogStartOffset.Value, restored.View.HighWatermark.Value));
         await Eventually.TrueAsync(() =>
         {
             Interlocked.Add(ref _storeTicks, Keep.Ticks);
@@ -148,7 +148,7 @@ public sealed class BackupTests : IDisposable
         Interlocked.Add(ref _storeTicks, Keep.Ticks / 2);
         await trial.Node.Restore.RestoreAsync(new RestoreRequest(From: _folder));
         Partition restored = await ServedAsync(trial);
-        await Eventually.TrueAsync(() => restored.View.Remote.End.Value == 3);
+        await Eventually.TrueAsync(() => restored.View.Remote.End.Value == 3 + Gap);
         await DescribedAsync(cluster => cluster.Topics.Count == 1);
 
         Interlocked.Add(ref _storeTicks, Keep.Ticks / 2); // Only the description without the topic is old enough.
@@ -164,7 +164,7 @@ public sealed class BackupTests : IDisposable
         Partition partition = await FillAsync(node, records: 1);
         await DeleteAsync(node, partition, "copy");
         await NotedAsync(partition);
-        await SetAsync(node, ConfigResource.OfTopic("orders"), (Remote.Key, "true"));
+        await SetAsync(node, ConfigResource.OfTopic("orders"), (Copied.Key, "true"));
         await Eventually.TrueAsync(() => !DeletionNote.Among(_store.List("topics/", default), partition.Id).Any());
         Interlocked.Add(ref _storeTicks, Keep.Ticks);
 
@@ -222,46 +222,16 @@ public sealed class BackupTests : IDisposable
         Assert.Contains("retention.ms=-1 is set, because the old cluster's default is unknown: orders.", result.Notes);
     }
 
-    private static ObjectStoreOptions Options(IObjectStore store) => new(store)
-    {
-        UploadInterval = TimeSpan.FromMilliseconds(50),
-        CheckInterval = TimeSpan.FromMilliseconds(10),
-        SignInterval = TimeSpan.FromMilliseconds(20),
-        CleaningDelay = TimeSpan.Zero,
-        KeepDeleted = Keep,
-        RangeBytes = 5_000,
-    };
+    private static ObjectStoreOptions Options(IObjectStore store) => Quick(store) with { KeepDeleted = Keep };
 
     private static Task<NodeFixture> StartAsync(IObjectStore store) => NodeFixture.StartAsync(objectStore: Options(store));
-
-    private static async Task<Partition> FillAsync(NodeFixture node, int records)
-    {
-        Partition partition = await node.CreateAsync("orders", 1, Remote);
-        for (int i = 0; i < records; i++) await node.AppendAsync(partition, $"{i} {new string('x', 1000)}");
-        await Eventually.TrueAsync(() => partition.View.Remote.End.Value == records);
-        return partition;
-    }
 
     private static Task DeleteAsync(NodeFixture node, Partition partition, string what) => what switch
     {
         "records" => partition.DeleteRecordsAsync(KafkaOffset.Unknown),
-        "copy" => SetAsync(node, ConfigResource.OfTopic("orders"), (Remote.Key, "false"), ("remote.log.delete.on.disable", "true")),
-        _ => node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("orders")]), Eventually.Timeout),
+        "copy" => SetAsync(node, ConfigResource.OfTopic("orders"), (Copied.Key, "false"), ("remote.log.delete.on.disable", "true")),
+        _ => DeleteTopicAsync(node),
     };
-
-    private static async Task SetAsync(NodeFixture node, ConfigResource resource, params (string Key, string Value)[] configs)
-    {
-        List<ConfigChange> changes = [.. configs.Select(config => new ConfigChange(config.Key, ConfigOperation.Set, config.Value))];
-        IReadOnlyList<ItemResult> results =
-            await node.Node.SubmitAsync(new IncrementalAlterConfigs([new ConfigAlteration(resource, changes)]), Eventually.Timeout);
-        Assert.Equal(KafkaError.None, results.Single().Error);
-    }
-
-    private static async Task<Partition> ServedAsync(NodeFixture node)
-    {
-        await Eventually.TrueAsync(() => node.Node.Find(new TopicPartition("orders", 0)) is { View.IsLeader: true });
-        return node.Node.Find(new TopicPartition("orders", 0))!;
-    }
 
     private List<string> RangesOf(Partition partition) =>
         [.. _store.Objects.Keys.Where(key => StoreKeys.RangeOf(partition.Id, key) is not null)];

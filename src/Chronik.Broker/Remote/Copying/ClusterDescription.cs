@@ -24,6 +24,9 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
     /// <summary>True when the store may contain deleted topics.</summary>
     public bool IsCleaningDue => _cleaning is { } next && node.Time.GetElapsedTime(next.Since) >= next.Wait;
 
+    /// <summary>Makes the next <see cref="Write"/> write, because the store may have lost the description, or have another one.</summary>
+    public void Doubt() => (_written, _describedImage) = (null, null);
+
     /// <summary>Writes the description if it has changed.</summary>
     /// <param name="owner">This cluster's number among the store's owners.</param>
     /// <param name="plan">The plan of a cluster that is being restored, or null.</param>
@@ -33,7 +36,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
     {
         (MetadataImage image, KafkaOffset end) = node.Metadata.Latest;
         // The restored topics are not in the metadata yet.
-        bool isEmptyYet = image.ClusterId.Length == 0 || image.NextProducerId < plan?.NextProducerId;
+        bool isEmptyYet = image.ClusterId.Length == 0 || (plan is { IsTakeOver: false } && image.NextProducerId < plan.NextProducerId);
         if (isEmptyYet) return;
         byte[] description = StoredJson.ToBytes(Describe(image));
         if (_written is null || !_written.AsSpan().SequenceEqual(description))
@@ -66,7 +69,8 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
                 .SelectMany(older => older.Topics).Select(topic => topic.Id).Where(id => !there.Contains(id)).Distinct();
             foreach (Guid id in gone)
             {
-                List<string> objects = [.. store.List(StoreKeys.Topic(new TopicId(id)), cancellation).Select(found => found.Key)];
+                string[] prefixes = [StoreKeys.Topic(new TopicId(id)), StoredPositions.Prefix(owner, new TopicId(id))];
+                List<string> objects = [.. prefixes.SelectMany(prefix => store.List(prefix, cancellation)).Select(found => found.Key)];
                 if (objects.Count > 0) store.Delete(objects, cancellation);
             }
 
@@ -75,7 +79,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
 
         _cleaning = replaced < left.Length ? (node.Time.GetTimestamp(), left[replaced]) : null;
 
-        StoredCluster? Read(string key) => store.Read(key, cancellation) is { } bytes ? StoredJson.ReadCluster(key, bytes) : null;
+        StoredCluster? Read(string key) => StoredCluster.Read(store, key, cancellation);
     }
 
     private StoredCluster Describe(MetadataImage image)
@@ -99,7 +103,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
                     Partitions = topic.Partitions.Length,
                     ReplicationFactor = topic.ReplicationFactor,
                     Configs = new SortedDictionary<string, string>(topic.Configs, StringComparer.Ordinal),
-                    IsCopyDeleted = settings is not null && RemoteConfigs.IsCopyDeleted(topic),
+                    IsCopyDeleted = settings is not null && RemoteConfigs.IsCopyDeleted(image, topic, node.Self, node.Settings),
                 }),
             ],
             Settings = settings,

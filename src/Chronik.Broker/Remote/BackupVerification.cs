@@ -1,0 +1,149 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Remote;
+
+/// <summary>
+/// Checks the store as a restore would use it: plans each topic from the objects alone, compares that with the leaders' logs, and reads the
+/// objects. It only reads, and blocks. Afterwards it asks the leaders to copy missing objects again.
+/// </summary>
+internal sealed class BackupVerification(
+    NodeContext node, IReplicaCalls replicas, ObjectStoreOptions options, CancellationToken cancellation)
+{
+    private const int FaultsMax = 100;
+    private const int Tries = 3; // A running cluster changes the store meanwhile. A fault counts if it lasts.
+
+    private readonly IObjectStore _store = options.Store;
+    private readonly List<string> _faults = [];
+    private volatile VerifyAnswer _progress = new();
+
+    /// <summary>Thread-safe.</summary>
+    public VerifyAnswer Progress => _progress;
+
+    /// <param name="readsRecords">False to compare only the objects' names.</param>
+    public VerifyAnswer Run(bool readsRecords)
+    {
+        try
+        {
+            Check(readsRecords);
+        }
+        catch (ObjectStoreException failure)
+        {
+            _faults.Add(failure.Message);
+        }
+
+        if (_faults.Count > 0) replicas.DescribeCopies(new DescribeCopies([]) { Checks = true }, cancellation);
+        IEnumerable<TopicImage> uncopied = RemoteConfigs.Uncopied(node.Metadata.Image, node.Self, node.Settings);
+        return _progress with
+        {
+            Ended = true,
+            FaultCount = _faults.Count,
+            Faults = [.. _faults.Take(FaultsMax)],
+            Uncopied = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)],
+        };
+    }
+
+    private static string? Compare(CopyDescribed? before, CopyDescribed? after, RestoredPartition plan)
+    {
+        if (before is null || after is null) return "it has no leader, so its copy cannot be compared with its log";
+        // The end is from before the listing, and the start from after it, because both move on.
+        (long start, long end) = (after.LogStart, before.CopiedTo);
+        if (end <= start) return null;
+        IReadOnlyList<RemoteRange> ranges = plan.Chosen();
+        if (ranges.Count == 0 || plan.Begin.Value > start) return Lacks(start, ranges.Count == 0 ? end : plan.Begin.Value);
+        if (RemoteRanges.CountMissing(ranges) <= before.Gaps) return plan.End.Value < end ? Lacks(plan.End.Value, end) : null;
+        (RemoteRange last, RemoteRange next) = ranges.Zip(ranges.Skip(1)).First(pair => pair.First.Next < pair.Second.First);
+        return Lacks(last.Next.Value, next.First.Value);
+
+        string Lacks(long from, long to) => $"the store lacks the offsets {from} to {to - 1}. "
+            + (from >= after.LocalStart ? "The leader copies them again, unless copying is off." : "No broker has them: put them back.");
+    }
+
+    private void Check(bool readsRecords)
+    {
+        MetadataImage image = node.Metadata.Image;
+        int owner = NodeBackup.RequireOwner(_store, image.ClusterId, cancellation);
+        RestorePlanner planner = new(_store, owner, cancellation);
+        List<TopicImage> topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+        List<TopicImage> doubtful = topics;
+        List<string> faults = [];
+        _progress = _progress with { Topics = topics.Count };
+        for (int tried = 0; tried < Tries && (tried == 0 || doubtful.Count > 0); tried++)
+        {
+            if (tried > 0) cancellation.WaitHandle.WaitOne(options.CheckInterval);
+            faults = [];
+            Dictionary<Guid, StoredTopic> described =
+                StoredCluster.ReadLatest(_store, owner, cancellation)?.Topics.ToDictionary(topic => topic.Id) ?? [];
+            doubtful = doubtful.FindAll(topic =>
+            {
+                List<string> found = Check(topic, described.GetValueOrDefault(topic.Id.Value), planner, readsRecords, tried == Tries - 1);
+                faults.AddRange(found);
+                return found.Count > 0;
+            });
+        }
+
+        _faults.AddRange(faults);
+        foreach (string key in StoredPositions.List(_store, StoredPositions.Prefix(owner), cancellation).Select(keys => keys.Last()))
+        {
+            bool isDamaged = StoredPositions.TryRead(_store, key, cancellation) is null && _store.Exists(key, cancellation);
+            if (isDamaged) _faults.Add($"{key} is damaged. Delete it, and its leader writes it again.");
+        }
+    }
+
+    /// <summary>
+    /// Returns the faults that may pass. Each topic's objects are read once: when it has no such fault, or in the last try.
+    /// </summary>
+    private List<string> Check(TopicImage topic, StoredTopic? stored, RestorePlanner planner, bool readsRecords, bool isLastTry)
+    {
+        if (!node.Metadata.Image.TopicsById.ContainsKey(topic.Id)) return [];
+        if (stored is null || stored.Partitions < topic.Partitions.Length)
+            return [$"{topic.Name}: the description of the cluster lacks it. The controller writes that again."];
+        ILookup<int, CopyDescribed> before = AskLeaders(topic);
+        RestoredTopic planned = planner.Look(stored);
+        ILookup<int, CopyDescribed> after = AskLeaders(topic);
+        bool hasCopy = RemoteConfigs.IsRemote(node.Metadata.Image, topic, node.Self, node.Settings)
+            || before.Any(copies => copies.Any(copy => copy.CopiedTo > copy.LogStart));
+        List<string> faults = [];
+        for (int i = 0; hasCopy && i < topic.Partitions.Length; i++)
+        {
+            string? fault = Compare(before[i].FirstOrDefault(), after[i].FirstOrDefault(), planned.Partitions[i]);
+            if (fault is not null) faults.Add($"{topic.Name}-{i}: {fault}");
+        }
+
+        if (faults.Count > 0 && !isLastTry) return faults;
+        for (int i = 0; i < topic.Partitions.Length; i++)
+        {
+            foreach (RemoteRange range in planned.Partitions[i].Chosen())
+            {
+                if (readsRecords) Read(topic, i, range, after[i].FirstOrDefault());
+                _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + range.Bytes };
+            }
+        }
+
+        _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
+        return faults;
+    }
+
+    private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
+        replicas.DescribeCopies(new DescribeCopies([topic.Id.Value]), cancellation).ToLookup(copy => copy.Partition);
+
+    /// <summary>An object that has gone since the listing has expired.</summary>
+    private void Read(TopicImage topic, int partition, RemoteRange range, CopyDescribed? copy)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        PartitionId id = new(topic.Id, partition);
+        string key = StoreKeys.Range(id, range);
+        try
+        {
+            if (_store.Read(key, cancellation) is { } bytes) RangeObject.Open(bytes, id, range);
+        }
+        catch (InvalidDataException damage)
+        {
+            bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
+            string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";
+            _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage.Message}. {advice}");
+        }
+    }
+}

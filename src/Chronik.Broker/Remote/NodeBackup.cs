@@ -1,0 +1,104 @@
+using Chronik.Broker.Coordinators;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Remote;
+
+/// <summary>The operators' commands for the backup of a running cluster, on any node. Thread-safe.</summary>
+/// <remarks>Each throws an <see cref="ObjectStoreException"/> if it is refused, or if the store does not answer.</remarks>
+internal sealed class NodeBackup
+{
+    private readonly NodeContext _node;
+    private readonly ClusterRestore _restore;
+
+    public NodeBackup(NodeContext node, LocalPartitions partitions, NodeRpcClient others, ClusterRestore restore)
+    {
+        _node = node;
+        _restore = restore;
+        Copies = new PartitionCopies(node, partitions);
+        Replicas = new ReplicaCalls(node, Copies, others);
+        // A topic that says "false" itself is left out on purpose.
+        node.ObjectStore?.Status.CountUncopied = () => Uncopied.Count(
+            topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
+    }
+
+    public PartitionCopies Copies { get; }
+
+    public IReplicaCalls Replicas { get; }
+
+    /// <summary>For the partitions that this node leads; null without a store.</summary>
+    public BackupStatus? Status => _node.ObjectStore?.Describe();
+
+    private IEnumerable<TopicImage> Uncopied => RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
+
+    public static RestoredTopicAnswer Describe(RestoredTopic topic) => new(
+        topic.Topic.Name, topic.Partitions.Count, topic.Partitions.Sum(one => RemoteRanges.CountRecords(one.Chosen(), one.Begin, one.End)),
+        topic.Partitions.Sum(one => RemoteRanges.CountMissing(one.Chosen())), topic.LatestUpload?.ToUniversalTime());
+
+    public static void RequireLevel(MetadataImage image, string purpose)
+    {
+        if (image.Level < FeatureLevel.Recoverable)
+            throw new ObjectStoreException($"{purpose} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, image.Level)}");
+    }
+
+    /// <summary>Returns the cluster's number among the store's owners. It only reads.</summary>
+    public static int RequireOwner(IObjectStore store, string clusterId, CancellationToken cancellation)
+    {
+        int latest = StoreKeys.LatestOwner(store, cancellation);
+        StoredOwner owner = StoredOwner.Read(store, latest, cancellation) ?? throw new ObjectStoreException($"{store.Name} is empty");
+        return owner.ClusterId == clusterId ? latest : throw new ObjectStoreException(StoreOwnership.RefusalOf(store, owner));
+    }
+
+    /// <summary>The status of the cluster, from those of its nodes.</summary>
+    public BackupStatus? SumUp(IEnumerable<BackupStatus?> nodes) => BackupStatus.Of(nodes, Uncopied);
+
+    /// <summary>Returns the result, and a function for the progress until then.</summary>
+    public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)
+    {
+        BackupVerification verification = new(_node, Replicas, OptionsFor("To verify the backup"), cancellation);
+        return (OnOwnThread(() => verification.Run(readsRecords)), () => verification.Progress);
+    }
+
+    /// <param name="name">Null for all topics.</param>
+    public Task<List<KeptTopicAnswer>> ListAsync(string? name, CancellationToken cancellation) =>
+        OnOwnThread(() => Topics(cancellation).List(name));
+
+    /// <summary>Completes when the new topic exists; its records follow.</summary>
+    public async Task<RestoreAnswer> RestoreAsync(TopicRestoreRequest request, CancellationToken cancellation)
+    {
+        RestoreNotes notes = new();
+        (RestoreTopics command, RestoredTopic topic) = await OnOwnThread(() => Plan()).ConfigureAwait(false);
+        string[] lines = await _restore.SubmitAsync(command, notes).ConfigureAwait(false);
+        return new RestoreAnswer(_node.Metadata.Image.ClusterId, [Describe(topic)]) { Notes = lines };
+
+        (RestoreTopics, RestoredTopic) Plan()
+        {
+            try
+            {
+                return Topics(cancellation).Plan(request, notes);
+            }
+            catch (InvalidDataException damage)
+            {
+                throw new ObjectStoreException(damage.Message, damage);
+            }
+        }
+    }
+
+    private static Task<T> OnOwnThread<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private TopicRestore Topics(CancellationToken cancellation)
+    {
+        ObjectStoreOptions options = OptionsFor("To restore a topic");
+        return new(_node, Replicas, options, RequireOwner(options.Store, _node.Metadata.Image.ClusterId, cancellation), cancellation);
+    }
+
+    private ObjectStoreOptions OptionsFor(string purpose)
+    {
+        if (_node.ObjectStore is not { } store) throw new ObjectStoreException(ClusterRestore.NoStore);
+        RequireLevel(_node.Metadata.Image, purpose);
+        return store.Options with { Store = store.Store };
+    }
+}

@@ -1,0 +1,133 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Remote;
+
+internal sealed record TopicRestoreRequest(string Name, string NewName)
+{
+    /// <summary>Needed if the store has several topics of that name.</summary>
+    public Guid? Id { get; init; }
+
+    /// <summary>Each partition ends before its first batch with a later timestamp.</summary>
+    public DateTimeOffset? Until { get; init; }
+
+    /// <summary>By partition: it ends before the batch with this offset.</summary>
+    public IReadOnlyDictionary<int, long> UntilOffsets { get; init; } = new Dictionary<int, long>();
+
+    public bool IsDry { get; init; }
+}
+
+/// <summary>
+/// Undoes a mistake in a running cluster: creates a new topic with the records that the store keeps of a living or a deleted one. It never
+/// changes that topic. The calls block.
+/// </summary>
+/// <param name="owner">This cluster's number among the store's owners.</param>
+internal sealed class TopicRestore(
+    NodeContext node, IReplicaCalls replicas, ObjectStoreOptions options, int owner, CancellationToken cancellation)
+{
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly string[] DroppedConfigs =
+    [
+        TopicConfigs.RemoteCopyDisable, TopicConfigs.RemoteDeleteOnDisable, TopicConfigs.LeaderThrottledReplicas,
+        TopicConfigs.FollowerThrottledReplicas,
+    ];
+
+    private readonly IObjectStore _store = options.Store;
+
+    private RestorePlanner Planner => field ??= new RestorePlanner(_store, owner, cancellation);
+
+    /// <summary>The topics that have records in the store.</summary>
+    /// <param name="name">Null for all.</param>
+    public List<KeptTopicAnswer> List(string? name) =>
+        [.. Find(name).Select(one => Describe(one.Topic, one.Objects)).OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+
+    /// <summary>Returns the command that creates the topic, and its plan.</summary>
+    /// <exception cref="ObjectStoreException">The request is refused, or the store does not answer.</exception>
+    public (RestoreTopics Command, RestoredTopic Topic) Plan(TopicRestoreRequest request, RestoreNotes notes)
+    {
+        if (TopicNames.IsInternal(request.NewName)) throw new ObjectStoreException($"{request.NewName} is a name of the brokers' own");
+        if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);
+        (KeptTopic kept, List<StoredObject> objects) = Choose(request);
+        DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
+        RestoredTopic topic = Planner.LookKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf);
+        if (request.UntilOffsets.Keys.DefaultIfEmpty().Max() is int highest && highest >= topic.Partitions.Count)
+            throw new ObjectStoreException($"{request.Name} has no partition {highest}: it has {topic.Partitions.Count}");
+
+        int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
+        SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(node.Metadata.Image, node.Settings);
+        topic = topic with { Partitions = [.. topic.Partitions.Select(Cut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
+        notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
+        if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
+            notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
+        ClusterRestore.NoteWaitingSchedule(topic, notes);
+        RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
+        TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
+        return (new RestoreTopics([created], epoch, NextProducerId: 0, request.IsDry), topic);
+
+        RestoredPartition Cut(RestoredPartition plan, int number) => RestoreCut.Apply(
+            new SourceObjects(_store, new PartitionId(new TopicId(kept.Latest.Id), number), plan with { Epoch = null }, cancellation),
+            request.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue, request.UntilOffsets.GetValueOrDefault(number, long.MaxValue));
+    }
+
+    /// <summary>The mistake may have been the retention itself. It would delete the records again.</summary>
+    private static StoredTopic Renamed(StoredTopic topic, string name)
+    {
+        SortedDictionary<string, string> configs = new(topic.Configs, StringComparer.Ordinal)
+        {
+            [TopicConfigs.RetentionMs] = "-1",
+            [TopicConfigs.RetentionBytes] = "-1",
+            [TopicConfigs.RemoteStorageEnable] = "true",
+        };
+        foreach (string key in DroppedConfigs) configs.Remove(key);
+        return topic with { Name = name, Configs = configs };
+    }
+
+    private bool IsCompactedBeyond(RestoredPartition plan) =>
+        RangeList.Read(_store, plan.List, cancellation) is [.., var last] && last.Next > plan.End;
+
+    /// <summary>The last records of a living topic may still wait for the upload interval.</summary>
+    private bool AwaitUpload(string name)
+    {
+        if (!node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return true;
+        CopyBarrier barrier = new(node, replicas, topic.Id);
+        for (long began = node.Time.GetTimestamp(); !barrier.IsReached(cancellation);)
+        {
+            if (node.Time.GetElapsedTime(began) > UploadTimeout) return false;
+            if (cancellation.WaitHandle.WaitOne(options.CheckInterval / 4)) cancellation.ThrowIfCancellationRequested();
+        }
+
+        return true;
+    }
+
+    private IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name) =>
+        KeptTopics.Read(_store, owner, other => !TopicNames.IsInternal(other) && other == (name ?? other), cancellation)
+            .Select(topic => (Topic: topic, Objects: Planner.List(topic.Latest)))
+            .Where(one => one.Objects.Exists(found => StoreKeys.Parse(found.Key[StoreKeys.FolderOf(found.Key).Length..]) is not null));
+
+    private (KeptTopic Topic, List<StoredObject> Objects) Choose(TopicRestoreRequest request)
+    {
+        const string Advice = "'chronik topic backups' lists what it has";
+        List<(KeptTopic Topic, List<StoredObject> Objects)> found =
+            [.. Find(request.Name).Where(one => request.Id is null || one.Topic.Latest.Id == request.Id)];
+        string named = request.Id is { } id ? $"{request.Name} with the id {new TopicId(id)}" : request.Name;
+        return found switch
+        {
+            [var only] => only,
+            [] => throw new ObjectStoreException($"{_store.Name} has no records of {named}; {Advice}"),
+            _ => throw new ObjectStoreException($"{_store.Name} has {found.Count} topics named {named}: choose one with --id; {Advice}"),
+        };
+    }
+
+    private KeptTopicAnswer Describe(KeptTopic topic, List<StoredObject> objects)
+    {
+        RestoredTopic kept = Planner.LookKept(topic.Latest, objects, DateTimeOffset.MaxValue);
+        // After the deletion of a topic, no leader deletes its older records first.
+        DateTimeOffset? unneeded = topic.DeletedAt ?? KeptTopics.FirstDeletion(kept, objects);
+        return new KeptTopicAnswer(
+            topic.Latest.Name, $"{new TopicId(topic.Latest.Id)}", NodeBackup.Describe(kept).Records, kept.LatestUpload?.ToUniversalTime(),
+            topic.DeletedAt?.ToUniversalTime(), topic.IsOwn ? unneeded?.ToUniversalTime() + options.KeepDeleted : null);
+    }
+}

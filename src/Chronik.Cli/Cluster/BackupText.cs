@@ -1,0 +1,77 @@
+using System.Globalization;
+using Chronik.Clients;
+using Chronik.Metadata;
+
+namespace Chronik.Cli;
+
+/// <summary>Formats a node's answers about the backup for the terminal.</summary>
+internal static class BackupText
+{
+    private const int NamesShown = 10;
+
+    public static IEnumerable<string> LinesOf(ClusterStatus status)
+    {
+        if (status.Restores is { Count: > 0 } restores) yield return $"restoring {Words.Count(restores.Count, "topic")}{Left(restores)}";
+        if (status.Backup is not { } backup) yield break;
+        string age = backup.PendingBytes > 0 ? $"is {Math.Ceiling(backup.SecondsBehind)} s behind" : "is up to date";
+        bool isPartial = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
+        yield return $"backup: {backup.Store} {age}{(isPartial ? ", for the partitions whose leaders answer" : "")}";
+        if (backup.Problem is { } problem) yield return $"backup: {problem}";
+        if (backup.LostObjects > 0)
+            yield return $"backup: it lacks {Words.Count(backup.LostObjects, "object")}; run chronik cluster verify";
+        if (backup.UncopiedCount > 0) yield return $"backup: {Uncopied(backup.Uncopied!, backup.UncopiedCount)}";
+    }
+
+    /// <summary>The end of a line about a running restore.</summary>
+    public static string Left(IReadOnlyList<RestoreStatus> restores)
+    {
+        long bytes = restores.Sum(topic => topic.BytesLeft);
+        string problem = restores.FirstOrDefault(topic => topic.Problem is not null) is { } one ? $"; {one.Topic}: {one.Problem}" : "";
+        return (bytes > 0 ? $", {ClusterText.Size(bytes)} left" : "") + problem;
+    }
+
+    public static string OfCluster(RestoreAnswer answer) => answer is { Topics.Count: 0, Notes.Count: > 0 }
+        ? string.Join('\n', answer.Notes)
+        : $"The object store has these topics of the cluster {answer.ClusterId}:\n\n"
+            + $"{string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"))}\n"
+            + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
+            + "Later records are lost. Transactions that were still open are aborted.";
+
+    public static string OfTopic(RestoreAnswer answer, bool isDry) =>
+        string.Join('\n', [$"{(isDry ? "would create" : "creating")} {Line(answer.Topics[0])}", .. answer.Notes ?? []]);
+
+    public static string Progress(VerifyAnswer line) => $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}";
+
+    public static string Of(VerifyAnswer result)
+    {
+        List<string> lines = [.. result.Faults];
+        if (result.Uncopied.Count > 0) lines.Add(Uncopied(result.Uncopied, result.Uncopied.Count));
+        string faults = result.FaultCount == 0 ? "no fault" : Words.Count(result.FaultCount, "fault");
+        lines.Add($"the backup has {faults}: checked {Words.Count(result.TopicsDone, "topic")}, {Amount(result)}");
+        return string.Join('\n', lines);
+    }
+
+    public static Table Of(List<KeptTopicAnswer> topics, bool isForPeople)
+    {
+        Table table = new("TOPIC", "ID", "RECORDS", "LAST COPY", "DELETED", "UNDO UNTIL");
+        foreach (KeptTopicAnswer one in topics)
+            table.Add(one.Name, one.Id, $"{one.Records}", Time(one.LatestUpload), Time(one.DeletedAt), Time(one.KeptUntil));
+        return table;
+
+        string Time(DateTimeOffset? time) => time is { } known ? LocalTime.Format(known.ToUnixTimeMilliseconds(), isForPeople) : "-";
+    }
+
+    private static string Amount(VerifyAnswer line) => $"{Words.Count(line.Objects, "object")}, {ClusterText.Size(line.Bytes)}";
+
+    private static string Uncopied(IReadOnlyList<string> names, int count) =>
+        $"not copied: {string.Join(", ", names.Take(NamesShown))}{(count > NamesShown ? $" and {count - NamesShown} more" : "")}";
+
+    private static string Line(RestoredTopicAnswer topic)
+    {
+        string latest = topic.LatestUpload is { } at
+            ? $"{topic.Records} records, the last ones copied at {at.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC"
+            : "no records: they are lost";
+        string missing = topic.Missing > 0 ? $"; {topic.Missing} earlier ones are missing" : "";
+        return $"{topic.Name}, {topic.Partitions} partitions: {latest}{missing}";
+    }
+}

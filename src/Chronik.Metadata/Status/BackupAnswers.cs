@@ -1,0 +1,44 @@
+namespace Chronik.Metadata;
+
+/// <summary>The topics that the object store has of a lost cluster, and that a new cluster restores.</summary>
+internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics)
+{
+    /// <summary>How the new cluster differs from the old one. Null from a node of an older version.</summary>
+    public IReadOnlyList<string>? Notes { get; init; }
+}
+
+/// <param name="Records">About how many records: the offsets from the start of each log to its end.</param>
+/// <param name="Missing">How many records between them are lost, because objects are missing.</param>
+/// <param name="LatestUpload">Null if nothing was ever copied.</param>
+internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Records, long Missing, DateTimeOffset? LatestUpload);
+
+/// <summary>A living or a deleted topic whose records the store has.</summary>
+/// <param name="Records">About how many, with the deleted ones that the store still keeps.</param>
+/// <param name="DeletedAt">Null for a living topic.</param>
+/// <param name="KeptUntil">When the first of the deleted records leave the store; null if none will.</param>
+internal sealed record KeptTopicAnswer(
+    string Name, string Id, long Records, DateTimeOffset? LatestUpload, DateTimeOffset? DeletedAt, DateTimeOffset? KeptUntil);
+
+/// <summary>The progress or the result of a check of the store.</summary>
+internal sealed record VerifyAnswer
+{
+    /// <summary>True for the result.</summary>
+    public bool Ended { get; init; }
+
+    public int Topics { get; init; }
+
+    public int TopicsDone { get; init; }
+
+    /// <summary>The objects with records that are checked.</summary>
+    public long Objects { get; init; }
+
+    public long Bytes { get; init; }
+
+    public int FaultCount { get; init; }
+
+    /// <summary>The first 100.</summary>
+    public IReadOnlyList<string> Faults { get; init; } = [];
+
+    /// <summary>The topics whose new records are not copied. They are no fault.</summary>
+    public IReadOnlyList<string> Uncopied { get; init; } = [];
+}

@@ -1,0 +1,47 @@
+namespace Chronik.Metadata;
+
+/// <summary>How complete the backup in the object store is: for the partitions that one node leads, or for all.</summary>
+/// <param name="Store">The store's name.</param>
+/// <param name="SecondsBehind">For how long the oldest change has waited for the store.</param>
+/// <param name="PendingBytes">The size of the changes that wait.</param>
+/// <param name="LostObjects">Objects that the store lacks, and that no broker can copy again.</param>
+/// <param name="Problem">Why nothing is copied; null while the store works.</param>
+public sealed record BackupStatus(string Store, double SecondsBehind, long PendingBytes, int LostObjects, string? Problem)
+{
+    private const int NamesMax = 100;
+
+    /// <summary>The number of topics whose new records are not copied.</summary>
+    public int UncopiedCount { get; init; }
+
+    /// <summary>The first 100 of them; null in the status of one node.</summary>
+    public IReadOnlyList<string>? Uncopied { get; init; }
+
+    /// <summary>Sums up the answers of the nodes; null if none has a store.</summary>
+    internal static BackupStatus? Of(IEnumerable<BackupStatus?> answers, IEnumerable<TopicImage> uncopied)
+    {
+        List<BackupStatus> nodes = [.. answers.OfType<BackupStatus>()];
+        if (nodes.Count == 0) return null;
+        List<string> names = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)];
+        return new BackupStatus(
+            nodes[0].Store, nodes.Max(node => node.SecondsBehind), nodes.Sum(node => node.PendingBytes),
+            nodes.Sum(node => node.LostObjects), nodes.Find(node => node.Problem is not null)?.Problem)
+        {
+            UncopiedCount = names.Count,
+            Uncopied = [.. names.Take(NamesMax)],
+        };
+    }
+}
+
+/// <summary>A topic with partitions that are being restored from an object store.</summary>
+/// <param name="Topic">The topic's name.</param>
+/// <param name="BytesLeft">The size of the objects that its leaders have yet to read, as far as they have begun.</param>
+/// <param name="Problem">Why a partition's restore waits; null if none does.</param>
+public sealed record RestoreStatus(string Topic, long BytesLeft, string? Problem)
+{
+    /// <summary>One status for each topic.</summary>
+    internal static List<RestoreStatus> ByTopic(IEnumerable<RestoreStatus> parts) =>
+    [
+        .. parts.GroupBy(part => part.Topic).Select(topic => new RestoreStatus(
+            topic.Key, topic.Sum(part => part.BytesLeft), topic.FirstOrDefault(part => part.Problem is not null)?.Problem)),
+    ];
+}

@@ -1,0 +1,48 @@
+using Chronik.Model;
+using Chronik.Protocol;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>
+/// Lists a partition's ranges up to the last rewritten one. A restore takes a rewritten object only from the newest list. So it never
+/// combines an old value with a later object that lacks the value's tombstone.
+/// </summary>
+/// <param name="Epoch">Of the leader that wrote it.</param>
+internal sealed record RangeList(StoredObject Object, int Epoch)
+{
+    private const string Kind = "list";
+
+    /// <summary>The lists among a partition's objects, the oldest first.</summary>
+    public static IEnumerable<RangeList> Among(IEnumerable<StoredObject> objects, PartitionId partition)
+    {
+        string prefix = $"{StoreKeys.Partition(partition)}{Kind}-";
+        return objects.Where(found => found.Key.StartsWith(prefix, StringComparison.Ordinal))
+            .OrderBy(found => found.Key, StringComparer.Ordinal)
+            .Select(found => new RangeList(found, (int)StoreKeys.Number(found.Key[prefix.Length..].Split('-')[0])));
+    }
+
+    /// <param name="count">Above that of the leader's earlier lists.</param>
+    public static void Write(
+        IObjectStore store, PartitionId partition, LeaderEpoch epoch, long count, IEnumerable<RemoteRange> ranges,
+        CancellationToken cancellation)
+    {
+        byte[] lines = StoreKeys.ToLines(ranges);
+        string name = $"{Kind}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(count)}-{ChecksumOf(lines)}";
+        store.TryCreate(StoreKeys.Partition(partition) + name, lines, cancellation);
+    }
+
+    /// <summary>Null if the object is gone or damaged.</summary>
+    public static List<RemoteRange>? TryRead(IObjectStore store, string key, CancellationToken cancellation) =>
+        store.Read(key, cancellation) is { } lines && key.EndsWith(ChecksumOf(lines), StringComparison.Ordinal)
+            ? [.. StoreKeys.ParseLines(lines).OfType<RemoteRange>()]
+            : null;
+
+    /// <summary>No ranges without a key.</summary>
+    /// <exception cref="ObjectStoreException">The object is gone or damaged.</exception>
+    public static List<RemoteRange> Read(IObjectStore store, string? key, CancellationToken cancellation) => key is null
+        ? []
+        : TryRead(store, key, cancellation) ?? throw new ObjectStoreException(
+            $"{key} in {store.Name} is gone or damaged. Put an intact copy in its place; or delete it, and older objects count.");
+
+    private static string ChecksumOf(byte[] lines) => StoreKeys.Format((long)Crc32C.Compute(lines));
+}

@@ -1,0 +1,83 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Chronik.Model;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>The parts of a partition that are restored.</summary>
+public sealed record RestoredPartition
+{
+    public static readonly RestoredPartition Empty = new() { Ranges = [] };
+
+    private IReadOnlyList<RemoteRange>? _chosen;
+
+    /// <summary>The ranges as text, in order.</summary>
+    public required IReadOnlyList<string> Ranges { get; init => (field, _chosen) = (value, null); }
+
+    /// <summary>The records before it were deleted, although the store may still keep them. Null if no note says so.</summary>
+    public long? LogStart { get; init; }
+
+    [JsonIgnore]
+    public KafkaOffset Begin => new(From ?? Math.Max(LogStart ?? 0, Chosen().Count > 0 ? RemoteRanges.BeginOf(Chosen()).Value : 0));
+
+    [JsonIgnore]
+    public KafkaOffset End => Cut is { } cut ? new KafkaOffset(cut) : Chosen() is [.., var last] ? last.Next : Begin;
+
+    /// <summary>The first offset for new records. The lost cluster may have used those between <see cref="End"/> and here.</summary>
+    internal KafkaOffset Resume => End + (Skipped ?? 0);
+
+    /// <summary>The key of the <see cref="RangeList"/> that has the first ranges; null without one.</summary>
+    [JsonInclude]
+    internal string? List { get; init; }
+
+    /// <summary>Null below level 6, where no offsets are skipped.</summary>
+    [JsonInclude]
+    internal long? Skipped { get; init; }
+
+    /// <summary>After a take-over: former leaders had at most this epoch, and later ones have a higher one.</summary>
+    [JsonInclude]
+    internal int? Epoch { get; init; }
+
+    /// <summary>The records before it stay in the store. Null if the brokers get all records.</summary>
+    [JsonInclude]
+    internal long? LocalStart { get; init; }
+
+    /// <summary>The first offset, if the ranges do not decide it.</summary>
+    [JsonInclude]
+    internal long? From { get; init; }
+
+    /// <summary>The operator wants no records from this offset on. Transactions that are open there are aborted.</summary>
+    [JsonInclude]
+    internal long? Cut { get; init; }
+
+    [JsonInclude]
+    internal StoredPositions? Positions { get; init; }
+
+    /// <summary>The parsed <see cref="Ranges"/>.</summary>
+    public IReadOnlyList<RemoteRange> Chosen() => _chosen ??= [.. Ranges.Select(text => StoreKeys.Parse(text)).OfType<RemoteRange>()];
+
+    internal static RestoredPartition ReadOutline(string outline) =>
+        JsonSerializer.Deserialize(outline, StoredJsonContext.Default.RestoredPartition)!;
+
+    internal RestoredPartition With(IEnumerable<RemoteRange> ranges) => this with { Ranges = [.. ranges.Select(StoreKeys.Text)] };
+
+    /// <summary>Skips whole gaps, until one lies between an offset that was in use and the new records.</summary>
+    internal RestoredPartition ResumingAfter(long used)
+    {
+        long beyond = Math.Max(0, used - End.Value);
+        return this with { Skipped = (1 + ((beyond + RecoveryGaps.Offsets - 1) / RecoveryGaps.Offsets)) * RecoveryGaps.Offsets };
+    }
+
+    /// <summary>The plan with only its last range, so that it fits into the metadata. <see cref="FillIn"/> finds the others.</summary>
+    internal string ToOutline() => JsonSerializer.Serialize(
+        With(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null }, StoredJsonContext.Default.RestoredPartition);
+
+    /// <summary>Chooses the ranges before the last one again. Any choice has the same committed records.</summary>
+    internal RestoredPartition FillIn(IObjectStore store, PartitionId partition, CancellationToken cancellation)
+    {
+        if (Chosen() is not [.., var last]) return this;
+        IEnumerable<RemoteRange> stored = StoreKeys.RangesAmong(store.List(StoreKeys.Partition(partition), cancellation), partition)
+            .Where(range => RemoteRanges.Precedes(range, last)).Append(last);
+        return With(RemoteRanges.ChooseKept(RangeList.Read(store, List, cancellation), stored).Where(range => range.Next > Begin));
+    }
+}

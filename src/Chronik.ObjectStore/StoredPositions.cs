@@ -1,0 +1,76 @@
+using System.Text.Json;
+using Chronik.Model;
+using Chronik.Protocol;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>
+/// The state of a partition that its copied records do not show, as JSON. Its leader writes a new object after a change. The name ends with
+/// the checksum, so a listing tells the next leader whether the content is current.
+/// </summary>
+internal sealed record StoredPositions
+{
+    public static readonly StoredPositions None = new();
+
+    /// <summary>By group: every record before the offset is finished.</summary>
+    public SortedDictionary<string, long>? ShareStarts { get; init; }
+
+    /// <summary>Null if the operator must say where a restored schedule continues.</summary>
+    public StoredCursor? Schedule { get; init; }
+
+    /// <summary>About where the log ends, if that is far beyond its copy. A restore continues after it.</summary>
+    public long? End { get; init; }
+
+    /// <summary>About the leader's epoch, if it is high. A restore continues after it.</summary>
+    public int? Epoch { get; init; }
+
+    public static string Prefix(int owner) => $"positions/{StoreKeys.Format(owner)}/";
+
+    public static string Prefix(int owner, TopicId topic) => $"{Prefix(owner)}{topic}/";
+
+    public static string Prefix(int owner, PartitionId partition) =>
+        $"{Prefix(owner, partition.Topic)}{StoreKeys.Format(partition.Partition)}/";
+
+    /// <summary>The keys below a prefix by the prefix of their partition, the oldest first.</summary>
+    public static ILookup<string, string> List(IObjectStore store, string prefix, CancellationToken cancellation) =>
+        store.List(prefix, cancellation).Select(found => found.Key).ToLookup(StoreKeys.FolderOf);
+
+    /// <summary>The newest positions below a prefix, by the prefix of their partition. Damaged ones count as none.</summary>
+    public static Dictionary<string, StoredPositions> ReadAll(IObjectStore store, string prefix, CancellationToken cancellation)
+    {
+        Dictionary<string, StoredPositions> all = [];
+        foreach (IGrouping<string, string> keys in List(store, prefix, cancellation))
+        {
+            // A running cluster may have replaced the object since the listing.
+            StoredPositions? read = TryRead(store, keys.Last(), cancellation)
+                ?? TryRead(store, List(store, keys.Key, cancellation)[keys.Key].LastOrDefault(keys.Last()), cancellation);
+            if (read is not null) all[keys.Key] = read;
+        }
+
+        return all;
+    }
+
+    /// <summary>Null if the object is gone or damaged.</summary>
+    public static StoredPositions? TryRead(IObjectStore store, string key, CancellationToken cancellation) =>
+        store.Read(key, cancellation) is { } bytes && Crc32C.Compute(bytes) == ChecksumIn(key)
+            ? JsonSerializer.Deserialize(bytes, StoredJsonContext.Default.StoredPositions)
+            : null;
+
+    public static long ChecksumIn(string key) => StoreKeys.Number(key[(key.LastIndexOf('-') + 1)..]);
+
+    public long Checksum() => Crc32C.Compute(ToBytes());
+
+    /// <param name="count">Above that of the leader's earlier objects.</param>
+    public void Write(IObjectStore store, int owner, PartitionId partition, LeaderEpoch epoch, long count, CancellationToken cancellation)
+    {
+        string name = $"{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(count)}-{StoreKeys.Format(Checksum())}";
+        store.TryCreate(Prefix(owner, partition) + name, ToBytes(), cancellation);
+    }
+
+    private byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, StoredJsonContext.Default.StoredPositions);
+}
+
+/// <summary>
+/// A schedule has delivered the records below the mark that are not due after the last one. None before the oldest waits.
+/// </summary>
+internal sealed record StoredCursor(long Oldest, long Mark, long LastDueMs, long LastOffset);

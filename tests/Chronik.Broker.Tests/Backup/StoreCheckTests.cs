@@ -1,0 +1,104 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.ObjectStore.Testing;
+using Chronik.Storage;
+using Chronik.Storage.Testing;
+using Xunit;
+using static Chronik.Broker.Tests.BackupSteps;
+
+namespace Chronik.Broker.Tests;
+
+/// <summary>The cluster notices a store that lacks objects, or that has more than the brokers.</summary>
+public sealed class StoreCheckTests
+{
+    private readonly MemoryStore _store = new();
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    [InlineData(-1)]
+    public async Task A_missing_object_is_a_fault_and_is_copied_again(int number)
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        Partition partition = await FillAsync(node, records: 30);
+        Assert.Empty((await VerifyAsync(node)).Faults);
+        string key = RangeKeys(_store, partition)[number < 0 ? ^1 : number];
+        byte[] intact = _store.Objects[key];
+
+        _store.Delete([key], default);
+
+        Assert.StartsWith("orders-0: the store lacks", Assert.Single((await VerifyAsync(node)).Faults), StringComparison.Ordinal);
+        await VerifiedAsync(node);
+        Assert.Equal(intact, _store.Objects[key]);
+    }
+
+    [Fact]
+    public async Task A_damaged_object_is_a_fault_and_a_topic_without_a_copy_is_named()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await node.CreateAsync("local");
+        string key = RangeKeys(_store, await FillAsync(node, records: 1))[0];
+        _store.Delete([key], default);
+        _store.TryCreate(key, new byte[100], default);
+
+        VerifyAnswer answer = await VerifyAsync(node);
+
+        Assert.Contains($"{key} cannot be used", Assert.Single(answer.Faults), StringComparison.Ordinal);
+        Assert.Equal(["local"], answer.Uncopied);
+        Assert.Equal(["local"], (await node.Node.Operator.DescribeAsync()).Backup!.Uncopied);
+    }
+
+    [Fact]
+    public async Task An_object_that_only_the_store_had_counts_as_lost()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        Partition partition = await FillAsync(node, records: 20, new("retention.ms", "-1"), new("local.retention.ms", "0"));
+        await RetainedAsync(partition, 20);
+        await node.AppendAsync(partition, "last");
+
+        _store.Delete([RangeKeys(_store, partition)[1]], default);
+
+        Assert.Contains("No broker has them", Assert.Single((await VerifyAsync(node)).Faults), StringComparison.Ordinal);
+        await Eventually.TrueAsync(() => node.Node.Backup.Status is { LostObjects: 1, PendingBytes: > 1000 });
+    }
+
+    [Fact]
+    public async Task An_emptied_store_is_filled_again_without_the_deleted_records()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store) with { ComparisonInterval = TimeSpan.FromMilliseconds(200) });
+        Partition partition = await FillAsync(node, records: 30);
+        await partition.DeleteRecordsAsync(new KafkaOffset(13));
+
+        _store.Delete([.. _store.Objects.Keys], default);
+        await PlannedAsync(_store, partition, plan => plan.Begin.Value == 13 && plan.Chosen().SequenceEqual(partition.View.Remote.Ranges));
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Equal(NodeFixture.Values(partition), NodeFixture.Values(await ServedAsync(fresh)));
+    }
+
+    /// <summary>The newer objects have an earlier epoch than the old folder's next one, the same, or a later one.</summary>
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(1, 0)]
+    [InlineData(2, 0)]
+    public async Task A_broker_with_an_old_folder_leaves_the_newer_records_for_a_restore(int restarts, int startsWithoutStore)
+    {
+        NodeFixture node = await StartWithAsync(Quick(_store));
+        await FillAsync(node, records: 1);
+        MemoryDisk night = node.Disk.Crash();
+        for (int i = 0; i < restarts; i++) node = await node.CrashAsync(objectStore: Quick(_store));
+        await node.AppendAsync(await ServedAsync(node), "day");
+        await UploadedAsync(await ServedAsync(node));
+        await node.DisposeAsync();
+        for (int i = 0; i < startsWithoutStore; i++) await (await NodeFixture.StartAsync(night)).DisposeAsync();
+
+        await using NodeFixture old = await NodeFixture.StartAsync(night, objectStore: Quick(_store) with { KeepDeleted = TimeSpan.Zero });
+        await old.AppendAsync(await ServedAsync(old), "evening", "evening");
+        await Eventually.TrueAsync(() => old.Node.Backup.Status!.Problem?.Contains("newer records of orders-0") == true);
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Equal("day", NodeFixture.Values(await ServedAsync(fresh))[^1]);
+    }
+}

@@ -1,0 +1,122 @@
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.ObjectStore.Testing;
+using Chronik.Protocol.RecordBatches;
+using Xunit;
+using static Chronik.Broker.Tests.BackupSteps;
+
+namespace Chronik.Broker.Tests;
+
+/// <summary>A mistake is undone in the running cluster.</summary>
+public sealed class TopicRestoreTests
+{
+    private readonly MemoryStore _store = new();
+    private readonly TopicRestoreRequest _request = new("orders", "undone");
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Deleted_records_are_listed_and_come_back_with_objects_of_their_own(bool isTopicDeleted)
+    {
+        _store.Clock = () => DateTimeOffset.UnixEpoch;
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        Partition partition = await FillAsync(node, records: 20, new KeyValuePair<string, string?>("retention.ms", "7"));
+        List<string> values = NodeFixture.Values(partition);
+        await (isTopicDeleted ? DeleteTopicAsync(node) : partition.DeleteRecordsAsync(KafkaOffset.Unknown));
+        KeptTopicAnswer kept =
+            (await Eventually.GetAsync(() => node.Node.Backup.ListAsync(null, default), all => all is [{ KeptUntil: not null }]))[0];
+        Assert.Equal((20, isTopicDeleted, DateTimeOffset.UnixEpoch.AddDays(1)), (kept.Records, kept.DeletedAt is not null, kept.KeptUntil));
+
+        Partition undone = await UndoAsync(node, _request);
+
+        Assert.Equal(values, NodeFixture.Values(undone));
+        Assert.Equal(-1, undone.View.Config.RetentionMs);
+        await UploadedAsync(undone);
+        _store.Delete(RangeKeys(_store, partition), default);
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Equal(values, NodeFixture.Values(await ServedAsync(fresh, "undone")));
+    }
+
+    [Fact]
+    public async Task The_topic_ends_before_the_first_later_batch_and_has_the_records_that_waited_for_their_upload()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store) with { UploadInterval = TimeSpan.FromDays(1) });
+        Partition partition = await node.CreateAsync("orders", 1, Copied);
+        foreach (long time in (long[])[1, 2, 3, 1]) await PutAsync(node, partition, "key", $"at {time}", time);
+
+        Partition undone = await UndoAsync(node, _request with { Until = DateTimeOffset.UnixEpoch.AddMilliseconds(2) });
+
+        Assert.Equal(["at 1", "at 2"], NodeFixture.Values(undone));
+        Assert.Equal(4, NodeFixture.Values(partition).Count);
+    }
+
+    [Fact]
+    public async Task A_transaction_that_crosses_the_cut_is_aborted()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        Partition partition = await node.CreateAsync("orders", 1, Copied);
+        for (int i = 0; i < 2; i++) await AppendInTransactionAsync(node, partition, producer: 1, sequence: i);
+        await EndAsync(node, partition, producer: 1, isCommit: true);
+
+        Partition undone = await UndoAsync(node, _request with { UntilOffsets = new Dictionary<int, long> { [0] = 1 } });
+
+        Assert.Equal(undone.View.HighWatermark, undone.View.LastStableOffset);
+        Assert.Single(undone.View.Transactions.AbortedBetween(KafkaOffset.Zero, new KafkaOffset(1)));
+    }
+
+    [Fact]
+    public async Task The_first_batch_of_a_running_producer_is_no_duplicate_in_the_new_topic()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await node.AppendAsync(await node.CreateAsync("orders", 1, Copied), FirstBatch("old"u8));
+        Partition undone = await UndoAsync(node, _request);
+
+        await node.AppendAsync(undone, FirstBatch("new"u8));
+
+        Assert.Equal(["old", "new"], NodeFixture.Values(undone));
+
+        static RecordBatchBuilder FirstBatch(ReadOnlySpan<byte> value) =>
+            new RecordBatchBuilder { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }.Add(1_000, null, value.ToArray());
+    }
+
+    [Fact]
+    public async Task Old_records_of_a_tiered_topic_do_not_pass_the_disks()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await FillAsync(node, records: 30, new KeyValuePair<string, string?>("local.retention.bytes", "1"));
+
+        Partition undone = await UndoAsync(node, _request);
+
+        Assert.Equal(KafkaOffset.Zero, undone.View.LogStartOffset);
+        Assert.InRange(undone.View.Log.LogStartOffset.Value, 24, 29);
+        Assert.NotNull((await node.Node.RemoteReader!.ReadAsync(undone, undone.View.Remote.Ranges[0])).Content);
+        await VerifiedAsync(node);
+    }
+
+    [Fact]
+    public async Task A_name_that_was_used_twice_needs_an_id_and_a_taken_name_is_refused()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        TopicRestoreRequest first = _request with { Id = (await FillAsync(node, records: 2)).Id.Topic.Value };
+        await DeleteTopicAsync(node);
+        await FillAsync(node, records: 1);
+
+        await RefusedAsync(_request, "has 2 topics named orders: choose one with --id");
+        await RefusedAsync(_request with { Name = "other" }, "has no records of other");
+        await RefusedAsync(first with { NewName = "orders" }, "already exists");
+        await RefusedAsync(first with { UntilOffsets = new Dictionary<int, long> { [1] = 0 } }, "has no partition 1");
+        Assert.Equal(2, NodeFixture.Values(await UndoAsync(node, first)).Count);
+
+        async Task RefusedAsync(TopicRestoreRequest request, string cause) => Assert.Contains(
+            cause, (await Assert.ThrowsAsync<ObjectStoreException>(() => UndoAsync(node, request))).Message, StringComparison.Ordinal);
+    }
+
+    private static async Task<Partition> UndoAsync(NodeFixture node, TopicRestoreRequest request)
+    {
+        await node.Node.Backup.RestoreAsync(request, default);
+        return await ServedAsync(node, request.NewName);
+    }
+}
