@@ -130,6 +130,38 @@ groups:
           summary: 'The account {{ $labels.account }} of {{ $labels.instance }} is nearly full'
           runbook: docs/troubleshooting.md#a-memory-account-is-full
 
+      - alert: ChronikBackupBehind
+        expr: chronik_remote_pending_age_seconds > 1800
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind'
+          runbook: docs/troubleshooting.md#the-backup-is-behind
+
+      - alert: ChronikBackupStopped
+        expr: chronik_remote_owned == 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: '{{ $labels.instance }} does not own its object store, and copies nothing'
+          runbook: docs/troubleshooting.md#the-backup-is-behind
+
+      - alert: ChronikBackupLostObjects
+        expr: chronik_remote_lost_objects > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: 'The object store has lost records that {{ $labels.instance }} cannot copy again'
+          runbook: docs/troubleshooting.md#the-backup-lacks-topics-or-objects
+
+      - alert: ChronikBackupLacksTopics
+        expr: max by (job) (chronik_remote_uncopied_topics) > 0
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $value }} topics are not copied to the object store'
+          runbook: docs/troubleshooting.md#the-backup-lacks-topics-or-objects
+
       - alert: ChronikThrottled
         expr: sum by (instance) (rate(chronik_gateway_throttled_total{reason="memory"}[5m])) > 1
         for: 10m

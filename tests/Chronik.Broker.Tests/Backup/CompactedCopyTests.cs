@@ -96,15 +96,16 @@ public sealed class CompactedCopyTests
         return partition;
     }
 
-    /// <summary>Writes one key again and again, until compaction has had the effect.</summary>
-    private static Task ChurnAsync(NodeFixture node, Partition partition, Func<bool> condition) => Eventually.GetAsync(
-        async () =>
+    /// <summary>Writes one key into many segments, and waits until compaction has had the effect.</summary>
+    private static async Task ChurnAsync(NodeFixture node, Partition partition, Func<bool> condition)
+    {
+        for (int i = 1; i <= 20; i++) await PutAsync(node, partition, "other", new string('x', 1000), timeMs: i * 10_000);
+        await Eventually.TrueAsync(() =>
         {
-            await PutAsync(node, partition, "other", new string('x', 1000), DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-            partition.Replica.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
+            partition.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
             return condition();
-        },
-        isMet => isMet);
+        });
+    }
 
     private static List<string> LiveKeys(Partition partition)
     {

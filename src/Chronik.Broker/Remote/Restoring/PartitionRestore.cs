@@ -59,7 +59,6 @@ internal sealed class PartitionRestore(
     {
         LeaderEpoch epoch = partition.Published.Epoch;
         end = AppendHole(end, _plan.Resume, epoch);
-        AwaitCommit(end);
         foreach (byte[] marker in EndTransactions(areCutOff: _plan.Cut is not null)) end = AppendAt(end, marker, epoch);
         foreach (byte[] commits in CommittedOffsetLimits.Corrections(partition.Name, partition.Published, planOf, node.NowMs))
             end = AppendAt(end, commits, epoch);
@@ -149,7 +148,7 @@ internal sealed class PartitionRestore(
     }
 
     private KafkaOffset AppendHole(KafkaOffset from, KafkaOffset to, LeaderEpoch epoch) =>
-        RecoveryEnd.Holes(from, to, epoch).Aggregate(from, (end, hole) => AppendAll(hole, end));
+        AppendAll(RecoveryEnd.Holes(from, to, epoch).SelectMany(hole => hole).ToArray(), from);
 
     private KafkaOffset AppendAt(KafkaOffset end, byte[] batch, LeaderEpoch epoch)
     {
