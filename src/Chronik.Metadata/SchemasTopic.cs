@@ -36,6 +36,11 @@ internal static class SchemasTopic
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
         topic.Name == Name && draft.Context.Settings.HasRegistry && Flaw(topic.Partitions.Length, topic.Configs) is null;
 
+    /// <summary>True if too few brokers of the topic are left to elect a leader. Deleting the topic is then the only way on.</summary>
+    public static bool HasLostMajority(MetadataImage image, TopicImage topic) =>
+        topic is { Name: Name, Partitions: [{ Origin: var replicas }] }
+        && 2 * replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true }) <= replicas.Length;
+
     public static string? RefuseChange(TopicChange change) =>
         IsGuarded(change.Draft, change.Before) ? Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs) : null;
 

@@ -30,7 +30,7 @@ internal static class ProgramHelp
           client-metrics  Chooses which metrics clients send
           profile         Stores the addresses, TLS and login of clusters
           local           Runs a cluster on this machine
-          take-over       Makes a standby the first node of a new cluster
+          take-over       Makes a surviving node the first node of a new cluster
           completion      Lets your shell complete commands, topics and groups
           version         Prints the version
 

@@ -1,18 +1,20 @@
 using System.Globalization;
+using Chronik.Broker.Operations;
 using Chronik.Cli;
+using Chronik.Model;
 using Chronik.Server.Configuration;
 using Chronik.Storage;
 
 namespace Chronik.Server;
 
-/// <summary><c>chronik take-over</c>: turns a standby into the first node of a new cluster when its cluster is lost.</summary>
+/// <summary><c>chronik take-over</c>: turns a surviving node into the first node of a new cluster when its cluster is lost.</summary>
 internal static class TakeOverCommand
 {
     private const string Yes = BrokerCommand.Yes;
 
     private const string Help = """
         Description:
-          Makes a standby the first node of a new cluster, with its copy of a lost cluster. Stop the node first.
+          Makes a surviving node the first node of a new cluster, with its copy of a lost cluster. Stop the node first.
           Afterwards, start it with --seed HOST:PORT, its own --akka address. Other nodes join it with empty folders.
           Never start the old cluster again: the records that it accepts are lost.
 
@@ -48,8 +50,13 @@ internal static class TakeOverCommand
                 return 0;
             }
 
-            output.WriteLine(
-                $"Node {options.NodeId} has a copy of cluster {standby.Identity.ClusterId}. {WhatIsLost(standby.Copy, LastWrite(folder))}");
+            TakeOverPlan plan = TakeOverPlan.Of(standby);
+            string age = standby.Identity.IsStandby
+                ? WhatIsLost(standby.Copy, LastWrite(folder))
+                : $"Its last write was at {Text(LastWrite(folder))}. Records that had not arrived are lost, also acknowledged ones. "
+                  + "Records that had arrived are kept, also unacknowledged ones.";
+            output.WriteLine($"Node {options.NodeId} has a copy of cluster {standby.Identity.ClusterId}. {age}");
+            Describe(plan, output);
             if (!args.Contains(Yes))
             {
                 output.WriteLine($"Nothing was changed. With {Yes}, this node takes over, as the first node of a new cluster.");
@@ -80,6 +87,23 @@ internal static class TakeOverCommand
             ? $" At {Text(heard.UtcDateTime)} it lacked {copy.MissingRecords} records." : "";
         return $"Everything that was accepted before {Text(complete.UtcDateTime)} is here.{missing} Later records that had not arrived are "
             + $"lost; the last write was at {Text(lastWrite)}.";
+    }
+
+    private static void Describe(TakeOverPlan plan, TextWriter output)
+    {
+        int all = plan.Image.Topics.Values.Sum(topic => topic.Partitions.Length);
+        output.WriteLine($"It has {all - plan.Missing.Count} of the {all} partitions that it knows.");
+        List(plan.Behind, "It was not in sync for these, so they may lack many records:");
+        List(plan.Missing, "It has nothing of these, so they start empty:");
+        if (plan.Image.Level < FeatureLevel.Recoverable)
+            output.WriteLine($"At level {plan.Image.Level}, each partition keeps one replica until you add more: chronik partition move.");
+
+        void List(List<PartitionId> partitions, string heading)
+        {
+            if (partitions.Count > 0) output.WriteLine(heading);
+            foreach (IGrouping<TopicId, int> topic in partitions.GroupBy(one => one.Topic, one => one.Partition))
+                output.WriteLine($"  {plan.Image.TopicsById[topic.Key].Name}: {string.Join(", ", topic)}");
+        }
     }
 
     private static string Text(DateTime? time) =>

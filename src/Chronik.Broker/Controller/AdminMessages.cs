@@ -23,7 +23,12 @@ internal sealed record NodeDescribed(
 {
     /// <summary>How complete its copy of the cluster is; null unless it is a standby.</summary>
     public StandbyStatus? Standby { get; init; }
+
+    /// <summary>Its replicas that have no vote until a leader fills them, and know no leader. Null from an older node.</summary>
+    public IReadOnlyList<UnfilledReplica>? Unfilled { get; init; }
 }
+
+internal sealed record UnfilledReplica(TopicId Topic, int Partition);
 
 /// <summary>Progress of a moving partition.</summary>
 /// <param name="Topic">The topic's id.</param>

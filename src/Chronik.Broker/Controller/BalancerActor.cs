@@ -280,7 +280,8 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         }
 
         Submit(new AlterReassignments(
-            [.. next.Select(move => new Reassignment(move.Topic, move.Partition, move.To))], AllowFactorChange: false)
+            [.. next.Select(move => new Reassignment(move.Topic, move.Partition, move.To))],
+            AllowFactorChange: next.Any(move => move.To.Length > move.From.Length))
         { IsFromBalancer = true });
     }
 

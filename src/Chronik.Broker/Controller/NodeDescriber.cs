@@ -8,6 +8,8 @@ namespace Chronik.Broker.Controller;
 /// <summary>Describes facts about this node that other nodes cannot know.</summary>
 internal sealed class NodeDescriber(ControllerSetup setup)
 {
+    private const int UnfilledMax = 1_000; // The answer must fit into one message.
+
     private static readonly string Version = typeof(NodeDescriber).Assembly.GetName().Version?.ToString(3) ?? "";
 
     public async Task<NodeDescribed> DescribeAsync()
@@ -30,6 +32,12 @@ internal sealed class NodeDescriber(ControllerSetup setup)
                 transfer.BytesDone, transfer.BytesTotal, transfer.Remaining?.TotalSeconds))])
         {
             Standby = setup.Node.Copy is { } copy ? new StandbyStatus(setup.Node.CopyAge?.TotalSeconds, copy.MissingRecords) : null,
+            Unfilled =
+            [
+                .. setup.Partitions.All.Where(one => one.View is { IsRecovering: true, Leader.IsSome: false })
+                    .OrderBy(one => one.Name.Topic, StringComparer.Ordinal).ThenBy(one => one.Id.Partition).Take(UnfilledMax)
+                    .Select(one => new UnfilledReplica(one.Id.Topic, one.Id.Partition)),
+            ],
         };
     }
 

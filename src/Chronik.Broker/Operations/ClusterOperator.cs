@@ -50,7 +50,8 @@ public sealed class ClusterOperator
         foreach ((NodeId node, Task<NodeDescribed?> answer) in asked) facts[node] = await answer.ConfigureAwait(false);
         BalancerAnswer? balance = await balancer.ConfigureAwait(false);
 
-        Census census = new(image, _locator, _setup);
+        LostMajorities lost = new(image, _setup, facts);
+        Census census = new(image, _locator, _setup, lost);
         ILookup<NodeId, StuckReplica> stuck = image.Brokers.Values.Any(broker => broker.IsDraining)
             ? Balancer.Plan(image, LocalInput()).Stuck.ToLookup(replica => replica.Broker)
             : Array.Empty<StuckReplica>().ToLookup(replica => replica.Broker);
@@ -60,7 +61,7 @@ public sealed class ClusterOperator
             Level = image.Level,
             AnsweredBy = Self,
             Controller = _router.Controller,
-            Problem = _setup.Watch.Problem,
+            Problem = lost.ExplainController(_setup.Watch.Problem),
             Quorum = await quorum.ConfigureAwait(false),
             Nodes =
             [
@@ -279,7 +280,7 @@ public sealed class ClusterOperator
         private readonly List<PartitionTrouble> _troubles = [];
         private readonly List<MoveStatus> _moves = [];
 
-        public Census(MetadataImage image, PartitionLocator locator, ControllerSetup setup)
+        public Census(MetadataImage image, PartitionLocator locator, ControllerSetup setup, LostMajorities lost)
         {
             int all = 0;
             int underReplicated = 0;
@@ -296,10 +297,16 @@ public sealed class ClusterOperator
                     PartitionHealth health = PartitionHealth.Of(
                         where, partition, () => TopicConfigs.Parse(image, topic, setup.Node.Self, setup.Settings).MinInsyncReplicas,
                         setup.Node.Peers.IsAlive);
-                    if (health.OutOfSync.Count > 0) underReplicated++;
+                    bool isShort = partition.Target.Length < topic.WantedFactor;
+                    if (health.OutOfSync.Count > 0 || isShort) underReplicated++;
                     if (partition.IsMoving) _moves.Add(new MoveStatus(topic.Name, i, partition.Origin, partition.Target, null, -1, null));
-                    if (health.Problem >= PartitionProblem.UnderReplicated)
-                        _troubles.Add(new PartitionTrouble(topic.Name, i, where.Leader, where.Replicas, where.Isr, health.Why!));
+                    string? why = health.Problem switch
+                    {
+                        PartitionProblem.Leaderless => lost.Explain(new PartitionId(topic.Id, i), partition.Origin) ?? health.Why,
+                        >= PartitionProblem.UnderReplicated => health.Why,
+                        _ => isShort ? $"it returns to {topic.WantedFactor} replicas when there are enough brokers" : null,
+                    };
+                    if (why is not null) _troubles.Add(new PartitionTrouble(topic.Name, i, where.Leader, where.Replicas, where.Isr, why));
                 }
             }
 

@@ -9,18 +9,18 @@ using Chronik.Transactions;
 namespace Chronik.Broker.Operations;
 
 /// <summary>
-/// Decides the open transactions of a standby's copies when the standby takes over. The copies of <c>__transaction_state</c> say which ones
+/// Decides the open transactions of a node's copies when the node takes over. The copies of <c>__transaction_state</c> say which ones
 /// are committed; the others are aborted.
 /// </summary>
 public static class TransactionVerdicts
 {
     /// <param name="storage">The node's storage, before its replicas start. Reopen it before they do.</param>
     /// <param name="isPartition">True for a topic's partition.</param>
-    public static CopiedTransactions Find(NodeStorage storage, Func<PartitionId, bool> isPartition)
+    public static CopiedTransactions Find(NodeStorage storage, Func<PartitionId, bool> isPartition) =>
+        Find(storage, isPartition, new TakeOverPlan(storage).Image);
+
+    internal static CopiedTransactions Find(NodeStorage storage, Func<PartitionId, bool> isPartition, MetadataImage image)
     {
-        MetadataImage image = MetadataImage.Empty;
-        Read(storage, PartitionId.Metadata, (in RecordView record) =>
-            image = image.Apply(MetadataRecordCodec.Read(record.Value), record.Offset));
         TopicImage? coordinators = image.Topics.GetValueOrDefault(TopicNames.TransactionState);
         IReadOnlyList<CopiedTransaction> open = TakeOver.FindOpenTransactions(storage, isPartition);
         PartitionId[] logs = coordinators is null

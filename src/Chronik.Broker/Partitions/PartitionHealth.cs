@@ -42,7 +42,7 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
             int majority = (replicas.Count / 2) + 1;
             return new(PartitionProblem.Leaderless, behind, replicas.Count - missing.Count < majority
                 ? WithoutMajority(missing, replicas.Count, majority) + stopped
-                : $"no leader is known: an election is under way, or its replicas cannot reach each other{stopped}");
+                : $"no leader is known: an election is under way, or its replicas cannot reach each other or lost their data{stopped}");
         }
 
         if (behind.Count > 0)
@@ -65,6 +65,6 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
         ? $"its only replica is on {Nodes(missing)}, which cannot be reached"
         : $"no majority: it needs {majority} of its {replicas} replicas, but {Nodes(missing)} cannot be reached";
 
-    private static string Nodes(IReadOnlyCollection<NodeId> nodes) =>
+    internal static string Nodes(IReadOnlyCollection<NodeId> nodes) =>
         nodes.Count == 1 ? $"node {nodes.First()}" : $"nodes {string.Join(", ", nodes)}";
 }

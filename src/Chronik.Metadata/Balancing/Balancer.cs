@@ -50,7 +50,7 @@ public sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 /// </summary>
 /// <remarks>
 /// The goals, most important first. No step may harm an earlier goal.
-/// 1. Draining brokers hold no replicas.
+/// 1. Draining brokers hold no replicas, and topics have the replication factor that they had before a recovery.
 /// 2. A partition's replicas are in as many data centres as possible, and in as many racks. The topic's leader data centre has one more.
 /// 3. Brokers hold the same number of replicas, in total and of each topic.
 /// 4. Preferred leaders are in the topic's leader data centre.
@@ -127,7 +127,7 @@ public static class Balancer
     {
         BalancerModel model = new(image, input);
         BalancerSteps steps = new(model);
-        while (steps.Evacuate(onlyDead: false) || steps.SpreadRacks() || steps.SpreadReplicas())
+        while (steps.Evacuate(onlyDead: false) || steps.ReturnToFactor() || steps.SpreadRacks() || steps.SpreadReplicas())
         {
         }
 
@@ -155,7 +155,7 @@ public static class Balancer
         {
             more = steps.Evacuate(onlyDead: true)
                 || (scope >= BalancerScope.Draining && steps.Evacuate(onlyDead: false))
-                || (scope == BalancerScope.All && (steps.SpreadRacks() || steps.SpreadReplicas()));
+                || (scope == BalancerScope.All && (steps.ReturnToFactor() || steps.SpreadRacks() || steps.SpreadReplicas()));
         }
 
         if (model.Changed > 0 || moves == 0 || model.IsMoving || scope == BalancerScope.Dead) return model.Moves();

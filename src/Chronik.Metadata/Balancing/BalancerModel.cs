@@ -43,7 +43,11 @@ internal sealed class BalancerModel
                 PartitionImage current = topics[topic].Partitions[i];
                 int[] replicas = [.. current.Target.Select(replica => at[replica])];
                 bool hasMajority = 2 * replicas.Count(replica => !Brokers[replica].IsDead) > replicas.Length;
-                BalancerPartition partition = new(topic, i, replicas, current.IsMoving, hasMajority) { LeaderCenter = leaderCenter };
+                BalancerPartition partition = new(topic, i, replicas, current.IsMoving, hasMajority)
+                {
+                    LeaderCenter = leaderCenter,
+                    WantedFactor = topics[topic].WantedFactor,
+                };
                 IsMoving |= partition.IsMoving;
                 Partitions.Add(partition);
                 foreach (int broker in replicas) Enter(partition, broker);
@@ -108,6 +112,16 @@ internal sealed class BalancerModel
         Brokers[from].Partitions.Remove(partition);
         TopicReplicas[partition.Topic][from]--;
         Enter(partition, to);
+        SetLeader(partition, +1);
+        Note(partition, reason);
+    }
+
+    public void Add(BalancerPartition partition, int broker, string reason)
+    {
+        SetLeader(partition, -1);
+        partition.Replicas = [.. partition.Replicas, broker];
+        TopicTotals[partition.Topic]++;
+        Enter(partition, broker);
         SetLeader(partition, +1);
         Note(partition, reason);
     }

@@ -10,7 +10,10 @@ internal sealed class BalancerPartition(int topic, int index, int[] replicas, bo
 
     public int[] Before { get; } = [.. replicas];
 
-    public int[] Replicas { get; } = replicas;
+    public int[] Replicas { get; set; } = replicas;
+
+    /// <inheritdoc cref="TopicImage.WantedFactor"/>
+    public required int WantedFactor { get; init; }
 
     public bool IsMoving { get; } = isMoving;
 

@@ -5,6 +5,7 @@ internal sealed class BalancerSteps(BalancerModel model)
 {
     private int _nextOfDead; // Each search continues here: earlier partitions have no step of this kind left.
     private int _nextOfDraining;
+    private int _nextOfFactors;
     private int _nextOfRacks;
     private int _nextOfDataCenters;
 
@@ -23,6 +24,32 @@ internal sealed class BalancerSteps(BalancerModel model)
                 model.Replace(partition, from, to.At, broker.IsDead ? $"broker {broker.Id} is gone" : $"broker {broker.Id} drains");
                 return true;
             }
+        }
+
+        return false;
+    }
+
+    /// <summary>Adds the replicas that a recovery has taken from a partition, as far as there are brokers.</summary>
+    public bool ReturnToFactor()
+    {
+        const string Reason = "replication factor";
+        for (; _nextOfFactors < model.Partitions.Count; _nextOfFactors++)
+        {
+            BalancerPartition partition = model.Partitions[_nextOfFactors];
+            if (partition.Replicas.Length >= partition.WantedFactor || !model.IsFree(partition)) continue;
+            int factor = Math.Min(partition.WantedFactor, partition.Replicas.Length + Takers(partition).Count());
+            if (factor < partition.WantedFactor && factor % 2 == 0) factor--; // With 2 replicas, the failure of either stops writes.
+            if (factor <= partition.Replicas.Length) continue;
+            while (partition.Replicas.Length < factor)
+            {
+                BalancerBroker emptiest = Takers(partition).MinBy(broker => broker.Partitions.Count)!;
+                model.Add(partition, emptiest.At, Reason);
+                if (BestFor(partition, emptiest.At) is not { } other) continue;
+                if (model.SpreadPenalty(partition, emptiest.At, other.At) < model.SpreadPenalty(partition))
+                    model.Replace(partition, emptiest.At, other.At, Reason);
+            }
+
+            return true;
         }
 
         return false;
@@ -201,9 +228,11 @@ internal sealed class BalancerSteps(BalancerModel model)
         .ThenBy(partition => partition.Topic).ThenBy(partition => partition.Index)
         .First();
 
+    private IEnumerable<BalancerBroker> Takers(BalancerPartition partition) =>
+        model.Brokers.Where(broker => broker.IsOpen && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.At));
+
     /// <summary>The best broker to take a partition's replica from another broker; null if there is none.</summary>
-    private BalancerBroker? BestFor(BalancerPartition partition, int from) => model.Brokers
-        .Where(broker => broker.IsOpen && broker.Partitions.Count < model.ReplicasMax && !partition.Holds(broker.At))
+    private BalancerBroker? BestFor(BalancerPartition partition, int from) => Takers(partition)
         .OrderBy(broker => model.SpreadPenalty(partition, from, broker.At))
         .ThenBy(broker => broker.Partitions.Count)
         .ThenBy(broker => model.TopicReplicas[partition.Topic][broker.At])

@@ -140,7 +140,7 @@ internal static class BrokerCommands
         return 2 * live > partition.Replicas.Length
             ? null
             : $"only {live} of its {partition.Replicas.Length} replicas are live, and a change needs a majority. " +
-              "Start another one first.";
+              "Start another one first. If they are lost for good, delete the topic.";
 
         bool IsLive(NodeId node) => image.Brokers.TryGetValue(node, out BrokerImage? other) && other.IsLive;
     }

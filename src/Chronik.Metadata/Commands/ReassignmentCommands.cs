@@ -100,6 +100,8 @@ internal static class ReassignmentCommands
         }
 
         if (!IsSame(now, next)) draft.Add(next.ToRecord(topic.Id, item.Partition));
+        // The balancer must not add the replicas again that an operator removes.
+        if (topic.WantedFactor > 0 && item.Target?.Count < now.Target.Length) draft.Add(new FactorWanted(topic.Id, 0));
         return new ItemResult(KafkaError.None, null);
     }
 

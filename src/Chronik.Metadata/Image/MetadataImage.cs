@@ -137,6 +137,7 @@ public sealed class MetadataImage : ITopicCatalogue
             Standbys = Standbys.Remove(unregistered.Id),
         },
         ReassignmentChanged changed => ChangeReplicas(changed, at),
+        FactorWanted wanted => With(TopicOf(wanted.Id) with { WantedFactor = wanted.Factor }),
         BrokerLivenessChanged changed => ChangeLiveness(changed),
         BrokerDrainingChanged changed => ChangeDraining(changed),
         SecurityRecord security => new MetadataImage(this) { Security = Security.Apply(security) },

@@ -20,8 +20,12 @@ public static class TakenOver
             [new ClusterFormed(clusterId), new ProducerIdsAllocated(image.NextProducerId + ProducerIdsLeftOut)];
         Guid directory = image.Brokers.GetValueOrDefault(self)?.Directory ?? Guid.Empty;
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            if (image.Level >= FeatureLevel.Recoverable && topic.FullFactor > 1) records.Add(new FactorWanted(topic.Id, topic.FullFactor));
             for (int i = 0; i < topic.Partitions.Length; i++)
                 records.Add(new ReassignmentChanged(topic.Id, i, [self], [directory], [], []));
+        }
+
         if (image.Brokers.GetValueOrDefault(self) is { IsDraining: true })
             records.Add(new BrokerDrainingChanged(self, IsDraining: false, IsLeaving: false));
         records.AddRange(image.Brokers.Keys.Where(id => id != self).OrderBy(id => id.Value).Select(id => new BrokerUnregistered(id)));

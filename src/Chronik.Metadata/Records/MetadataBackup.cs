@@ -19,7 +19,7 @@ internal static class MetadataBackup
     {
         MetadataRestated or LevelChanged or ClusterFormed or ProducerIdsAllocated => false,
         BrokerRegistered or BrokerUnregistered or BrokerLivenessChanged or BrokerDrainingChanged => false,
-        TopicCreated or TopicRestored or ReassignmentChanged or IsrChanged => false,
+        TopicCreated or TopicRestored or ReassignmentChanged or IsrChanged or FactorWanted => false,
         ConfigChanged { Resource: { Kind: ConfigResourceKind.Broker } brokers } => brokers == ConfigResource.AllBrokers,
         _ => true,
     };

@@ -157,6 +157,12 @@ public sealed record ReassignmentChanged(
     public override int Since => FeatureLevel.Operable;
 }
 
+/// <summary>Sets <see cref="TopicImage.WantedFactor"/>.</summary>
+internal sealed record FactorWanted(TopicId Id, int Factor) : MetadataRecord
+{
+    public override int Since => FeatureLevel.Recoverable;
+}
+
 /// <summary>A broker was removed for good. A new registration brings it back.</summary>
 public sealed record BrokerUnregistered(NodeId Id) : MetadataRecord
 {

@@ -42,6 +42,7 @@ public static class MetadataRecordCodec
         ScramChanged = 18,
         QuotaChanged = 19,
         TokenChanged = 20,
+        FactorWanted = 21,
     }
 
     /// <summary>
@@ -160,6 +161,11 @@ public static class MetadataRecordCodec
                 writer.Nodes(changed.Adding);
                 writer.Nodes(changed.Removing);
                 break;
+            case FactorWanted wanted:
+                writer.Header(RecordType.FactorWanted);
+                writer.Guid(wanted.Id.Value);
+                writer.Number(wanted.Factor);
+                break;
             case BrokerUnregistered unregistered:
                 writer.Header(RecordType.BrokerUnregistered);
                 writer.Number(unregistered.Id.Value);
@@ -242,6 +248,7 @@ public static class MetadataRecordCodec
                 IsStandby = version >= 1 && reader.Number() != 0,
             },
             RecordType.ReassignmentChanged => reader.Reassignment(),
+            RecordType.FactorWanted => new FactorWanted(new TopicId(reader.Guid()), reader.Int()),
             RecordType.BrokerUnregistered => new BrokerUnregistered(new NodeId(reader.Int())),
             RecordType.MetadataRestated => new MetadataRestated(),
             RecordType.AclAdded => new AclAdded(reader.Rule()),

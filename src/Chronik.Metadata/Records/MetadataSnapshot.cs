@@ -35,6 +35,8 @@ public static class MetadataSnapshot
                 if (partition.IsMoving || partition.IsrEpoch != LeaderEpoch.Unknown)
                     records.Add(new IsrChanged(topic.Id, i, partition.IsrEpoch, partition.Isr));
             }
+
+            if (topic.WantedFactor > 0) records.Add(new FactorWanted(topic.Id, topic.WantedFactor));
         }
 
         records.AddRange(ConfigsOf(ConfigResourceKind.Broker, image.BrokerConfigs));

@@ -6,13 +6,13 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>
-/// Turns a standby's copies into partitions that this node leads alone. This happens at the first start after the takeover, before the node
+/// Turns a node's copies into partitions that this node leads alone. This happens at the first start after the takeover, before the node
 /// talks to others. An interrupted start is repeated, as long as <see cref="NodeIdentity.IsTakingOver"/> is true.
 /// </summary>
 public static class TakeOver
 {
     /// <summary>
-    /// Offsets that each partition skips after its last record. The old cluster may have given them to records that are lost. Consumers
+    /// Each partition skips at least so many offsets. The old cluster may have given them to records that are lost. Consumers
     /// that had read those records continue after them, and miss no new record.
     /// </summary>
     public const int OffsetsLeftOut = RecoveryGaps.Offsets;
@@ -27,7 +27,7 @@ public static class TakeOver
 
     /// <summary>
     /// Returns checkpoints for partitions that were being filled when the cluster was lost. Their logs hold committed batches without
-    /// entries. The checkpoints cover these batches, so that later members get them, too. Write them before <see cref="Writes"/>, and open
+    /// entries. The checkpoints cover these batches, so that later members get them, too. Write them before the entries, and open
     /// the storage again in between. No checkpoint is returned a second time.
     /// </summary>
     public static IReadOnlyList<(PartitionId Group, Checkpoint Checkpoint)> Checkpoints(
@@ -66,19 +66,42 @@ public static class TakeOver
     /// written, the storage's recovered state is out of date.
     /// </summary>
     public static IReadOnlyList<WalWrite> Writes(
-        NodeStorage storage, Func<PartitionId, bool> isPartition, CopiedTransactions transactions, long nowMs)
+        NodeStorage storage, Func<PartitionId, bool> isPartition, CopiedTransactions transactions, long nowMs) =>
+        Writes(storage, isPartition, transactions, nowMs, gapsOf: _ => 1);
+
+    /// <summary>False if the node has received nothing of a partition, so that it cannot tell which offsets were in use.</summary>
+    internal static bool HasCopy(NodeStorage storage, PartitionId partitionId) =>
+        storage.Recovered.GetValueOrDefault(partitionId)
+            is { Entries.Count: > 0 } or { Checkpoint: { Index.Value: > 0 } or { LogEndOffset.Value: > 0 } };
+
+    /// <summary>The checkpoint of a log without records.</summary>
+    /// <param name="wasRestored">True keeps the log from waiting for the records of a restore that has ended long ago.</param>
+    internal static Checkpoint EmptyLog(NodeId self, KafkaOffset start, Term term, bool wasRestored)
+    {
+        RemoteLogChange restore = new() { ExpectedEnd = KafkaOffset.Zero, End = KafkaOffset.Zero, CompletesRestore = wasRestored };
+        StateParts parts = StateParts.Empty with { Remote = RemoteLog.Empty.With(restore) };
+        byte[] state = ReplicaState.Write(new Membership([self]), EpochHistory.Empty, new ProducerStates(1), parts);
+        return new Checkpoint(LogIndex.Zero.Next, term, start, start, new HardState(term, NodeId.None), state);
+    }
+
+    /// <param name="gapsOf">How many times a partition skips <see cref="OffsetsLeftOut"/> and <see cref="EpochsLeftOut"/>.</param>
+    internal static IReadOnlyList<WalWrite> Writes(
+        NodeStorage storage, Func<PartitionId, bool> isPartition, CopiedTransactions transactions, long nowMs,
+        Func<PartitionId, int> gapsOf)
     {
         Membership alone = new([storage.Identity.NodeId]);
         ILookup<PartitionId, CopiedTransaction> open = transactions.Open.ToLookup(one => one.Partition);
         List<WalWrite> writes = [];
         foreach ((PartitionId partitionId, RecoveredGroup found) in storage.Recovered)
         {
-            if (!isPartition(partitionId) || MembersOf(storage, partitionId, found) == alone) continue;
-            EntryWriter entries = new(found, NextTerm(found));
+            if (!isPartition(partitionId) || IsWritten(storage, partitionId, found, alone)) continue;
+            int gaps = gapsOf(partitionId);
+            Term term = NextTerm(found, gaps);
+            EntryWriter entries = new(found, term);
             entries.Add(EntryKind.Membership, alone.ToBytes());
             if (partitionId != PartitionId.Metadata) // Metadata records are counted, and no consumer continues in them.
             {
-                entries.AddHole(OffsetsLeftOut);
+                entries.AddHole((long)gaps * OffsetsLeftOut);
                 foreach (CopiedTransaction one in open[partitionId])
                     entries.AddBatch(TransactionMarkers.Build(one.ProducerId, one.Epoch, one.IsCommitted, coordinatorEpoch: 0, nowMs));
             }
@@ -89,7 +112,7 @@ public static class TakeOver
             writes.Add(new WalWrite
             {
                 Group = partitionId,
-                HardState = new HardState(NextTerm(found), NodeId.None),
+                HardState = new HardState(term, NodeId.None),
                 Entries = entries.Entries,
             });
         }
@@ -118,25 +141,29 @@ public static class TakeOver
         };
     }
 
-    /// <summary>The group's members, committed or not; null if this node's copy does not name them.</summary>
-    private static Membership? MembersOf(NodeStorage storage, PartitionId partitionId, RecoveredGroup found)
+    /// <summary>
+    /// True if an interrupted start has written the entries. Only a take-over begins a term with a change of members; a leader begins with
+    /// a no-op. The members alone do not tell, because an old copy of a single broker needs the gaps, too.
+    /// </summary>
+    private static bool IsWritten(NodeStorage storage, PartitionId partitionId, RecoveredGroup found, Membership alone)
     {
-        foreach (LogEntry entry in found.Entries.Reverse())
+        if (found.Checkpoint?.Term == found.HardState.Term) return false;
+        foreach (LogEntry entry in found.Entries.Where(entry => entry.Term == found.HardState.Term))
         {
-            if (entry.Kind != EntryKind.Membership) continue;
+            if (entry.Kind != EntryKind.Membership) break;
             BufferSlice payload = storage.Wal.Read(partitionId, entry.Index);
             Membership members = Membership.Read(payload.Span);
             payload.Release();
-            return members;
+            return members == alone;
         }
 
-        return ReplicaState.Read(found.Checkpoint?.State ?? default, new ProducerStates(1)).Members;
+        return false;
     }
 
-    private static Term NextTerm(RecoveredGroup found)
+    private static Term NextTerm(RecoveredGroup found, int gaps = 1)
     {
         Term last = found.Entries.Count > 0 ? found.Entries[^1].Term : found.Checkpoint?.Term ?? Term.Zero;
-        return new Term((last > found.HardState.Term ? last : found.HardState.Term).Value + EpochsLeftOut + 1);
+        return new Term((last > found.HardState.Term ? last : found.HardState.Term).Value + (gaps * EpochsLeftOut) + 1);
     }
 
     private sealed class EntryWriter(RecoveredGroup found, Term term)
@@ -161,7 +188,7 @@ public static class TakeOver
             Add(EntryKind.Batch, batch);
         }
 
-        public void AddHole(int offsets)
+        public void AddHole(long offsets)
         {
             foreach (byte[] hole in RecoveryEnd.Holes(_next, _next + offsets, term.ToLeaderEpoch())) AddBatch(hole);
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Chronik.Broker.Operations;
 using Chronik.Model;
 using Chronik.Server.Configuration;
 using Chronik.Server.Logging;
@@ -25,7 +26,9 @@ internal static class HostStorage
                 (string? old, string taken) = (storage.Identity.Predecessor, storage.Identity.ClusterId);
                 log.Say(LogLevel.Warning, $"this node takes over cluster {old}, as cluster {taken}");
                 using (storage) TakeOverWrites.KeepFilled(storage);
-                using (NodeStorage filled = OpenFolder()) TakeOverWrites.Write(filled, time);
+                TakeOverPlan plan;
+                using (NodeStorage filled = OpenFolder()) plan = TakeOverWrites.AddMissing(filled);
+                using (NodeStorage whole = OpenFolder()) TakeOverWrites.Write(whole, plan, time);
                 storage = OpenFolder();
             }
 

@@ -22,27 +22,26 @@ internal sealed class TakeOverWrites : IWalCompletion
     /// <exception cref="StorageException">Writing failed, or the node has no metadata.</exception>
     public static void KeepFilled(NodeStorage storage)
     {
-        if (!TakeOver.IsPossible(storage))
-        {
-            throw new StorageException(
-                "this node cannot take over: when its cluster was lost, it had not received the metadata yet. Its partitions are kept. "
-                + "Take over with another standby, or restore the cluster from its object store");
-        }
-
-        IReadOnlyList<(PartitionId Group, Checkpoint Checkpoint)> filled =
-            TakeOver.Checkpoints(storage, partitionId => !PersistenceGroup.Contains(partitionId));
-        TakeOverWrites all = new(filled.Count);
-        foreach ((PartitionId partitionId, Checkpoint checkpoint) in filled) storage.Checkpoint(partitionId, checkpoint, all.Done);
-        all.Wait();
+        TakeOverPlan.RequireMetadata(storage);
+        WriteCheckpoints(storage, TakeOver.Checkpoints(storage, IsPartition));
     }
 
-    /// <summary>Step 2: writes to every partition's log that this node is its only member, and how open transactions end.</summary>
+    /// <summary>Step 2: creates the partitions that this node lacks. The storage must be opened again afterwards.</summary>
     /// <exception cref="StorageException">Writing failed.</exception>
-    public static void Write(NodeStorage storage, TimeProvider time)
+    public static TakeOverPlan AddMissing(NodeStorage storage)
     {
-        CopiedTransactions transactions = TransactionVerdicts.Find(storage, partitionId => !PersistenceGroup.Contains(partitionId));
-        IReadOnlyList<WalWrite> writes = TakeOver.Writes(
-            storage, partitionId => !PersistenceGroup.Contains(partitionId), transactions, time.GetUtcNow().ToUnixTimeMilliseconds());
+        TakeOverPlan plan = new(storage);
+        WriteCheckpoints(storage, [.. plan.EmptyLogs()]);
+        return plan;
+    }
+
+    /// <summary>Step 3: writes to every partition's log that this node is its only member, and how open transactions end.</summary>
+    /// <exception cref="StorageException">Writing failed.</exception>
+    public static void Write(NodeStorage storage, TakeOverPlan plan, TimeProvider time)
+    {
+        CopiedTransactions transactions = TransactionVerdicts.Find(storage, IsPartition, plan.Image);
+        long nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        IReadOnlyList<WalWrite> writes = TakeOver.Writes(storage, IsPartition, transactions, nowMs, plan.GapsOf);
         TakeOverWrites all = new(writes.Count);
         foreach (WalWrite write in writes)
         {
@@ -54,6 +53,15 @@ internal sealed class TakeOverWrites : IWalCompletion
     }
 
     void IWalCompletion.Completed(WalWrite write, Exception? failure) => Done(failure);
+
+    private static bool IsPartition(PartitionId partitionId) => !PersistenceGroup.Contains(partitionId);
+
+    private static void WriteCheckpoints(NodeStorage storage, IReadOnlyList<(PartitionId Group, Checkpoint Checkpoint)> checkpoints)
+    {
+        TakeOverWrites all = new(checkpoints.Count);
+        foreach ((PartitionId partitionId, Checkpoint checkpoint) in checkpoints) storage.Checkpoint(partitionId, checkpoint, all.Done);
+        all.Wait();
+    }
 
     private void Wait()
     {

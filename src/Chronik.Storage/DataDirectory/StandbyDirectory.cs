@@ -3,7 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>
-/// The data directory of a stopped standby. This class changes only its identity, because the rest may be the last copy of the data.
+/// The data directory of a stopped node. This class changes only its identity, because the rest may be the last copy of the data.
 /// </summary>
 public sealed class StandbyDirectory : IDisposable
 {
@@ -25,7 +25,7 @@ public sealed class StandbyDirectory : IDisposable
     public StandbyCopy? Copy => StandbyCopy.Read(_disk, _directory);
 
     /// <summary>Opens and locks the directory until it is disposed.</summary>
-    /// <exception cref="StorageException">The directory is missing, locked, or does not belong to this node or to a standby.</exception>
+    /// <exception cref="StorageException">The directory is missing, locked, or does not belong to this node or to a cluster.</exception>
     public static StandbyDirectory Open(IDisk disk, string directory, NodeId node)
     {
         if (!disk.DirectoryExists(directory)) throw new StorageException($"there is no data directory {directory}");
@@ -34,16 +34,25 @@ public sealed class StandbyDirectory : IDisposable
         try
         {
             NodeIdentity? identity = IdentityFile.Read(disk, directory, node, clusterId: null, FeatureLevel.Newest);
-            return identity is { IsStandby: true } or { IsTakingOver: true }
+            return identity is { IsFormed: true }
                 ? new StandbyDirectory(disk, directory, held, identity)
-                : throw new StorageException(
-                    $"node {node} is not a standby: it may lack partitions, and cannot continue without the other nodes");
+                : throw new StorageException($"data directory {directory} belongs to no cluster, so there is nothing to take over");
         }
         catch
         {
             held.Dispose();
             throw;
         }
+    }
+
+    /// <summary>The content as a start would find it, only for reading. No file changes, and this object keeps the lock.</summary>
+    /// <exception cref="StorageException">The WAL or a checkpoint is damaged.</exception>
+    internal NodeStorage Look()
+    {
+        StorageOptions options = new() { DataDirectory = _directory, OwnThreads = false, BallastBytes = 0 };
+        return DataDirectory.Recover(
+            options, Identity.NodeId, clusterId: null, Identity, new UnchangedDisk(_disk), new BufferPool(), TimeProvider.System,
+            held: Stream.Null, progress: null);
     }
 
     /// <summary>

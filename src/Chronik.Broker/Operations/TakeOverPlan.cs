@@ -1,0 +1,89 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Operations;
+
+/// <summary>Compares the partitions of a node that takes over with its last metadata, and says where each continues.</summary>
+internal sealed class TakeOverPlan
+{
+    /// <summary>More offsets than a partition uses between two recoveries.</summary>
+    private const long OffsetsOfLostLog = 1_000L * RecoveryGaps.Offsets;
+
+    /// <summary>More epochs than a partition uses between two recoveries.</summary>
+    private const int EpochsOfLostLog = 1_000 * RecoveryGaps.Epochs;
+
+    private readonly NodeId _self;
+
+    /// <param name="storage">Before its replicas start. This opens the metadata's log, so reopen the storage before they do.</param>
+    public TakeOverPlan(NodeStorage storage)
+    {
+        _self = storage.Identity.NodeId;
+        MetadataImage image = MetadataImage.Empty;
+        KafkaOffset next = KafkaOffset.Zero;
+        CopiedLog.ForEachBatch(storage, PartitionId.Metadata, (in RecordBatchView batch) =>
+        {
+            if (batch.BaseOffset < next) return; // A log that was being filled has batches that its entries repeat.
+            foreach (RecordView record in batch.Records()) image = image.Apply(MetadataRecordCodec.Read(record.Value), record.Offset);
+            next = batch.NextOffset;
+        });
+        Image = image;
+        foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            for (int i = 0; i < topic.Partitions.Length; i++)
+            {
+                PartitionId partitionId = new(topic.Id, i);
+                if (!TakeOver.HasCopy(storage, partitionId)) Missing.Add(partitionId);
+                else if (!storage.Identity.IsStandby && !topic.Partitions[i].Isr.Contains(_self)) Behind.Add(partitionId);
+            }
+        }
+    }
+
+    public MetadataImage Image { get; }
+
+    /// <summary>The node has nothing of these partitions.</summary>
+    public List<PartitionId> Missing { get; } = [];
+
+    /// <summary>The node has these partitions, but was no in-sync replica. A standby never is one, and knows its own lag.</summary>
+    public List<PartitionId> Behind { get; } = [];
+
+    /// <summary>This recovery and all earlier ones.</summary>
+    private int Recoveries => RecoveryGaps.CountBefore(Image.NextProducerId) + 1;
+
+    /// <summary>Changes nothing in the directory.</summary>
+    /// <exception cref="StorageException">The directory is damaged, or has no metadata.</exception>
+    public static TakeOverPlan Of(StandbyDirectory directory)
+    {
+        using NodeStorage storage = directory.Look();
+        RequireMetadata(storage);
+        return new TakeOverPlan(storage);
+    }
+
+    /// <exception cref="StorageException">The node has no metadata.</exception>
+    public static void RequireMetadata(NodeStorage storage)
+    {
+        if (TakeOver.IsPossible(storage)) return;
+        throw new StorageException(
+            "this node cannot take over: when its cluster was lost, it had not received the metadata yet. Its partitions are kept. "
+            + "Take over with another node, or restore the cluster from its object store");
+    }
+
+    /// <summary>A copy that was being filled may end before the gaps of earlier recoveries, so it skips these again.</summary>
+    public int GapsOf(PartitionId partitionId) =>
+        Recoveries + (Image.TopicsById.GetValueOrDefault(partitionId.Topic) is { RestoredEpoch: > 0 } ? 1 : 0);
+
+    /// <summary>The checkpoints with which the missing partitions start.</summary>
+    public IEnumerable<(PartitionId Group, Checkpoint Checkpoint)> EmptyLogs()
+    {
+        KafkaOffset start = new(Recoveries * OffsetsOfLostLog);
+        foreach (PartitionId missing in Missing)
+        {
+            TopicImage topic = Image.TopicsById[missing.Topic];
+            int known = Math.Max(topic.RestoredEpoch, topic.Partitions[missing.Partition].IsrEpoch.Value);
+            Term term = new(Math.Max(known + EpochsOfLostLog, Recoveries * EpochsOfLostLog));
+            yield return (missing, TakeOver.EmptyLog(_self, start, term, wasRestored: missing.Partition < topic.RestoredPartitions));
+        }
+    }
+}
