@@ -18,12 +18,13 @@ internal sealed class TakeOverPlan
     private readonly NodeId _self;
 
     /// <param name="storage">Before its replicas start. This opens the metadata's log, so reopen the storage before they do.</param>
+    /// <exception cref="StorageException">The metadata are damaged.</exception>
     public TakeOverPlan(NodeStorage storage)
     {
         _self = storage.Identity.NodeId;
         MetadataImage image = MetadataImage.Empty;
         KafkaOffset next = KafkaOffset.Zero;
-        CopiedLog.ForEachBatch(storage, PartitionId.Metadata, (in RecordBatchView batch) =>
+        CopiedLog.ForEachBatch(storage, PartitionId.Metadata, skipsDamage: false, (in RecordBatchView batch) =>
         {
             if (batch.BaseOffset < next) return; // A log that was being filled has batches that its entries repeat.
             foreach (RecordView record in batch.Records()) image = image.Apply(MetadataRecordCodec.Read(record.Value), record.Offset);

@@ -10,7 +10,10 @@ public static class CopiedLog
     private const int ReadBytes = 1 << 20;
 
     /// <summary>Passes every batch of a copy to a reader, in order. Call it once per group, because it opens the log.</summary>
-    public static void ForEachBatch(NodeStorage storage, PartitionId group, BatchReader reader)
+    public static void ForEachBatch(NodeStorage storage, PartitionId group, BatchReader reader) =>
+        ForEachBatch(storage, group, skipsDamage: true, reader);
+
+    internal static void ForEachBatch(NodeStorage storage, PartitionId group, bool skipsDamage, BatchReader reader)
     {
         if (!storage.Recovered.TryGetValue(group, out RecoveredGroup? found)) return;
         try
@@ -18,7 +21,7 @@ public static class CopiedLog
             PartitionLog log = storage.OpenLog(group, LogOptions.Default);
             log.Walk(log.LogStartOffset, log.NextOffset, ReadBytes, reader);
         }
-        catch (StorageException damage) when (damage.IsDamage)
+        catch (StorageException damage) when (damage.IsDamage && skipsDamage)
         {
             // There is no other copy: the batches before the damage must do.
         }
