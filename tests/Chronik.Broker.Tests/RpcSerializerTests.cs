@@ -53,7 +53,11 @@ public sealed class RpcSerializerTests : IAsyncLifetime
         DescribeNode.Instance,
         new NodeDescribed(
             "1.2.3", new DiskStatus("/data", 9, 8, null), [new MoveProgress(Topic, 3, 5, 7)],
-            [new TransferStatus("t", 1, new NodeId(1), new NodeId(2), IsWaiting: true, 5, 6, 1.5)]) { Standby = new StandbyStatus(1.5, 7) },
+            [new TransferStatus("t", 1, new NodeId(1), new NodeId(2), IsWaiting: true, 5, 6, 1.5)])
+        {
+            Standby = new StandbyStatus(1.5, 7),
+            Unfilled = [new(Topic, 3)],
+        },
         DescribeEndOffsets.Instance,
         new LeaderEndOffsets([new TopicEndOffsets(Topic, [3, 4], [7, 8])]),
         new BalancerRequest(BalancerCommand.Stop),

@@ -105,6 +105,7 @@ internal sealed class MetadataState
         if (!isNamed) records.Add(new ClusterFormed(_sim.ClusterId));
         if (_node.Storage!.Identity is { Predecessor: { } predecessor } heir && Image.ClusterId == predecessor)
             records.AddRange(TakenOver.Records(Image, heir.NodeId, heir.ClusterId));
+        if (_sim.Plant.Shell == ShellFault.ReuseIds) records.RemoveAll(record => record is ProducerIdsAllocated);
         if (_next > KafkaOffset.Zero) return records;
         if (_sim.Former is { } former) records.Add(new ProducerIdsAllocated(former.Plan.NextProducerId));
         return [.. records, .. _sim.Topics.FirstRecords];

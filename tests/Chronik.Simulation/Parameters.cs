@@ -167,6 +167,9 @@ internal sealed record Parameters
     /// <summary>True when the last node is a standby, which takes over at the end.</summary>
     public bool HasStandby { get; init; }
 
+    /// <summary>The standby is lost, too, and a voter takes over.</summary>
+    public bool VoterSurvives { get; init; }
+
     public int VotingNodes => HasStandby ? Nodes - 1 : Nodes;
 
     // Clients.

@@ -33,6 +33,12 @@ internal enum ShellFault
     /// <summary>A standby that takes over aborts these transactions, although their coordinator may have committed them.</summary>
     AbortTransactions,
 
+    /// <summary>A node that takes over continues directly after its last offset.</summary>
+    ReuseOffsets,
+
+    /// <summary>A node that takes over skips no producer ids, and so no schema ids.</summary>
+    ReuseIds,
+
     /// <summary>A node remembers what a client may do, also when the rules change.</summary>
     RememberDecisions,
 
@@ -71,6 +77,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby
+        : Shell is ShellFault.ReuseOffsets or ShellFault.ReuseIds ? RunKind.Survivor
         : Replica is ReplicaFault.TrustAllVoters or ReplicaFault.KeepContact ? RunKind.Idle
         : Storage == StorageFault.RemoveEmptySegment ? RunKind.Full
         : Storage != StorageFault.None ? RunKind.Direct

@@ -1,4 +1,4 @@
-using Chronik.Metadata;
+using Chronik.Broker.Operations;
 using Chronik.Model;
 using Chronik.Raft;
 using Chronik.Replication;
@@ -10,14 +10,16 @@ namespace Chronik.Simulation;
 
 /// <summary>
 /// The last node, which has a copy of everything but no vote. At the end, all others are lost, and an operator makes it continue alone,
-/// under faults.
+/// under faults. With <see cref="Parameters.VoterSurvives"/>, a voter is the last node instead.
 /// </summary>
 internal sealed class Standby(Simulation sim, SimRandom random)
 {
     private const long CheckMicros = 1_000_000;
     private const long GoesWrongFor = 5_000_000;
 
-    public Node Node => sim.Nodes[^1];
+    private Node? _voter;
+
+    public Node Node => _voter ?? sim.Nodes[^1];
 
     /// <summary>True after the others are lost for good.</summary>
     public bool IsAlone { get; private set; }
@@ -34,6 +36,8 @@ internal sealed class Standby(Simulation sim, SimRandom random)
     {
         bool isAll = random.Chance(0.3); // Then no record may be lost.
         if (isAll || sim.Topics.Living.Exists(MustBeWhole)) AwaitCopies(isAll);
+        if (sim.Parameters.VoterSurvives && sim.Nodes.Where(node => MaySurvive(node, isAll)).ToArray() is [_, ..] voters)
+            _voter = random.Pick(voters);
         IsAlone = true;
         Node.Disk.Space.Free(); // A real take-over blocks until its writes have space.
         foreach (Node node in sim.Nodes) node.Crash(random.Chance(0.5) ? CrashKind.PowerLoss : CrashKind.Kill);
@@ -71,7 +75,8 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         if (sim.Plant.Shell == ShellFault.LeaveTransactionsOpen) transactions = transactions with { Open = [] };
         if (sim.Plant.Shell == ShellFault.AbortTransactions)
             transactions = transactions with { Open = [.. transactions.Open.Select(one => one with { IsCommitted = false })] };
-        foreach (WalWrite write in Replication.TakeOver.Writes(storage, _ => true, transactions, nowMs: 0))
+        Func<PartitionId, int> gapsOf = sim.Plant.Shell == ShellFault.ReuseOffsets ? _ => 0 : new TakeOverPlan(storage).GapsOf;
+        foreach (WalWrite write in Replication.TakeOver.Writes(storage, _ => true, transactions, nowMs: 0, gapsOf))
         {
             write.Completion = written;
             storage.Wal.Append(write);
@@ -85,7 +90,6 @@ internal sealed class Standby(Simulation sim, SimRandom random)
     private bool MustBeWhole(Group group) => group.Topic switch
     {
         Topics.GroupLog => true,
-        TopicNames.Schemas => sim.Parameters.Known != KnownFault.LostSchemas,
         _ => group.IsMetadata && sim.Parameters is { OperatorEvery: > 0 } or { HasAcls: true } or { HasMembers: true },
     };
 
@@ -96,12 +100,17 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         sim.Operator?.Repair();
         if (isAll) sim.Recovery.RequireProgress("before a standby takes over");
         if (isAll) sim.Recovery.CompareReplicas();
-        if (!sim.RunUntil(() => sim.Topics.Living.TrueForAll(HasEnough), sim.Parameters.ProgressWithin))
+        if (!sim.RunUntil(() => HasEnough(Node, isAll), sim.Parameters.ProgressWithin))
             throw new SimulationFailure("the standby does not get everything");
-
-        bool HasEnough(Group group) =>
-            Node.Replicas[group.Index]?.Core.DurableIndex.Value >= (isAll || MustBeWhole(group) ? group.Check.CommittedIndex : 1);
     }
+
+    private bool HasEnough(Node node, bool isAll) => sim.Topics.Living.TrueForAll(group =>
+        node.Replicas[group.Index]?.Core.DurableIndex.Value >= (isAll || MustBeWhole(group) ? group.Check.CommittedIndex : 1));
+
+    /// <summary>The checks cannot tell which records a damaged disk has lost.</summary>
+    private bool MaySurvive(Node node, bool isAll) =>
+        !sim.IsStandby(node) && !node.Disk.IsSuspect && HasEnough(node, isAll)
+        && !sim.Topics.Living.Exists(group => node.Hosted.IsRecovering(group.Index));
 
     /// <summary>The leader of each group adds the standby as a learner.</summary>
     private void Look()

@@ -27,6 +27,8 @@ public sealed class PlantTests
         { "EndlessLease", 1, 400 },
         { "LeaveTransactionsOpen", 16, 400 },
         { "AbortTransactions", 45, 1_000 },
+        { "ReuseOffsets", 19, 200 },
+        { "ReuseIds", 19, 200 },
         { "RememberDecisions", 1, 20 },
         { "ReplyBeforeWrite", 2, 100 },
         { "AnswerBeforeCommit", 1, 100 },

@@ -26,9 +26,6 @@ internal enum KnownFault
     /// <summary>A schedule delivers while its leader's clock is hours ahead.</summary>
     ClockFarAhead,
 
-    /// <summary>A standby takes over without the last schemas, and gives their ids again.</summary>
-    LostSchemas,
-
     /// <summary>All disks are lost when the store has records of a new partition, but no description that names it.</summary>
     UndescribedPartition,
 

@@ -20,6 +20,7 @@ internal static class WorldRun
         run => run.WithOperator(),
         run => run.WithLimits(),
         run => run with { ClockStepEvery = 3_000_000 },
+        run => run with { VoterSurvives = run.HasStandby },
     ];
 
     public static Parameters Draw(ulong seed)
@@ -39,7 +40,6 @@ internal static class WorldRun
         return fault switch
         {
             KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true, CompactEvery = 0, IdempotentEvery = 0 },
-            KnownFault.LostSchemas => run.WithFewRecords().WithStandby() with { HasSchemas = true },
             KnownFault.RepeatedRegistration => Draw(seed) with { Known = fault, HasSchemas = true },
             KnownFault.UndescribedPartition => run.WithStore().WithOperator() with { Duration = 5_000_000, OperatorEvery = 200_000 },
             KnownFault.ClockFarAhead => schedule with { ClockStepEvery = 3_000_000 },

@@ -50,6 +50,7 @@ public sealed class RecordTests
         new QuotaChanged(new QuotaEntity(null, null, "10.0.0.1"), QuotaKeys.ConnectionCreationRate, null),
         new TokenChanged("id", new DelegationToken("User:alice", "User:bob", ["User:carol", "User:dave"], 1, long.MaxValue, 3)),
         new TokenChanged("id", null),
+        new FactorWanted(TopicId.ClusterMetadata, 3),
     ];
 
     public static TheoryData<int> All() => [.. Enumerable.Range(0, Records.Length)];

@@ -35,13 +35,17 @@ internal sealed class World
     public Decision Do(MetadataCommand command)
     {
         Decision decision = MetadataMachine.Decide(Image, command, Context);
-        foreach (MetadataRecord record in decision.Records)
+        Apply(decision.Records);
+        return decision;
+    }
+
+    public void Apply(IEnumerable<MetadataRecord> records)
+    {
+        foreach (MetadataRecord record in records)
         {
             Image = Image.Apply(record, new KafkaOffset(Log.Count));
             Log.Add(record);
         }
-
-        return decision;
     }
 
     public ItemResult Register(int id, string? rack = null, Guid directory = default, string? center = null) => Do(

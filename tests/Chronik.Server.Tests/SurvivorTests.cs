@@ -1,0 +1,98 @@
+using Chronik.Gateway.Tests;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Replication;
+using Chronik.Server.Configuration;
+
+namespace Chronik.Server.Tests;
+
+/// <summary>A node that is no standby takes over.</summary>
+public sealed class SurvivorTests
+{
+    private const long Gap = TakeOver.OffsetsLeftOut;
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task The_last_of_three_disks_continues_and_topics_return_to_their_factors()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(3, ("chronik.balancer.enabled", "false"));
+        NewTopic elsewhere = new() { Name = "elsewhere", Assignments = [new(0, [new NodeId(2), new NodeId(3)])] };
+        await TestCluster.ApplyAsync(cluster[1].Node!, new CreateTopics([elsewhere]), KafkaError.TopicAlreadyExists);
+        await TestCluster.CreateTopicAsync(cluster[1].Node!, "kept", 1, 3);
+        await ProduceAsync(cluster, "kept");
+        await Eventually.TrueAsync(() => EndOf(cluster[1], "kept") == 1);
+        int[] lost = [2, 3];
+        foreach (int id in lost) await cluster.StopAsync(id);
+        foreach (int id in lost) await cluster.BeginAsync(id, 3, folder: $"empty-{id}");
+        await Eventually.TrueAsync(async () => (await cluster[1].Operator!.DescribeAsync()).UnderReplicated
+            .Count(one => one.Reason.StartsWith("the majority is lost", StringComparison.Ordinal)) == 2);
+        foreach (int id in lost) await cluster.StopAsync(id);
+
+        Assert.Contains("so they start empty:\n  elsewhere: 0\n", await TakeOverAsync(cluster));
+        Assert.Equal(Gap + 1, await ProduceAsync(cluster, "kept"));
+        Assert.Equal(1_001 * Gap, await ProduceAsync(cluster, "elsewhere"));
+        Assert.Equal(2, (await cluster[1].Operator!.DescribeAsync()).Partitions.UnderReplicated);
+
+        foreach (int id in lost) await cluster.BeginAsync(id, 1, folder: $"new-{id}");
+        await Eventually.TrueAsync(() => cluster.Hosts.All(host => EndOf(host, "kept") == Gap + 2));
+        await Eventually.TrueAsync(() => cluster.Hosts.Count(host => EndOf(host, "elsewhere") > 1_001 * Gap) == 2);
+    }
+
+    [Fact]
+    public async Task A_single_broker_skips_offsets_with_each_take_over_also_beyond_32_bits()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1);
+        await TestCluster.CreateTopicAsync(cluster[1].Node!, "t", 1, 1);
+        await ProduceAsync(cluster, "t");
+        for (int i = 0; i < 3; i++)
+        {
+            Assert.Contains("It has 1 of the 1 partitions", await TakeOverAsync(cluster));
+            await cluster.LeaderAsync("t");
+        }
+
+        Assert.Equal(((1 + 2 + 3) * Gap) + 1, await ProduceAsync(cluster, "t"));
+    }
+
+    [Fact]
+    public async Task A_damaged_folder_is_refused_and_stays_as_it_is()
+    {
+        await using TestCluster cluster = await TestCluster.StartAsync(1);
+        await cluster.StopAsync(1);
+        string folder = cluster.FolderOf(1);
+        await File.WriteAllTextAsync(Path.Combine(folder, "checkpoints", $"{PartitionId.Metadata}.checkpoint"), "damage");
+        string[] before = Contents(folder);
+        Assert.Throws<ChronikStartException>(() => TakeOverCommand.Run(["--data", folder, "--yes"], TextWriter.Null));
+        Assert.Equal(before, Contents(folder));
+    }
+
+    /// <summary>Returns the plan that the command prints.</summary>
+    private static async Task<string> TakeOverAsync(TestCluster cluster)
+    {
+        await cluster.StopAsync(1);
+        string folder = cluster.FolderOf(1);
+        string[] before = Contents(folder);
+        StringWriter said = new() { NewLine = "\n" };
+        Assert.Equal(0, TakeOverCommand.Run(["--data", folder], said));
+        Assert.Equal(before, Contents(folder));
+        Assert.Equal(0, TakeOverCommand.Run(["--data", folder, "--yes"], TextWriter.Null));
+        await (await cluster.BeginAsync(1, 1)).Ready.WaitAsync(Eventually.Timeout);
+        return said.ToString();
+    }
+
+    private static string[] Contents(string folder) =>
+    [
+        .. new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)
+            .Select(file => $"{file.FullName} {file.Length} {file.LastWriteTimeUtc.Ticks}").Order(StringComparer.Ordinal),
+    ];
+
+    private static long? EndOf(ChronikHost host, string topic) => host.Node?.Find(new TopicPartition(topic, 0))?.View.HighWatermark.Value;
+
+    private static async Task<long> ProduceAsync(TestCluster cluster, string topic)
+    {
+        using KafkaClient client = await KafkaClient.ConnectAsync((await cluster.LeaderAsync(topic)).KafkaEndpoints[0]);
+        ProduceResponse answer = await client.CallAsync(KafkaClient.Produce(topic, KafkaClient.Batch("x")), 9);
+        Assert.Equal(0, answer.Responses[0].PartitionResponses[0].ErrorCode);
+        return answer.Responses[0].PartitionResponses[0].BaseOffset;
+    }
+}

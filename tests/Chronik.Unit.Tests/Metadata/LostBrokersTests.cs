@@ -1,0 +1,67 @@
+using Chronik.Model;
+using static Chronik.Metadata.Tests.World;
+
+namespace Chronik.Metadata.Tests;
+
+/// <summary>The metadata after brokers were lost for good.</summary>
+public sealed class LostBrokersTests
+{
+    [Fact]
+    public void A_topic_returns_to_its_factor_in_other_racks_also_after_a_second_take_over()
+    {
+        World world = Operable(3);
+        Granted(world.Create("t", 1, 3));
+        TakeOver(world);
+        world.Apply(world.Image.ToRecords());
+        TakeOver(world);
+        world.Register(1, rack: "a");
+        Assert.Empty(Moves(world));
+        world.Register(2, rack: "a");
+        world.Register(3, rack: "b");
+        Assert.Equal(Nodes(0, 1, 3), Assert.Single(Moves(world)).To);
+    }
+
+    [Fact]
+    public void A_restored_topic_returns_to_its_factor_until_an_operator_lowers_it()
+    {
+        World world = Operable(2);
+        TopicId id = new(Guid.NewGuid());
+        world.Do(new RestoreTopics([new(id, new NewTopic { Name = "t", PartitionCount = 1, ReplicationFactor = 3 })], 1_000, 0));
+        world.Register(2);
+        Assert.Equal(3, Assert.Single(Moves(world)).To.Length);
+        Granted(world.Do(new AlterReassignments([new("t", 0, Nodes(0))], AllowFactorChange: true)).Results.Single());
+        Granted(world.Do(new CompleteReassignment(id, 0, new LeaderEpoch(1_001), Nodes(0))).Results.Single());
+        Assert.Empty(Moves(world));
+    }
+
+    [Fact]
+    public void A_take_over_at_level_5_writes_no_newer_record_and_skips_schema_ids()
+    {
+        World world = new(3);
+        Granted(world.Do(new ChangeLevel(FeatureLevel.RecordAware)).Results.Single());
+        Granted(world.Create("t", 1, 3));
+        TakeOver(world);
+        Assert.DoesNotContain(world.Log, record => record.Since > FeatureLevel.RecordAware);
+        Assert.Equal(RecoveryGaps.SchemaIds, SchemasTopic.SkippedIds(world.Image));
+    }
+
+    [Fact]
+    public void Schemas_without_a_majority_can_be_deleted_so_that_their_brokers_can_be_removed()
+    {
+        World world = Operable(5, new BrokerSettings { HasRegistry = true });
+        Granted(world.Create(Assigned(TopicNames.Schemas, [0, 3, 4]) with { Configs = [new("cleanup.policy", "compact")] }));
+        world.Fence(3);
+        Refused(world.Delete(TopicNames.Schemas), KafkaError.PolicyViolation, "holds the schemas");
+        world.Fence(4);
+        DrainBroker remove = new(new NodeId(4), true) { ThenRemove = true };
+        Refused(world.Do(remove).Results.Single(), KafkaError.PolicyViolation, "lost for good");
+        Granted(world.Delete(TopicNames.Schemas));
+        Granted(world.Do(remove).Results.Single());
+        Assert.Equal(RecoveryGaps.SchemaIds, SchemasTopic.SkippedIds(world.Image));
+    }
+
+    private static void TakeOver(World world) => world.Apply(TakenOver.Records(world.Image, new NodeId(0), "new"));
+
+    private static IReadOnlyList<BalancerMove> Moves(World world) =>
+        Balancer.Next(world.Image, new BalancerInput(), BalancerScope.All, moves: 4, leaders: 0);
+}
