@@ -29,7 +29,12 @@ internal sealed record NodeDescribed(
 
     /// <summary>Null if none of its replicas is being restored.</summary>
     public IReadOnlyList<RestoreStatus>? Restores { get; init; }
+
+    /// <summary>Its replicas that have no vote until a leader fills them, and know no leader. Null from an older node.</summary>
+    public IReadOnlyList<UnfilledReplica>? Unfilled { get; init; }
 }
+
+internal sealed record UnfilledReplica(TopicId Topic, int Partition);
 
 /// <summary>Progress of a moving partition.</summary>
 /// <param name="Topic">The topic's id.</param>
