@@ -12,9 +12,6 @@ internal sealed class TakeOverPlan
     /// <summary>More offsets than a partition uses between two recoveries.</summary>
     private const long OffsetsOfLostLog = 1_000L * RecoveryGaps.Offsets;
 
-    /// <summary>More epochs than a partition uses between two recoveries.</summary>
-    private const int EpochsOfLostLog = 1_000 * RecoveryGaps.Epochs;
-
     private readonly NodeId _self;
 
     /// <param name="storage">Before its replicas start. This opens the metadata's log, so reopen the storage before they do.</param>
@@ -83,7 +80,7 @@ internal sealed class TakeOverPlan
         {
             TopicImage topic = Image.TopicsById[missing.Topic];
             int known = Math.Max(topic.RestoredEpoch, topic.Partitions[missing.Partition].IsrEpoch.Value);
-            Term term = new(Math.Max(known + EpochsOfLostLog, Recoveries * EpochsOfLostLog));
+            Term term = new(Math.Max(known + RecoveryGaps.EpochsOfLostLog, Recoveries * RecoveryGaps.EpochsOfLostLog));
             yield return (missing, TakeOver.EmptyLog(_self, start, term, wasRestored: missing.Partition < topic.RestoredPartitions));
         }
     }

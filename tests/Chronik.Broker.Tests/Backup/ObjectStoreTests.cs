@@ -71,7 +71,8 @@ public sealed class ObjectStoreTests
         listener.RecordObservableInstruments();
         string[] moved = ["requests", "uploaded.bytes", "restored.bytes", "owned"];
         Assert.All(moved, name => Assert.True(seen.GetValueOrDefault("chronik.remote." + name) > 0, name));
-        Assert.All(["errors", "pending.bytes", "pending.age"], name => Assert.Contains("chronik.remote." + name, seen.Keys));
+        string[] others = ["errors", "pending.bytes", "pending.age", "lost.objects", "uncopied.topics"];
+        Assert.All(others, name => Assert.Contains("chronik.remote." + name, seen.Keys));
 
         void See(Instrument instrument, double value) =>
             seen.AddOrUpdate(instrument.Name, value, (_, before) => Math.Max(before, value));

@@ -58,7 +58,7 @@ internal static class MetricTable
     private static readonly Dictionary<string, (string File, string What)> MeterMovedBy = new()
     {
         ["Chronik.Compaction"] = ("tests/Chronik.Broker.Tests/Cluster/CompactionTests.cs", "\"chronik.compaction."),
-        ["Chronik.ObjectStore"] = ("tests/Chronik.Broker.Tests/ObjectStoreTests.cs", "\"chronik.remote."),
+        ["Chronik.ObjectStore"] = ("tests/Chronik.Broker.Tests/Backup/ObjectStoreTests.cs", "\"chronik.remote."),
         ["Chronik.Snapshots"] = ("tests/Chronik.Unit.Tests/Replication/SnapshotTransfersTests.cs", "seen[\"chronik.snapshot."),
     };
 

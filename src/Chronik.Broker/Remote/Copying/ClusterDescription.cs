@@ -101,7 +101,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
                     Name = topic.Name,
                     Id = topic.Id.Value,
                     Partitions = topic.Partitions.Length,
-                    ReplicationFactor = topic.ReplicationFactor,
+                    ReplicationFactor = topic.FullFactor,
                     Configs = new SortedDictionary<string, string>(topic.Configs, StringComparer.Ordinal),
                     IsCopyDeleted = settings is not null && RemoteConfigs.IsCopyDeleted(image, topic, node.Self, node.Settings),
                 }),

@@ -62,7 +62,7 @@ internal sealed class RangeCleaner(
     private void DeleteUnnamed(Partition partition, PartitionView view, CancellationToken cancellation)
     {
         List<StoredObject> objects = [.. store.List(StoreKeys.Partition(partition.Id), cancellation)];
-        List<RemoteRange> unneeded = [.. StoreKeys.RangesAmong(objects, partition.Id).Where(range => MayDelete(range, view))];
+        List<RemoteRange> unneeded = [.. StoreKeys.RangesAmong(objects, partition.Id).Where(range => MayDelete(partition.Id, range, view))];
         bool isCopyGone = IsGivenUp(view) && unneeded.Count == 0; // It needs no more notes.
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
             ? _kept.Sort(partition.Id, view, objects, unneeded, cancellation)
@@ -76,11 +76,20 @@ internal sealed class RangeCleaner(
         _cleaned[partition.Id] = new Cleaned(StateOf(view), time.GetTimestamp(), wait);
     }
 
+    /// <summary>A later leader may yet list its rewritten objects.</summary>
+    private bool MayDelete(PartitionId id, RemoteRange range, PartitionView view) =>
+        view.Remote.MayDelete(range) && range.Epoch.Value <= view.Epoch.Value && (IsGivenUp(view) || !IsLeftBehind(id, range, view));
+
     /// <summary>
-    /// A later leader may yet list its rewritten objects. Records that a recovery has left behind stay until they expire.
+    /// True for records that a recovery did not bring into the log. If the surviving node lacked the whole partition, the log begins after
+    /// them although no client has deleted them.
     /// </summary>
-    private static bool MayDelete(RemoteRange range, PartitionView view) =>
-        view.Remote.MayDelete(range) && range.Epoch.Value <= view.Epoch.Value && (IsGivenUp(view) || !CopyCheck.IsBeyondLog(range, view));
+    private bool IsLeftBehind(PartitionId id, RemoteRange range, PartitionView view)
+    {
+        int formerEpoch = ownership.FormerEpochOf(id, view);
+        bool wasLacked = ownership.Plan is { IsTakeOver: true } && view.Epoch.Value - formerEpoch > RecoveryGaps.EpochsOfLostLog / 2;
+        return (wasLacked && range.Epoch.Value <= formerEpoch) || CopyCheck.IsBeyondLog(range, view);
+    }
 
     private static bool MustForget(PartitionView view) => view.Config.IsCopyDeleted && !view.Remote.Ranges.IsEmpty;
 

@@ -65,7 +65,9 @@ internal sealed class TopicRestore(
         ClusterRestore.NoteWaitingSchedule(topic, notes);
         RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
         TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
-        return (new RestoreTopics([created], epoch, NextProducerId: 0, request.IsDry), topic);
+        // Schema ids jump with the producer ids. The copy may lack the last schemas.
+        long nextProducerId = request.NewName == TopicNames.Schemas ? node.Metadata.Image.NextProducerId + RecoveryGaps.ProducerIds : 0;
+        return (new RestoreTopics([created], epoch, nextProducerId, request.IsDry), topic);
 
         RestoredPartition Cut(RestoredPartition plan, int number) => RestoreCut.Apply(
             new SourceObjects(_store, new PartitionId(new TopicId(kept.Latest.Id), number), plan with { Epoch = null }, cancellation),
