@@ -30,7 +30,7 @@ internal sealed class LeaseChecker(Simulation sim)
     {
         ref long fineAt = ref _fineAt[host.Node.Id, host.Index];
         bool isRefused = host is { IsLeading: true, IsHanging: false, Core.IsAsleep: true, IsShownAsLeader: false };
-        if (!isRefused || host.Group.IsDeleted || !ReachesMajority(host)) fineAt = sim.Now;
+        if (!isRefused || host.Group.IsDeleted || !ReachesMajority(host) || AwaitsSilentVoter(host)) fineAt = sim.Now;
         if (sim.Now - fineAt < LongestWithout) return;
         throw new SimulationFailure(
             $"group {host.Check.Name}: node {host.Node.Id} leads and reaches a majority, but has slept without a lease "
@@ -42,6 +42,10 @@ internal sealed class LeaseChecker(Simulation sim)
     {
         for (int group = 0; group < sim.Groups.Count; group++) _fineAt[node.Id, group] = sim.Now;
     }
+
+    /// <summary>Late pings wake no leader. After a pause, the failure detector waits for them for up to 10 election timeouts.</summary>
+    private static bool AwaitsSilentVoter(ReplicaHost host) => host.Core.Membership.Voters.Any(
+        voter => host.Core.HasAgreedToSleep(voter) && host.Node.Contacts.IsAlive(voter) && !host.Node.Contacts.Answers(voter));
 
     private bool ReachesMajority(ReplicaHost host)
     {
