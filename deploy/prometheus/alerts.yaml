@@ -98,6 +98,14 @@ groups:
           summary: 'A follower of {{ $labels.instance }} is {{ $value }} records behind, and falls further'
           runbook: docs/troubleshooting.md#a-follower-falls-behind
 
+      - alert: ChronikClockWrong
+        expr: abs(chronik_clock_offset_seconds) > 60
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The clock of {{ $labels.instance }} differs from other nodes'
+          runbook: docs/troubleshooting.md#a-clock-differs-from-other-nodes
+
       - alert: ChronikDiskSlow
         expr: chronik_disk_slow == 1
         for: 2m

@@ -149,6 +149,9 @@ public sealed class ChronikNode : IBrokerNode
     /// <summary>Says so while this node's disk is far slower than those of the other nodes; otherwise null.</summary>
     public string? DiskProblem => _parts.Node.Disks[Id]?.Problem;
 
+    /// <summary>How far this machine's clock is ahead of the other nodes.</summary>
+    internal TimeSpan ClockOffset => _parts.Node.Peers.Clock?.Offset ?? TimeSpan.Zero;
+
     public CompactionReport Compaction => _parts.Node.Compaction.Report;
 
     internal KeyMemory KeyMemory => _parts.Node.Replicas.KeyMemory;

@@ -45,10 +45,11 @@ internal sealed class NodeParts : IDisposable
         NodeIdentity identity = storage.Identity;
         LivenessOptions liveness = new(options.ElectionTimeout);
         Ticker ticker = new(time, liveness);
+        TimeProvider machine = (time as ClusterClock)?.Machine ?? time;
         PeerHub peers = new(identity.NodeId, identity.DirectoryId, time, buffers, new PeerOptions
         {
             Liveness = liveness,
-            HasPingThread = time == BootTime.Instance || time == TimeProvider.System,
+            HasPingThread = machine == BootTime.Instance || machine == TimeProvider.System,
             IsCrowded = () => ticker.IsCrowded,
             NewestLevel = options.NewestLevel,
             Meters = storage.Meters,
@@ -64,6 +65,7 @@ internal sealed class NodeParts : IDisposable
             Metadata = Published,
             Settings = Settings,
         };
+        peers.Clock?.IsAlone = () => Node.IsOnlyLiveBroker;
         if (Node.ObjectStore is { } shared)
         {
             ILoggingAdapter logger = Logging.GetLogger(system, typeof(RemoteReader));

@@ -162,6 +162,7 @@ internal sealed class GroupDeletions(GroupTable table)
     private List<TopicPartition> Expired(Group group)
     {
         List<TopicPartition> expired = [];
+        long nowMs = Math.Min(table.Now, table.ExpiryLimit());
         foreach ((string topic, Dictionary<int, CommittedOffset> offsets) in group.Offsets.ByTopic)
         {
             if (group.Membership.IsSubscribedTo(topic)) continue;
@@ -170,7 +171,7 @@ internal sealed class GroupDeletions(GroupTable table)
                 if (group.Membership.UnusedSinceMs(offset) is not { } since) continue;
                 long expiresAt = offset.ExpiresAtMs >= 0 ? offset.ExpiresAtMs : since + table.Limits.OffsetsRetentionMs;
                 TopicPartition at = new(topic, partition);
-                if (expiresAt <= table.Now && !group.Offsets.IsInFlight(at) && !group.Pending.Holds(at)) expired.Add(at);
+                if (expiresAt <= nowMs && !group.Offsets.IsInFlight(at) && !group.Pending.Holds(at)) expired.Add(at);
             }
         }
 

@@ -38,6 +38,15 @@ internal sealed record ReplicaServices(
 
     /// <summary>In milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Gives <see cref="ExpiryMs"/>; null if that is always the present time.</summary>
+    public Func<long>? ExpiryClock { get; init; }
+
+    /// <summary>The time by which records expire or become due. It is earlier while this node's clock may be ahead.</summary>
+    public long ExpiryMs => ExpiryClock?.Invoke() ?? NowMs;
+
+    /// <summary>True while this node's clock may be far ahead.</summary>
+    public bool DoubtsClock => NowMs - ExpiryMs > TimeSpan.MillisecondsPerMinute;
 }
 
 /// <param name="Voters">The first voters of the group; empty for a replica that learns its members from the leader.</param>

@@ -58,6 +58,8 @@ internal sealed class NodeMetrics : IDisposable
             () => storage.HasRoom ? 0 : 1);
         Gauge("chronik.disk.slow", "{flag}", "1 while this node's disk is far slower than those of the other nodes, or hangs.",
             () => node.DiskProblem is null ? 0 : 1);
+        Gauge("chronik.clock.offset", "s", "How far this machine's clock is ahead of the other nodes; negative if it is behind.",
+            () => (long)node.ClockOffset.TotalSeconds);
         Gauge("chronik.buffers.lent", "By", "Bytes of pooled buffers in use.", () => buffers.LentBytes);
         Gauge("chronik.buffers.kept", "By", "Bytes of pooled buffers kept for reuse.", () => buffers.KeptBytes);
         _meter.CreateObservableGauge(

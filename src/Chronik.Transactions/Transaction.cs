@@ -26,6 +26,9 @@ internal sealed class Transaction(string id)
     /// <summary>Markers and failed writes are not repeated before this time.</summary>
     public long RetryAtMs { get; set; }
 
+    /// <summary>The id does not expire before this time.</summary>
+    public long KeptToMs { get; set; }
+
     /// <summary>True if requests wait because a write has failed. They are served again at <see cref="RetryAtMs"/>.</summary>
     public bool WaitsForRetry => !IsWriting && Waiting.Count > 0 && RetryAtMs > 0 && Image is not { IsEnding: true };
 
@@ -37,7 +40,7 @@ internal sealed class Transaction(string id)
         if (Image.IsEnding) return Math.Min(due, RetryAtMs);
         long expiresAtMs = Image.Status == TransactionStatus.Ongoing
             ? Image.StartedAtMs + Image.TimeoutMs
-            : Image.UpdatedAtMs + limits.IdExpirationMs;
+            : Math.Max(Image.UpdatedAtMs + limits.IdExpirationMs, KeptToMs);
         return Math.Min(due, Math.Max(expiresAtMs, RetryAtMs));
     }
 }

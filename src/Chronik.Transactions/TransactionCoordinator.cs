@@ -23,6 +23,8 @@ namespace Chronik.Transactions;
 /// </remarks>
 public sealed class TransactionCoordinator : Coordinator
 {
+    private const long KeepMs = 60_000; // While the clock may be ahead, an id that seems expired is checked again after this time.
+
     /// <summary>From this version of AddPartitionsToTxn and EndTxn on, the end of a transaction raises the epoch (KIP-890).</summary>
     public const short RaisesSince = 5;
 
@@ -174,6 +176,7 @@ public sealed class TransactionCoordinator : Coordinator
         TransactionImage image = transaction.Image!;
         if (image.IsEnding) _ends.ContinueEnding(transaction);
         else if (image.Status == TransactionStatus.Ongoing) _initialization.Fence(transaction, TransactionImage.NoEpoch);
+        else if (image.UpdatedAtMs + _table.Limits.IdExpirationMs > _table.ExpiryLimit()) transaction.KeptToMs = _table.Now + KeepMs;
         else _table.Write(transaction, null, (_, _) => { });
     }
 }

@@ -23,6 +23,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Gives each node its disk; null for real ones.</summary>
     public Func<int, IDisk>? Disks { get; init; }
 
+    /// <summary>Gives each node its machine's clock; null for the real one.</summary>
+    public Func<int, TimeProvider>? Clocks { get; init; }
+
     public ChronikHost this[int id] => _hosts.Find(node => node.Id == id).Host;
 
     public IReadOnlyList<ChronikHost> Hosts => [.. _hosts.Select(node => node.Host)];
@@ -66,6 +69,7 @@ internal sealed class TestCluster : IAsyncDisposable
         if (NamesSeeds && _hosts is [var seed, ..] && !more.Any(one => one.Key == Seeds))
             values.Add(SeedAt(seed.Host.AkkaPort));
         HostParts parts = Disks is null ? new() : new() { Disk = Disks(id) };
+        if (Clocks is not null) parts = parts with { Time = HostParts.Compared(Clocks(id)) };
         ChronikHost host = await ChronikHost.StartAsync(ChronikOptions.Load(values), progress ?? TextWriter.Null, parts);
         _hosts.Add((id, host));
         return host;

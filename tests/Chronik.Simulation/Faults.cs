@@ -168,8 +168,12 @@ internal sealed class Faults(Simulation sim, SimRandom random)
 
     private void StepClock()
     {
-        bool isFar = sim.Parameters.Known == KnownFault.ClockFarAhead;
-        sim.Clocks.Set(random.Pick(sim.Nodes), isFar ? 2 * TimeSpan.MicrosecondsPerHour : random.Between(-10_000_000, 10_000_000));
+        Node node = random.Pick(sim.Nodes);
+        long error = random.Between(-10_000_000, 10_000_000);
+
+        // One node's clock is wrong by up to 3 hours. Older versions do not compare clocks, and a standby may end up alone.
+        bool isFar = node.Id == 0 && sim.Nodes.All(one => one.Metadata.Speaks.Max >= FeatureLevel.Recoverable);
+        sim.Clocks.Set(node, isFar ? 1_000 * error : error);
         sim.Used.Add(Feature.ClockSteps);
     }
 

@@ -59,6 +59,7 @@ internal static class NodeSettings
             TickInterval = TimeSpan.FromMicroseconds(parameters.TickMicros),
             LeaseTimestamps = parameters.LeaseMicros,
             Level = () => node.Metadata.Level,
+            ExpiryClock = () => context.ExpiryMs,
             Recorded = id => RecordedOf(sim, node, id),
             Snapshots = context.Snapshots,
             SnapshotChunkBytes = parameters.ChunkBytes,

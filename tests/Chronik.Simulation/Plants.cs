@@ -41,6 +41,9 @@ internal enum ShellFault
 
     /// <summary>A replica answers reads by key without asking the leader.</summary>
     SkipReadIndex,
+
+    /// <summary>A node uses its own clock, however far that is from the others.</summary>
+    TrustOwnClock,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>

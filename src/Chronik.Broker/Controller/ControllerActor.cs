@@ -31,7 +31,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     private readonly CommandRouter _router;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
     private readonly IActorRef _self = Context.Self;
-    private readonly ClockJumpDetector _clock;
+    private readonly ClockLog _clock;
     private readonly MetadataFollower _metadata;
     private readonly BrokerRegistration _registration;
     private readonly BrokerMonitor _brokers;
@@ -42,7 +42,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
     {
         _setup = setup;
         _router = router;
-        _clock = new ClockJumpDetector(setup.Node.Time);
+        _clock = new ClockLog(setup.Node.Time, _logger);
         _registration = new BrokerRegistration(setup, router, _logger);
         _metadata = new MetadataFollower(
             setup, new LocalReplicas(setup, partitions, groups, _logger), _registration, partitions, Context.System.EventStream, _logger,
@@ -132,8 +132,7 @@ internal sealed class ControllerActor : ReceiveActor, IWithTimers
 
     private void RunChecks()
     {
-        if (_clock.Check() is { } jump)
-            _logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
+        _clock.Check();
         if (_metadata.Log is not { } log) return;
         WatchController(log);
         _metadata.ReportDamageIfLeading();

@@ -57,7 +57,13 @@ internal abstract class CoordinatorActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        if (message is ICoordinatorRequest request)
+        if (Log.Clock.IsWrong)
+        {
+            Logger.Warning("the coordinator of {0} stops, because its time differs from that of most nodes", Partition.Name);
+            if (message is ICoordinatorRequest refused) _waiting.Add(new PendingRequest(Sender, refused));
+            Context.Stop(Self);
+        }
+        else if (message is ICoordinatorRequest request)
         {
             PendingRequest asked = new(Sender, request);
             _waiting.Add(asked);

@@ -1,3 +1,5 @@
+using Chronik.Broker.Liveness;
+
 namespace Chronik.Broker.Coordinators;
 
 /// <summary>
@@ -17,6 +19,12 @@ internal sealed class CoordinatorClock
     }
 
     public long NowMs => _readMs + (long)_time.GetElapsedTime(_readAt).TotalMilliseconds;
+
+    /// <inheritdoc cref="ClusterClock.ExpiryMs"/>
+    public long ExpiryMs => ClusterClock.ExpiryMsOf(_time);
+
+    /// <summary>True if most nodes agree on a distant time. The coordinator must start again, because its time cannot go back.</summary>
+    public bool IsWrong => _time is ClusterClock { IsAgreed: true } && !ClusterClock.AreClose(NowMs, ExpiryMs);
 
     /// <summary>Takes the time from the wall clock again.</summary>
     public void Read()

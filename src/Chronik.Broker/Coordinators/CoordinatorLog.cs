@@ -64,6 +64,7 @@ internal sealed class CoordinatorLog(
             throw;
         }
 
+        coordinator.Core.LimitExpiry(() => Clock.ExpiryMs);
         coordinator.Step(coordinator.Core.Loaded);
         _checkAtBytes = cutBytes;
         CheckLength();

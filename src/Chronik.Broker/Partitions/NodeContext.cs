@@ -46,6 +46,7 @@ internal sealed record NodeContext(
         LeaseTimestamps = (long)(Ticker.Options.Lease.TotalSeconds * Time.TimestampFrequency),
         Snapshots = Snapshots,
         Level = () => Level,
+        ExpiryClock = () => ExpiryMs,
         Targets = new NodeMoveTargets(this),
         Recorded = partitionId => Metadata.Image.Find(partitionId)?.ToRecorded(),
     };
@@ -65,4 +66,11 @@ internal sealed record NodeContext(
     public TimeSpan? CopyAge => Copy?.CompleteAt is { } complete ? Time.GetUtcNow() - complete : null;
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <inheritdoc cref="ClusterClock.ExpiryMs"/>
+    public long ExpiryMs => ClusterClock.ExpiryMsOf(Time);
+
+    /// <summary>In a cluster, false until the node knows the metadata.</summary>
+    public bool IsOnlyLiveBroker =>
+        StandsAlone || (Metadata.Image.Brokers is { Count: > 0 } brokers && brokers.Values.All(one => one.Id == Self || !one.IsLive));
 }

@@ -73,6 +73,9 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     public TimeProvider Time => _time;
 
+    /// <summary>Null if the node does not compare its clock with those of its peers.</summary>
+    public ClusterClock? Clock => _time as ClusterClock;
+
     public PeerOptions Options { get; }
 
     public BufferPool Buffers { get; }
@@ -253,6 +256,7 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
     void IFailureDetectorEffects.PeerLost(NodeId peer)
     {
         Meters.Lost();
+        Clock?.Lost(peer);
         _stopping.TryRemove(peer, out _);
         Leaders.RemoveAll(peer);
         LinkTo(peer)?.ForgetLeaders(); // Last: announcements that arrive after this are valid.

@@ -123,6 +123,7 @@ internal sealed class PeerLink
         Ping ping = new(Contact.NextPing(_hub.Now), Volatile.Read(ref _heardFromPeer), _hub.Followed)
         {
             Disk = _hub.Options.Disks[_hub.Self],
+            ClockMs = _hub.LevelWith(Node) >= FeatureLevel.Recoverable ? _hub.Clock?.MachineMs : null,
         };
         Outgoing message = new(default, default, ping);
         if (IsAlive && SendBare is { } sendBare && _control.TrySendBeside(message, sendBare)) return;
@@ -160,6 +161,7 @@ internal sealed class PeerLink
         _hub.Detector.Pinged(Contact, ping.Times, _hub.Now);
         Volatile.Write(ref _followed, ping.Followed.Value);
         _hub.Options.Disks[Node] = ping.Disk;
+        _hub.Clock?.Pinged(Contact, ping.Times, ping.ClockMs);
         lock (_announcing)
         {
             bool wentBack = ping.Heard < _heardByPeer;

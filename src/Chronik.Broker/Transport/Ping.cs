@@ -38,9 +38,12 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
     /// <summary>The sender's disk. Null from old nodes, which do not measure it.</summary>
     public DiskReport? Disk { get; init; }
 
+    /// <summary>The time of day on the sender's machine, in milliseconds since 1970. Null below level 6.</summary>
+    public long? ClockMs { get; init; }
+
     public FrameRecord Kind => FrameRecord.Ping;
 
-    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes;
+    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes + (ClockMs is null ? 0 : sizeof(long));
 
     public void Write(ref FrameWriter writer)
     {
@@ -51,6 +54,7 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         writer.Long(Times.Number);
         writer.Zeros(ReservedBytes);
         Disk.GetValueOrDefault().Write(ref writer);
+        if (ClockMs is { } clockMs) writer.Long(clockMs);
     }
 
     public static Ping? Read(ref FrameReader reader)
@@ -62,6 +66,8 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         long number = reader.Left > 0 ? reader.Long() : Unnumbered;
         if (reader.Left > 0) reader.Take(ReservedBytes);
         DiskReport? disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null;
-        return reader.Failed ? null : new Ping(new PingTimes(sentAt, echo, number), heard, followed) { Disk = disk };
+        long? clockMs = reader.Left > 0 ? reader.Long() : null;
+        if (clockMs < 0 || clockMs > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) clockMs = null;
+        return reader.Failed ? null : new Ping(new PingTimes(sentAt, echo, number), heard, followed) { Disk = disk, ClockMs = clockMs };
     }
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Chronik.Broker.Liveness;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
@@ -24,8 +25,9 @@ internal sealed class CreateDelegationTokenHandler(GatewayServices services)
         long now = NowMs;
 
         // Only new tokens make the list longer, so this is the time to shorten it.
-        if (Services.Node.Metadata.Security.Tokens.Values.Any(one => one.ExpiresMs < now))
-            await SubmitAsync(new RemoveExpiredTokens(now)).ConfigureAwait(false);
+        long expiryMs = ClusterClock.ExpiryMsOf(Services.Time);
+        if (Services.Node.Metadata.Security.Tokens.Values.Any(one => one.ExpiresMs < expiryMs))
+            await SubmitAsync(new RemoveExpiredTokens(expiryMs)).ConfigureAwait(false);
         long max = now + (body.MaxLifetimeMs > 0 ? Math.Min(body.MaxLifetimeMs, Settings.MaxLifetimeMs) : Settings.MaxLifetimeMs);
         DelegationToken token = new(
             owner.Text, client.Principal.Text, [.. body.Renewers.Select(one => $"{one.PrincipalType}:{one.PrincipalName}")], now, max,

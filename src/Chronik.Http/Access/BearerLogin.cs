@@ -12,7 +12,7 @@ internal static class BearerLogin
         HttpContext context, GatewayServices services, Client client, ISaslExchange[] logins, string token)
     {
         byte[] message = Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
-        Users users = services.UsersAt(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        Users users = services.UsersAt(services.Time.GetUtcNow().ToUnixTimeMilliseconds());
         SaslStep[] steps = await Task.Run(() => Array.ConvertAll(logins, login => login.Next(message, users))).ConfigureAwait(false);
         if (steps.Select(step => step.Identity).FirstOrDefault(one => one is not null) is { } identity)
         {

@@ -172,7 +172,8 @@ internal sealed class HttpLogins(AccessSettings access, HttpAccessPolicy policy)
 
         // PLAIN has the same parts: nothing, the user, and the password, each after a zero.
         bytes[colon] = 0;
-        return new PlainExchange().Next([0, .. bytes[..length]], services.UsersAt(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
+        long nowMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return new PlainExchange().Next([0, .. bytes[..length]], services.UsersAt(nowMs));
     }
 
     /// <param name="Principal">The user.</param>

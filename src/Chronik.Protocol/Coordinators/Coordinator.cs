@@ -30,6 +30,9 @@ public abstract class Coordinator
     /// <summary>The whole committed log has been loaded.</summary>
     public void Loaded() => Step(FinishLoading);
 
+    /// <inheritdoc cref="CoordinatorState.ExpiryLimit"/>
+    internal void LimitExpiry(Func<long> limit) => State.ExpiryLimit = limit;
+
     /// <summary>Runs the tasks that are due.</summary>
     public void Tick() => Step(() => { });
 

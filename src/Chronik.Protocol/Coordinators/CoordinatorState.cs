@@ -16,6 +16,9 @@ public abstract class CoordinatorState(Func<long> clock)
     /// <summary>The time of the input. Never goes back, even if the clock does.</summary>
     public long Now { get; private set; }
 
+    /// <summary>Nothing expires that lasts beyond this time. It is before <see cref="Now"/> while the clock may be ahead.</summary>
+    internal Func<long> ExpiryLimit { get; set; } = () => long.MaxValue;
+
     public int WritesInFlight => _pending.Count;
 
     /// <summary>The number of the last write; 0 before the first.</summary>

@@ -12,6 +12,7 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
         TopicConfig config = group.Config;
         bool isWanted = group is { IsConfigured: true, IsMetadata: false } && config.IsCompacted;
         if (!isWanted || machine.IsAhead || group.Node.Level() < FeatureLevel.Compacting) return null;
+        if (group.Node.DoubtsClock) return null; // A pass both stores the time and expires tombstones by it, so no time is safe.
         return new CleaningTerms
         {
             Limit = MayReplaceTo(),

@@ -1,4 +1,5 @@
 using Chronik.Broker;
+using Chronik.Broker.Liveness;
 using Chronik.Gateway;
 using Chronik.Storage;
 
@@ -13,7 +14,7 @@ internal sealed record HostParts
     public int? OpenFiles { get; init; }
 
     /// <summary>The broker's clock. Time limits of requests use its timestamps, so setting its time of day does not end them.</summary>
-    public TimeProvider Time { get; init; } = BootTime.Instance;
+    public TimeProvider Time { get; init; } = Compared(BootTime.Instance);
 
     /// <summary>Whether to serve /metrics. In a broker with little work, the metrics take more memory than everything else.</summary>
     public bool HasMetrics { get; init; } = true;
@@ -26,4 +27,7 @@ internal sealed record HostParts
     /// the connection.
     /// </summary>
     public Func<AnsweredRequest, bool>? Answered { get; init; }
+
+    /// <summary>A <see cref="Time"/> that compares the machine's clock with those of the other nodes.</summary>
+    public static TimeProvider Compared(TimeProvider machine) => new ClusterClock(machine);
 }

@@ -1,3 +1,4 @@
+using Chronik.Broker.Liveness;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Simulation.Checks;
@@ -45,6 +46,7 @@ internal sealed class ScheduleChecker
             int repetitions = record.Arrivals.Count(topic => topic == target.Id.Topic); // A deleted topic has lost its copies.
             string? fault = repetitions > _resumedAtMs.Count(timeMs => timeMs <= record.DueMs) ? "too often"
                 : copy.Timestamp < record.DueMs ? "early"
+                : _sim.Clocks.TrueMs + (2 * ClusterClock.ToleranceMs) < record.DueMs ? "early, by a wrong clock"
                 : record.IsCancelledInTime ? "after its cancellation"
                 : _group.Check.Records.IsAborted(offset) ? "although it was aborted"
                 : !copy.Key.SequenceEqual(record.Key) ? "with another key"

@@ -8,7 +8,8 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class PlantTests
 {
     /// <summary>The planted faults that a scenario finds.</summary>
-    public static readonly string[] OwnPlants = [.. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants];
+    public static readonly string[] OwnPlants =
+        [.. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
     public static TheoryData<string, int, int> Budgets => new()

@@ -1,5 +1,6 @@
 using Akka.Event;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
@@ -14,7 +15,8 @@ internal sealed class NodeServices : IDisposable
     public NodeServices(Simulation sim, Node node, NodeStorage storage)
     {
         // These services use neither the ticker, nor the partitions' meters, nor the hub.
-        NodeTime time = new(sim, node);
+        Clock = new ClusterClock(new NodeTime(sim, node)) { IsAlone = () => sim.Parameters.Nodes == 1 || sim.Standby?.IsAlone == true };
+        TimeProvider time = sim.Plant.Shell == ShellFault.TrustOwnClock ? Clock.Machine : Clock;
         PartitionLimits limits = NodeSettings.LimitsOf(sim.Parameters);
         Context = new NodeContext(node.Self, storage, sim.Buffers, time, null!, limits, null!, null!) { Settings = sim.Decisions.Settings };
         Tasks = new NodeTasks(node);
@@ -22,6 +24,8 @@ internal sealed class NodeServices : IDisposable
         Moves = new MoveRouter(Context, Partitions, leaders);
         SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
     }
+
+    public ClusterClock Clock { get; }
 
     public NodeContext Context { get; }
 

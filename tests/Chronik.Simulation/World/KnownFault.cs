@@ -23,9 +23,6 @@ internal enum KnownFault
     /// <summary>schedule.resume.at changes, and a leader with late metadata takes the former value for a new one.</summary>
     ResumeTwice,
 
-    /// <summary>A schedule delivers while its leader's clock is hours ahead.</summary>
-    ClockFarAhead,
-
     /// <summary>A standby takes over without the last schemas, and gives their ids again.</summary>
     LostSchemas,
 

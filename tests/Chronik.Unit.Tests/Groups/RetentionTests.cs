@@ -76,6 +76,19 @@ public class RetentionTests
     }
 
     [Fact]
+    public void An_offset_does_not_expire_while_the_clock_may_be_ahead()
+    {
+        GroupRig rig = new(new GroupLimits { OffsetsRetentionMs = 60_000, OffsetsRetentionCheckMs = 10_000 });
+        rig.Commit(CommitOf(1));
+        rig.Core.LimitExpiry(() => 0);
+        rig.Pass(100_000);
+        Assert.Equal(1, rig.Fetch());
+        rig.Core.LimitExpiry(() => long.MaxValue);
+        rig.Pass(10_000);
+        Assert.Equal(-1, rig.Fetch());
+    }
+
+    [Fact]
     public void An_offset_with_a_pending_commit_does_not_expire()
     {
         GroupRig rig = new(new GroupLimits { OffsetsRetentionMs = 60_000, OffsetsRetentionCheckMs = 10_000 });

@@ -245,6 +245,18 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public void A_transactional_id_is_kept_while_the_clock_may_be_ahead()
+    {
+        _rig.Init();
+        _rig.Core.LimitExpiry(() => 0);
+        _rig.Pass(new TransactionLimits().IdExpirationMs);
+        Assert.Equal(1, _rig.Core.Count);
+        _rig.Core.LimitExpiry(() => long.MaxValue);
+        _rig.Pass(60_000);
+        Assert.Equal(0, _rig.Core.Count);
+    }
+
+    [Fact]
     public void An_unused_transactional_id_is_forgotten()
     {
         _rig.Init();

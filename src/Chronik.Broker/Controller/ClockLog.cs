@@ -1,0 +1,27 @@
+using Akka.Event;
+using Chronik.Broker.Liveness;
+
+namespace Chronik.Broker.Controller;
+
+/// <summary>Logs when the machine's clock jumps, and when it begins or ceases to differ from the clocks of the other nodes.</summary>
+internal sealed class ClockLog(TimeProvider time, ILoggingAdapter logger)
+{
+    private const string Agreed = "this node uses the time on which most nodes last agreed";
+    private const string Disputed = "no majority agrees on the time, so records expire and become due by the earliest clock";
+
+    private readonly ClockJumpDetector _jumps = new((time as ClusterClock)?.Machine ?? time);
+    private string? _effect;
+
+    public void Check()
+    {
+        if (_jumps.Check() is { } jump) logger.Warning("the clock jumped by {0}; record timestamps and retention depend on it", jump);
+        if (time is not ClusterClock clock) return;
+        TimeSpan offset = clock.Offset;
+        string? effect = offset.Duration().TotalMilliseconds <= ClusterClock.ToleranceMs ? null : clock.IsAgreed ? Agreed : Disputed;
+        if (effect == _effect) return;
+        _effect = effect;
+        string side = offset > TimeSpan.Zero ? "ahead of" : "behind";
+        if (effect is null) logger.Warning("the clock no longer differs from other nodes");
+        else logger.Warning("the clock is {0} s {1} other nodes: {2}", (long)offset.Duration().TotalSeconds, side, effect);
+    }
+}

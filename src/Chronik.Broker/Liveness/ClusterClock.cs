@@ -1,0 +1,127 @@
+using Chronik.Model;
+
+namespace Chronik.Broker.Liveness;
+
+/// <summary>
+/// A node's time of day: the machine's clock, unless that is far from the time on which most nodes agree. Timestamps and timers are the
+/// machine's. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Each clock is kept as its origin: the time of day that it shows at this machine's timestamp 0. Timestamps never jump, so the agreed
+/// origin stays right when the machine's clock is set, and not a single reading shows the jump. docs/decisions/clocks.md has the rules.
+/// </remarks>
+internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
+{
+    /// <summary>Clocks agree if they differ by no more than this.</summary>
+    public const long ToleranceMs = 60_000;
+
+    private const long JitterMs = 1_000; // The agreed time ignores smaller changes, or each late ping would set it back.
+    private const long None = long.MinValue;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<NodeId, long> _peers = []; // The origins of the nodes in contact; None for older versions.
+    private long _agreed = None;
+
+    public TimeProvider Machine => machine;
+
+    /// <summary>True if the cluster has no other live node, so that this one need not wait for a second clock.</summary>
+    public Func<bool> IsAlone { get; set; } = () => false;
+
+    public override long TimestampFrequency => machine.TimestampFrequency;
+
+    /// <summary>The machine's own time, which the pings carry.</summary>
+    public long MachineMs => machine.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>True once most nodes have agreed on the time.</summary>
+    public bool IsAgreed => Volatile.Read(ref _agreed) != None;
+
+    /// <summary>
+    /// The time by which things expire or become due. Until most nodes agree, it is the earliest of their clocks, and 0 while this node has
+    /// heard no other.
+    /// </summary>
+    public long ExpiryMs
+    {
+        get
+        {
+            if (IsAgreed) return GetUtcNow().ToUnixTimeMilliseconds();
+            lock (_lock)
+            {
+                if (_peers.Count == 0 && !IsAlone()) return 0;
+                return Others.Select(origin => origin + ElapsedMs).Append(MachineMs).Min();
+            }
+        }
+    }
+
+    /// <summary>How far the machine's clock is ahead of most nodes. Without a majority: ahead of the most distant one.</summary>
+    public TimeSpan Offset
+    {
+        get
+        {
+            lock (_lock)
+            {
+                long own = MachineMs - ElapsedMs;
+                long other = FindMajority(own) ?? Others.Append(IsAgreed ? _agreed : own).MaxBy(origin => Math.Abs(own - origin));
+                return TimeSpan.FromMilliseconds(own - other);
+            }
+        }
+    }
+
+    private long ElapsedMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
+
+    private IEnumerable<long> Others => _peers.Values.Where(origin => origin != None);
+
+    public static bool AreClose(long oneMs, long otherMs) => Math.Abs(oneMs - otherMs) <= ToleranceMs;
+
+    /// <summary>The <see cref="ExpiryMs"/> of any clock. The nodes of a test may share one, which they do not compare.</summary>
+    public static long ExpiryMsOf(TimeProvider time) => (time as ClusterClock)?.ExpiryMs ?? time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public override long GetTimestamp() => machine.GetTimestamp();
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        machine.CreateTimer(callback, state, dueTime, period);
+
+    public override DateTimeOffset GetUtcNow()
+    {
+        DateTimeOffset own = machine.GetUtcNow();
+        long agreed = Volatile.Read(ref _agreed);
+        if (agreed == None) return own;
+        long agreedMs = agreed + ElapsedMs;
+        return AreClose(own.ToUnixTimeMilliseconds(), agreedMs) ? own : DateTimeOffset.FromUnixTimeMilliseconds(agreedMs);
+    }
+
+    /// <summary>Takes the time from a peer's ping; null if its version does not tell it.</summary>
+    public void Pinged(PeerContact contact, PingTimes ping, long? clockMs)
+    {
+        // The ping is younger than the one that it echoes. After a pause of this process, old pings would show all peers as behind.
+        if (ping.Echo == 0 || machine.GetElapsedTime(ping.Echo).Duration().TotalMilliseconds > ToleranceMs / 2) return;
+        lock (_lock)
+        {
+            if (!contact.IsAlive) return;
+            _peers[contact.Peer] = clockMs - ElapsedMs ?? None;
+            if (FindMajority(MachineMs - ElapsedMs) is not { } origin) return;
+            if (!IsAgreed || Math.Abs(origin - _agreed) > JitterMs) Volatile.Write(ref _agreed, origin);
+        }
+    }
+
+    public void Lost(NodeId peer)
+    {
+        lock (_lock) _peers.Remove(peer);
+    }
+
+    /// <summary>The median of the known clocks, if most of them are close to it, and at least two.</summary>
+    private long? FindMajority(long own)
+    {
+        Span<long> origins = stackalloc long[_peers.Count + 1];
+        int known = 0;
+        origins[known++] = own;
+        foreach (long origin in _peers.Values)
+            if (origin != None) origins[known++] = origin;
+        origins = origins[..known];
+        origins.Sort();
+        long median = origins[(known - 1) / 2];
+        int close = 0;
+        foreach (long origin in origins)
+            if (AreClose(origin, median)) close++;
+        return close > Math.Max(1, known / 2) ? median : null;
+    }
+}
