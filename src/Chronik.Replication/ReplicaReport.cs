@@ -10,7 +10,14 @@ internal sealed record ReplicaRecovered(PartitionId Group) : ReplicaReport;
 
 /// <summary>The replica stops, because its files are damaged.</summary>
 /// <param name="Voters">The voters of the group, as far as the replica knows; empty if it does not.</param>
-internal sealed record ReplicaDamaged(PartitionId Group, string Reason, ImmutableArray<NodeId> Voters) : ReplicaReport;
+internal sealed record ReplicaDamaged(PartitionId Group, string Reason, ImmutableArray<NodeId> Voters) : ReplicaReport
+{
+    /// <summary>True if the files are intact, but contradict the leader. They may have committed records that no other node has.</summary>
+    public bool MayBeOnlyCopy { get; init; }
+}
+
+/// <summary>The leader's log replaces the last records of this replica, which does not know them as committed.</summary>
+internal sealed record RecordsReplaced(TopicPartition Name, string Outcome) : ReplicaReport;
 
 /// <summary>The replica continues, although some of its files are damaged.</summary>
 internal sealed record ReplicaSuspect(PartitionId Group, string Reason, ImmutableArray<NodeId> Voters, LeaderEpoch Epoch) : ReplicaReport

@@ -43,6 +43,7 @@ public sealed class NodeStorage : IDisposable
         _latch = new FailureLatch();
         _meters = new StorageMeters(options.Meters);
         Wal = new Wal(options, disk, walFiles, pool, _latch, _meters, ballast, recovery);
+        SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         _space = new DiskSpace(options, disk, time, ballast, () => _maintenance!.Wake());
         _maintenance = new StorageMaintenance(options, disk, _latch, _meters, walFiles, _writeback, ballast, _space, Wal);
         foreach (RecoveringGroup group in recovery.Found.Values)
@@ -61,6 +62,7 @@ public sealed class NodeStorage : IDisposable
         _meters.Observe("chronik.disk.reserve", "By", "Free bytes below which Produce requests are refused.", () => options.ReserveBytes);
         _meters.Observe("chronik.storage.failed", "{flag}", "1 after a disk error: the node writes nothing until it is restarted.",
             () => _latch.Failure is null ? 0 : 1);
+        _meters.Observe("chronik.storage.aside", "By", "Bytes of records in the folder set-aside.", () => SetAside.Bytes);
         _meters.Recovered(recovery.Time);
         long recovered = recovery.BytesRead;
         _meters.Observe("chronik.wal.recovered", "By", "Bytes of the WAL that the last start read.", () => recovered);
@@ -129,6 +131,8 @@ public sealed class NodeStorage : IDisposable
     public NodeIdentity Identity => Owner.Identity;
 
     public Wal Wal { get; }
+
+    internal SetAsideFolder SetAside { get; }
 
     public NodeMeters Meters => _options.Meters;
 
@@ -279,13 +283,37 @@ public sealed class NodeStorage : IDisposable
         Wal.Append(new WalWrite { Group = group, DeletesGroup = true, Completion = deletion });
     }
 
+    /// <summary>Like <see cref="DeleteGroup"/>, but first sets all records aside. If that fails, nothing is deleted.</summary>
+    /// <param name="kept">Called with the folder, if there were records.</param>
+    internal void SetGroupAside(PartitionId group, Action<string> kept, Action<Exception?> done) => _maintenance.Add(() =>
+    {
+        GroupFiles files = FilesOf(group);
+        try
+        {
+            lock (files)
+            {
+                KafkaOffset end = files.Log?.NextOffset ?? files.Stored?.Checkpoint.LogEndOffset ?? KafkaOffset.Zero;
+                files.Log?.Close();
+                files.Log = null;
+                if (SetAside.MoveLog(group, end) is { } folder) kept(folder);
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            done(failure);
+            return;
+        }
+
+        DeleteGroup(group, done);
+    });
+
     /// <summary>
     /// Copies a partition's entries from the oldest WAL files to the end of the WAL, on the maintenance thread. This frees the oldest files
     /// when the partition's actor has stopped and takes no checkpoints. A restart recovers the same entries as before.
     /// </summary>
     /// <param name="done">Called with null, or with the reason why nothing was changed.</param>
     public void CarryOver(PartitionId group, Action<Exception?>? done = null) =>
-        _maintenance.Add(new CarryOver(Wal, _maintenance, group, done));
+        _maintenance.Add(new CarryOver(Wal, _maintenance, group, done).Begin);
 
     /// <summary>For storage without its own threads: does all queued work on this thread. Returns false if there was none.</summary>
     /// <param name="isWalSlow">True to do the WAL's work last, as can happen with two threads.</param>

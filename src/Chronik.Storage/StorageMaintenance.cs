@@ -16,7 +16,7 @@ internal sealed class StorageMaintenance(
     private readonly object _lock = new();
     private List<CheckpointJob> _checkpoints = [];
     private List<GroupDeletion> _deletions = [];
-    private List<CarryOver> _carryOvers = [];
+    private List<Action> _otherJobs = [];
     private bool _isWanted;
     private bool _stopping;
     private bool _isDeferred; // Work waits for space or file handles.
@@ -50,12 +50,12 @@ internal sealed class StorageMaintenance(
         }
     }
 
-    /// <summary>Thread-safe.</summary>
-    public void Add(CarryOver carryOver)
+    /// <summary>Runs a job after the checkpoints that are queued. Thread-safe.</summary>
+    public void Add(Action job)
     {
         lock (_lock)
         {
-            _carryOvers.Add(carryOver);
+            _otherJobs.Add(job);
             _isWanted = true;
             Monitor.Pulse(_lock);
         }
@@ -108,12 +108,12 @@ internal sealed class StorageMaintenance(
     {
         List<CheckpointJob> checkpoints;
         List<GroupDeletion> deletions;
-        List<CarryOver> carryOvers;
+        List<Action> otherJobs;
         lock (_lock)
         {
             (checkpoints, _checkpoints) = (_checkpoints, []);
             (deletions, _deletions) = (_deletions, []);
-            (carryOvers, _carryOvers) = (_carryOvers, []);
+            (otherJobs, _otherJobs) = (_otherJobs, []);
             _isDeferred = false;
         }
 
@@ -129,7 +129,7 @@ internal sealed class StorageMaintenance(
             lock (_lock) _deletions.InsertRange(0, deletions);
         if (TryDo(() => MakeDurable(checkpoints), out failure)) End(checkpoints, failure);
         else lock (_lock) _checkpoints.InsertRange(0, checkpoints);
-        TryDo(() => carryOvers.ForEach(job => job.Begin()), out _);
+        TryDo(() => otherJobs.ForEach(job => job()), out _);
         bool isDone = TryDo(
             () =>
             {
@@ -141,7 +141,7 @@ internal sealed class StorageMaintenance(
         bool filled = isDone && failure is null && Fill();
         lock (_lock)
         {
-            return !_isDeferred && (filled || checkpoints.Count > 0 || deletions.Count > 0 || carryOvers.Count > 0);
+            return !_isDeferred && (filled || checkpoints.Count > 0 || deletions.Count > 0 || otherJobs.Count > 0);
         }
     }
 

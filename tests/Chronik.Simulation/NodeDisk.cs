@@ -50,6 +50,30 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
         _flipped.Clear();
     }
 
+    /// <summary>Copies all files, and returns the action that puts this copy in place of the disk.</summary>
+    public Action Copy()
+    {
+        MemoryDisk copy = new();
+        foreach ((string path, byte[] bytes) in ReadAll(Node.DataDirectory))
+        {
+            copy.CreateDirectory(path[..path.LastIndexOf('/')]);
+            using IDiskFile file = copy.Open(path, DiskOpen.CreateNew);
+            file.Write(bytes, 0);
+        }
+
+        return () => Current = copy;
+    }
+
+    public IEnumerable<(string Path, byte[] Bytes)> ReadAll(string directory) => Current.List(directory).SelectMany(entry =>
+    {
+        string path = directory + "/" + entry.Name;
+        if (entry.IsDirectory) return ReadAll(path);
+        using IDiskFile file = Current.Open(path, DiskOpen.Read);
+        byte[] bytes = new byte[entry.Length];
+        file.Read(bytes, 0);
+        return [(path, bytes)];
+    });
+
     /// <summary>The files of a group were deleted, with their damage.</summary>
     public void HasDropped(PartitionId partitionId) =>
         _flipped.RemoveAll(path => path.Contains($"/{partitionId}", StringComparison.Ordinal));
@@ -117,7 +141,7 @@ internal sealed class NodeDisk(Simulation sim, Node node, SimRandom random)
             string path = directory + "/" + entry.Name;
             if (entry.IsDirectory)
             {
-                Collect(path, files);
+                if (entry.Name != SetAsideFolder.Name) Collect(path, files); // No node reads that folder.
                 continue;
             }
 

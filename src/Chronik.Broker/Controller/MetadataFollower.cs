@@ -44,12 +44,13 @@ internal sealed class MetadataFollower(
 
     /// <summary>
     /// Follows a new replica of the log, at the start and after a damaged one was replaced. Records from the old replica stay valid,
-    /// because they were committed.
+    /// because they were committed. But a node that is still starting reads all again: the cluster may have lost some of these records.
     /// </summary>
     public void Follow(Partition log)
     {
         if (ReferenceEquals(Log, log)) return;
         Stop();
+        if (!IsLoaded) (Image, Next) = (MetadataImage.Empty, KafkaOffset.Zero);
         Log = log;
         Refusal = null;
         _damage = null;

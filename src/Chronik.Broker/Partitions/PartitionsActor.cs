@@ -39,6 +39,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private readonly HostedReplicas _replicas = new();
     private readonly DamagedReplicas _damage;
     private readonly DeletionLog _deletions;
+    private readonly ReplicaRemoval _removal;
     private readonly Dictionary<TopicId, TopicConfig> _configs = [];
     private readonly HashSet<PartitionId> _leaving = [];
     private readonly HashSet<PartitionId> _dropping = []; // Their files are being deleted.
@@ -52,6 +53,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         _partitions = partitions;
         _damage = new DamagedReplicas(node, _replicas, _logger, this);
         _deletions = new DeletionLog(_logger);
+        _removal = new ReplicaRemoval(node.Storage, _logger);
         Recover<ReplicaAssigned>(assigned => _replicas.Assigned[assigned.Group] = assigned);
         Recover<ReplicaUnassigned>(unassigned => _replicas.Assigned.Remove(unassigned.Group));
         Recover<SnapshotOffer>(offer =>
@@ -84,7 +86,12 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         });
         Command<LogDeleted>(_ => _deletions.Write());
         Command<Terminated>(Ended);
-        Command<ReplicaDamaged>(_damage.Replace);
+        Command<RecordsReplaced>(_removal.Log);
+        Command<ReplicaDamaged>(damaged =>
+        {
+            if (damaged.MayBeOnlyCopy) KeepRecords(damaged.Group);
+            _damage.Replace(damaged);
+        });
         Command<ReplicaSuspect>(_damage.Spare);
         Command<RetryRepair>(again => _replicas.ActorOf(again.Group)?.Tell(new ReportDamage(again.Reason)));
         Command<ReplicaRecovered>(recovered => Found(recovered.Group));
@@ -204,6 +211,8 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         List<PartitionId> orphans = [.. _node.Storage.Recovered.Keys.Where(partitionId =>
             !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
             && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
+        List<PartitionId> unwanted = [.. _replicas.Assigned.Keys.Except(wanted), .. orphans];
+        if (unwanted.Count > 0 && _removal.DoubtsMetadata) unwanted.ForEach(KeepRecords);
         HashSet<TopicId> topics = [.. truth.Configs.Select(config => config.Key)];
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId))], areElsewhere: true);
@@ -214,9 +223,11 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         foreach (PartitionId orphan in orphans)
         {
             _logger.Info("{0} belongs to no topic: its files are deleted", orphan);
-            _node.Storage.DeleteGroup(orphan); // The node stopped after the topic was deleted and before its files were.
+            _removal.Remove(orphan); // The node stopped after the topic was deleted and before its files were.
         }
     }
+
+    private void KeepRecords(PartitionId id) => _removal.Keep(id, _replicas.Assigned.GetValueOrDefault(id)?.Name);
 
     private void Configure(ConfigureTopic configure)
     {
@@ -288,7 +299,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         IActorRef self = Self;
         _partitions.Remove(partitionId);
         if (!_dropping.Add(partitionId)) return; // A second deletion would delete the files of the replica that starts after the first.
-        _node.Storage.DeleteGroup(partitionId, failure => self.Tell(new ReplicaDropped(partitionId, failure), ActorRefs.NoSender));
+        _removal.Remove(partitionId, failure => self.Tell(new ReplicaDropped(partitionId, failure), ActorRefs.NoSender));
     }
 
     private void StartDropped(ReplicaDropped dropped)

@@ -242,8 +242,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _failure = failure.Message;
         _stopError = KafkaError.KafkaStorageError;
         Context.GetLogger().Error(failure, "{0} stops: {1}", _spec.Name, failure.Message);
-        if (_replica.IsDamage(failure))
-            Context.Parent.Tell(new ReplicaDamaged(_spec.Group, failure.Message, _replica.Core.Membership.Voters), _self);
+        ReplicaDamaged damaged = new(_spec.Group, failure.Message, _replica.Core.Membership.Voters);
+        if (_replica.IsDamage(failure)) Context.Parent.Tell(damaged with { MayBeOnlyCopy = failure is InvalidDataException }, _self);
         Context.Stop(_self);
     }
 }

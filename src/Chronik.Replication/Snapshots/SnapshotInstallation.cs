@@ -185,6 +185,7 @@ internal sealed class SnapshotInstallation(
         bool isAhead = point.NextOffset != point.LogEnd || log.NextOffset > point.LogEnd;
         if (isAhead && group.Node.Level() < FeatureLevel.Operable)
             return $"it ends at offset {point.NextOffset} and this replica's log at {log.NextOffset}, which needs feature level 2";
+        new ReplacedRecords(group, machine).BeforeSnapshot(point, epochs);
         if (log.NextOffset < point.LogEnd)
         {
             if (point.LogStartOffset < point.LogEnd) return $"the batches from offset {log.NextOffset} to {point.LogEnd} are missing";

@@ -42,7 +42,7 @@ public interface IDisk
 
     IDiskFile Open(string path, DiskOpen mode);
 
-    /// <summary>Renames a file within its directory, and replaces an existing file of that name.</summary>
+    /// <summary>Renames or moves a file within the data directory, and replaces an existing file of that name.</summary>
     void Rename(string from, string to);
 
     /// <summary>Waits until the disk has the bytes for which <see cref="IDiskFile.StartWriteback"/> was called. Only a hint, too.</summary>

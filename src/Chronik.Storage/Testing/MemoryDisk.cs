@@ -162,14 +162,22 @@ public sealed class MemoryDisk : IDisk
         lock (_lock)
         {
             MemoryDirectory directory = DirectoryOf(from);
-            if (!ReferenceEquals(directory, DirectoryOf(to))) throw new IOException($"{to} is in another directory than {from}");
+            MemoryDirectory target = DirectoryOf(to);
             if (!directory.Names.TryGetValue(Path.GetFileName(from), out MemoryFile? file))
             {
                 throw new FileNotFoundException(
                     $"{from} does not exist");
             }
             Operate(DiskOperation.Rename, to);
-            directory.Rename(Path.GetFileName(from), Path.GetFileName(to), file);
+            if (target == directory)
+            {
+                directory.Rename(Path.GetFileName(from), Path.GetFileName(to), file);
+                return;
+            }
+
+            target.Set(Path.GetFileName(to), file);
+            target.Sync(); // A file system with a journal never loses both names.
+            directory.Remove(Path.GetFileName(from));
         }
     }
 

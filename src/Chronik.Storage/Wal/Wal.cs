@@ -124,6 +124,25 @@ public sealed class Wal
         }
     }
 
+    /// <summary>The first entry of a partition that no checkpoint covers.</summary>
+    internal LogIndex FirstOf(PartitionId group) => _index.FirstOf(group);
+
+    /// <summary>The written entries with a batch, from an index on. Each payload is valid until the next entry is read.</summary>
+    internal IEnumerable<LogEntry> ReadBatches(PartitionId group, LogIndex from)
+    {
+        for (LogIndex index = from; TryReadEntry(group, index, out LogEntry entry); index = index.Next)
+        {
+            try
+            {
+                if (entry.Kind == EntryKind.Batch) yield return entry;
+            }
+            finally
+            {
+                entry.Payload.Release();
+            }
+        }
+    }
+
     /// <summary>Ends the writer after its queued work.</summary>
     internal void Stop() => _queue.Stop();
 

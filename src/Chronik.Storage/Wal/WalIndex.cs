@@ -105,6 +105,11 @@ internal sealed class WalIndex
         }
     }
 
+    public LogIndex FirstOf(PartitionId id)
+    {
+        lock (_lock) return _groups.GetValueOrDefault(id)?.First ?? LogIndex.Zero;
+    }
+
     /// <summary>Finds an entry. Its file is kept until <see cref="EndRead"/>.</summary>
     public bool TryBeginRead(PartitionId id, LogIndex index, [NotNullWhen(true)] out WalFile? file, out WalLocation location)
     {

@@ -9,7 +9,10 @@ public sealed class PlantTests
 {
     /// <summary>The planted faults that a scenario finds.</summary>
     public static readonly string[] OwnPlants =
-        [.. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants];
+    [
+        .. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants,
+        .. OldFolderTests.OwnPlants,
+    ];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
     public static TheoryData<string, int, int> Budgets => new()
