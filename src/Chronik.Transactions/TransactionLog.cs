@@ -45,6 +45,9 @@ internal sealed class TransactionLog(TransactionTable table, TransactionEnds end
     {
         foreach (Transaction transaction in table.Transactions.Values.ToArray())
         {
+            // If the former coordinator's clock was ahead, the transaction would hold up read_committed for that long.
+            if (transaction.Image is { Status: TransactionStatus.Ongoing } open && open.StartedAtMs > table.Now)
+                transaction.Image = open with { StartedAtMs = table.Now };
             if (transaction.Image!.IsEnding) ends.BeginEnding(transaction, new KafkaOffset(transaction.Decision));
             table.Look(transaction);
         }

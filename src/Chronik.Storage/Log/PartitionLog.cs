@@ -21,6 +21,7 @@ public sealed class PartitionLog
     private readonly StorageOptions _storage;
     private readonly RemovedSegments _removed;
     private readonly ReferencedFiles? _referenced; // Null if the WAL referred to no file at the start.
+    private readonly long _openedAt; // A timestamp, because the time of day may be wrong at the start.
     private string? _directory;
     private PlacedBatches? _placed;
     private long _durableTo;
@@ -28,7 +29,7 @@ public sealed class PartitionLog
     private volatile LogOptions _options;
     private long _logStart;
     private long _next;
-    private long _appendedMs; // Time of the last append, or of the process start.
+    private long _appendedMs; // Time of the last append; 0 before the first.
     private bool _directoryMade;
     private bool _isPrepared; // True while the active segment is open.
     private bool _namesChanged;
@@ -50,7 +51,7 @@ public sealed class PartitionLog
         _latch = latch;
         _writeback = writeback;
         Compaction = new LogCompaction(this, disk, latch);
-        _appendedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        _openedAt = time.GetTimestamp();
         if (!found.IsNew) Recover(found.Stored);
     }
 
@@ -90,7 +91,8 @@ public sealed class PartitionLog
     /// <summary>
     /// When the log was last appended to, in milliseconds since 1970; the start of the process if it has not appended since.
     /// </summary>
-    internal long AppendedMs => _appendedMs;
+    internal long AppendedMs =>
+        _appendedMs != 0 ? _appendedMs : (_time.GetUtcNow() - _time.GetElapsedTime(_openedAt)).ToUnixTimeMilliseconds();
 
     /// <summary>The end of the log in the last checkpoint.</summary>
     internal long DurableTo => Volatile.Read(ref _durableTo);
@@ -367,7 +369,7 @@ public sealed class PartitionLog
         }
 
         bool isTaken = _referenced?.HasFileAt(_next) == true;
-        Segment segment = Segment.Create(_disk, Directory, _next, _appendedMs, isTaken ? Compaction.NextNumber() : 0);
+        Segment segment = Segment.Create(_disk, Directory, _next, AppendedMs, isTaken ? Compaction.NextNumber() : 0);
         _namesChanged = true;
         _segments = [.. _segments, segment];
         _isPrepared = true;
@@ -442,7 +444,7 @@ public sealed class PartitionLog
     {
         Segment segment = Array.Find(_segments, listed => listed.Name == file.Name)
             ?? Segment.Recover(
-                _disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, _appendedMs, 0, 0, file.Name.Rewritten));
+                _disk, Directory, new SegmentInfo(file.Name.BaseOffset, 0, -1, AppendedMs, 0, 0, file.Name.Rewritten));
         segment.Placed(file.End, file.Last);
         if (segment.HasBytesBehindEnd && segment.Log.Length > file.End) segment.Log.Truncate(file.End);
         if (segment.Bytes == 0)

@@ -257,6 +257,16 @@ public sealed class CoordinatorTests
     }
 
     [Fact]
+    public void A_transaction_times_out_although_the_former_coordinator_was_ahead()
+    {
+        _rig.Add(_rig.Init(timeoutMs: 1000).ProducerId, 0);
+        _rig.Now -= 500_000;
+        _rig.Restart();
+        _rig.Pass(1000);
+        Assert.Equal("CompleteAbort", _rig.State());
+    }
+
+    [Fact]
     public void An_unused_transactional_id_is_forgotten()
     {
         _rig.Init();

@@ -22,7 +22,7 @@ internal sealed class TransactionRig
 
     public TransactionCoordinator Core { get; private set; } = null!;
 
-    public long Now { get; private set; } = 1_000_000;
+    public long Now { get; set; } = 1_000_000;
 
     public List<CoordinatorRecord> Log { get; } = [];
 
