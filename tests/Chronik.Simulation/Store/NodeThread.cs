@@ -8,8 +8,9 @@ internal sealed class NodeThread
 {
     private const int StackBytes = 512 << 10;
 
-    private readonly SemaphoreSlim _turn = new(0);
-    private readonly SemaphoreSlim _yielded = new(0);
+    // These events do not spin. On a busy machine, a spinning thread gives its processor away for milliseconds.
+    private readonly AutoResetEvent _turn = new(false);
+    private readonly AutoResetEvent _yielded = new(false);
     private readonly CancellationTokenSource _stop = new();
     private readonly Node _node;
     private readonly Thread _thread;
@@ -37,8 +38,8 @@ internal sealed class NodeThread
     {
         _stop.Token.ThrowIfCancellationRequested();
         begin(Continue);
-        _yielded.Release();
-        _turn.Wait();
+        _yielded.Set();
+        _turn.WaitOne();
         _stop.Token.ThrowIfCancellationRequested();
     }
 
@@ -53,10 +54,10 @@ internal sealed class NodeThread
     private void Continue()
     {
         if (_hasEnded) return;
-        if (_hasBegun) _turn.Release();
+        if (_hasBegun) _turn.Set();
         else _thread.Start();
         _hasBegun = true;
-        _yielded.Wait();
+        _yielded.WaitOne();
         if (_failure is { } failure) throw new SimulationFailure($"node {_node.Id}: {failure.GetType().Name}: {failure.Message}", failure);
     }
 
@@ -76,6 +77,6 @@ internal sealed class NodeThread
         }
 
         _hasEnded = true;
-        _yielded.Release();
+        _yielded.Set();
     }
 }
