@@ -36,4 +36,6 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     internal TimeSpan ComparisonInterval { get; init; } = TimeSpan.FromHours(1);
 
     internal TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    internal StoreFault PlantedFault { get; init; }
 }

@@ -38,7 +38,7 @@ internal sealed class CopySteps
         _upload = new RangeUpload(node, replicas, options, writer);
         _rewrite = new CopyRewrite(node, replicas, writer);
         _cleaner = cleaner;
-        Described = new DescribedPartitions(store, ownership);
+        Described = new DescribedPartitions(store, ownership, options.PlantedFault);
     }
 
     public DescribedPartitions Described { get; }

@@ -1,10 +1,11 @@
+using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Remote;
 
 /// <summary>The partitions that the store's description names. A restore finds no others, so their leaders wait before they copy.</summary>
-internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership ownership)
+internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership ownership, StoreFault fault)
 {
     private Dictionary<Guid, int> _counts = [];
     private bool _isFresh;
@@ -16,6 +17,7 @@ internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership own
 
     public bool Contains(PartitionId id, CancellationToken cancellation)
     {
+        if (fault == StoreFault.CopyUndescribed) return true;
         if (!IsKnown(id) && !_isFresh)
         {
             IReadOnlyList<StoredTopic> topics = StoredCluster.ReadLatest(store, ownership.Number, cancellation)?.Topics ?? [];

@@ -1,0 +1,13 @@
+namespace Chronik.Broker.Partitions;
+
+/// <summary>Deliberate bugs in the copying to the object store. Only the simulator sets one, to show that it finds the bug.</summary>
+internal enum StoreFault
+{
+    None,
+
+    /// <summary>A leader copies a partition that no description names yet.</summary>
+    CopyUndescribed,
+
+    /// <summary>A missing object is made again from a log that has dropped tombstones since.</summary>
+    CopyCompactedAgain,
+}
