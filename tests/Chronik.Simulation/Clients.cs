@@ -101,7 +101,7 @@ internal sealed class Clients(Simulation sim, SimRandom random)
 
     private void Delete(int group, double part)
     {
-        if (_stopped || sim.Groups[group].Topic == TopicNames.ConsumerOffsets) return;
+        if (_stopped) return;
         if (Someone(group) is { IsShownAsLeader: true } replica) replica.Node.Do(() => replica.DeleteRecords(part));
     }
 

@@ -350,6 +350,18 @@ internal sealed record Parameters
         ProgressWithin = 5 * ProgressWithin, // A slow store needs minutes to copy or restore hundreds of small ranges.
     };
 
+    /// <summary>Adds a store for one log that is compacted often. It has so many keys that some stay deleted.</summary>
+    public Parameters WithCompactedCopy() => WithStore() with
+    {
+        Store = StoreParameters.Draw(Seed) with { LocalBytes = -1 },
+        Partitions = 1,
+        CompactEvery = 200_000,
+        Keys = 8 * Keys,
+        SegmentBytes = Math.Min(SegmentBytes, 2 << 10),
+        RetentionBytes = -1,
+        Duration = Math.Min(Duration, 10_000_000),
+    };
+
     /// <summary>Makes sure that logs are compacted.</summary>
     public Parameters WithCompaction() => this with { CompactEvery = CompactEvery > 0 ? CompactEvery : 300_000 };
 

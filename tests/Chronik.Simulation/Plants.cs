@@ -1,3 +1,4 @@
+using Chronik.Broker.Partitions;
 using Chronik.Groups;
 using Chronik.Raft;
 using Chronik.Replication;
@@ -50,6 +51,27 @@ internal enum ShellFault
 
     /// <summary>A node uses its own clock, however far that is from the others.</summary>
     TrustOwnClock,
+
+    /// <summary>Objects are deleted as soon as no log needs them.</summary>
+    DeleteEarly,
+
+    /// <summary>Restored topics get the new cluster's default retention.</summary>
+    ForgetRetention,
+
+    /// <summary>The dry run of a restore takes the store.</summary>
+    ClaimInDryRun,
+
+    /// <summary>A restored partition continues directly after its last offset.</summary>
+    RestoreWithoutGap,
+
+    /// <summary>A restore asks the rules for new topics.</summary>
+    RestoreAsNew,
+
+    /// <summary>A leader believes that the store has each object that its log names.</summary>
+    TrustStore,
+
+    /// <summary>A position is stored without waiting for the copies of its deliveries and letters.</summary>
+    PositionBeforeCopy,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -69,14 +91,19 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
             .Select(fault => None with { Name = fault.ToString(), Coordinator = fault }),
         .. Enum.GetValues<StorageFault>().Where(fault => fault != StorageFault.None)
             .Select(fault => None with { Name = fault.ToString(), Storage = fault }),
+        .. Enum.GetValues<StoreFault>().Where(fault => fault != StoreFault.None)
+            .Select(fault => None with { Name = fault.ToString(), Store = fault }),
     ];
 
     public GroupFault Coordinator { get; init; }
 
     public StorageFault Storage { get; init; }
 
+    public StoreFault Store { get; init; }
+
     /// <summary>The kind of run that shows the fault.</summary>
-    public RunKind Kind => Replica == ReplicaFault.CompactUncopied ? RunKind.Compacted
+    public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == StoreFault.CopyCompactedAgain ? RunKind.Compacted
+        : Store != StoreFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby

@@ -59,7 +59,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
         {
             if (info.IsMetadata) _metadata = new MetadataState(Log, sim, node);
             _replica.Start();
-            _partition = new Partition(new TopicPartition(_check.Name, 0), _id, _gateway, View, _replica.Lease, _replica.Statistics);
+            TopicPartition name = new(info.Topic, _id.Partition);
+            _partition = new Partition(name, _id, _gateway, View, _replica.Lease, _replica.Statistics);
             node.Services!.Partitions.Add(_partition);
         }
         catch

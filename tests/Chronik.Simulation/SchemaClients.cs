@@ -11,11 +11,11 @@ namespace Chronik.Simulation;
 internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkload
 {
     private readonly HashSet<NodeSchemas> _changing = []; // A second change would wait for a semaphore, which wakes the thread pool.
-    private readonly Dictionary<int, string> _given = [];
+    private readonly Dictionary<int, string> _given = sim.Former?.Clients<SchemaClients>()._given ?? [];
     private readonly List<StoredSchema> _answered = [];
     private readonly HashSet<string> _deleting = [];
     private readonly List<string> _deleted = [];
-    private int _subjects;
+    private int _subjects = sim.Former?.Clients<SchemaClients>()._subjects ?? 0;
     private bool _stopped;
 
     public void Begin() => sim.Repeat(random, 60_000, () => _stopped, () =>

@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
@@ -42,7 +43,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
     public void Begin()
     {
-        sim.Topics.ForEach(group => Watch(group, uncertainTo: 0));
+        sim.Topics.ForEach(group => Watch(group, RestoredStartOf(group)));
         sim.Moves.Arrived += (source, target, in batch) =>
         {
             if (target.Topic != Topics.Data) _letters[source].Arrives(target, batch);
@@ -76,6 +77,14 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
 
             if (sim.Parameters.HasLetters && !Topics.Letters.Contains(group.Topic)) _letters[group].Finish();
         }
+    }
+
+    /// <summary>The share group has finished the records before it in a lost cluster.</summary>
+    private long RestoredStartOf(Group group)
+    {
+        RestoredPartition? plan = sim.Former?.Plan.Find(group.Id);
+        if (plan?.Positions?.ShareStarts is not { } starts || !starts.TryGetValue(GroupId, out long start)) return 0;
+        return start < plan.End.Value ? start : plan.Resume.Value;
     }
 
     private void Watch(Group group, long uncertainTo)

@@ -48,9 +48,9 @@ internal sealed class Simulation
             NewTopicId = () => new TopicId(new Guid(++_topicIds, (short)(former?.Number ?? 1), 2, [0, 0, 0, 0, 0, 0, 0, 3])),
         };
         Topics = new Topics(this);
-        if (parameters.Store is not null) Store = new SimulatedStore(this, former?.Bucket ?? new Bucket(), former?.Plan);
         Calls = new NodeCalls(this, RandomOf(0x64));
         Moves = new MoveTraffic(this, RandomOf(0x62));
+        if (parameters.Store is not null) Store = new SimulatedStore(this, former?.Bucket ?? new Bucket(), former?.Plan);
         Processors? shared = parameters.Speed is { IsShared: true } speed ? new Processors(this, speed) : null;
         Nodes = [.. Enumerable.Range(0, parameters.Nodes).Select(id => new Node(this, id, Random.Fork(), shared))];
         foreach (Node node in Nodes)
@@ -203,7 +203,7 @@ internal sealed class Simulation
 
         Faults.Stop();
 
-        // After a take-over, a cluster copies nothing to its object store any more. So with a store, the standby only follows.
+        // The checks of the object store cannot follow a take-over. So with a store, the standby only follows.
         if (Store is null && Standby?.TryTakeOver() == false) return;
         StopClients();
         Heal();

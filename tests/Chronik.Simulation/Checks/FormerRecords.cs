@@ -5,6 +5,7 @@ namespace Chronik.Simulation.Checks;
 /// <summary>The records of a cluster that has lost its disks. Its successor restores those in the object store.</summary>
 internal sealed class FormerRecords
 {
+    private readonly FormerRecords? _before;
     private readonly HashSet<long> _aborted;
     private readonly long[] _offsetOf; // -1 for records that may be missing.
 
@@ -18,11 +19,13 @@ internal sealed class FormerRecords
     {
         Start = start.Value;
         Epoch = epoch;
-        HighestTerm = lost.Elections.HighestTerm;
+        HighestTerm = Math.Max(lost.Elections.HighestTerm, lost.Records.Former?.HighestTerm ?? 0);
         End = end.Value;
         _offsetOf = [.. lost.Records.Offsets];
         _aborted = [.. lost.Records.Aborted];
-        if (lost.Records.Former is not { } before) return;
+        _before = lost.Records.Former;
+        UsedEnd = Math.Max(lost.CommittedEnd, _before?.UsedEnd ?? 0);
+        if (_before is not { } before) return;
         // The lost cluster may itself have been a restored one, and incomplete.
         _aborted.UnionWith(before._aborted.Where(offset => offset < before.End));
         for (int record = 0; record < before._offsetOf.Length; record++)
@@ -38,6 +41,9 @@ internal sealed class FormerRecords
 
     public long End { get; }
 
+    /// <summary>Clients may have seen the offsets before it, in any lost cluster.</summary>
+    public long UsedEnd { get; }
+
     public int Count => _offsetOf.Length;
 
     /// <summary>True when the batch comes from the lost cluster.</summary>
@@ -47,22 +53,7 @@ internal sealed class FormerRecords
 
     public bool IsAborted(long offset) => _aborted.Contains(offset);
 
-    /// <summary>Returns a missing record, or null. In compacted logs, replaced records may be missing.</summary>
-    /// <param name="begin">The start of the restored log.</param>
-    /// <param name="offsets">The current offsets of the records.</param>
-    /// <param name="keys">Number of keys in a compacted log; 0 for others.</param>
-    public int? FindMissing(long begin, IReadOnlyList<long> offsets, int keys)
-    {
-        Dictionary<int, int> last = [];
-        for (int record = 0; record < Count; record++)
-        {
-            if (_offsetOf[record] < Math.Max(begin, Start) || _offsetOf[record] >= End) continue;
-            int key = keys > 0 ? Batches.KeyOf(record, keys) : record;
-            if (!last.TryGetValue(key, out int other) || _offsetOf[other] < _offsetOf[record]) last[key] = record;
-        }
-
-        foreach (int record in last.Values)
-            if (offsets[record] != _offsetOf[record] && !(keys > 0 && Batches.IsTombstone(record))) return record;
-        return null;
-    }
+    /// <summary>True for a lost cluster's object with records that were not restored.</summary>
+    public bool IsLeftBehind(RemoteRange range) =>
+        range.Epoch.Value <= Epoch && (range.Next.Value > End || _before?.IsLeftBehind(range) == true);
 }

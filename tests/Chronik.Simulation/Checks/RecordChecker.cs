@@ -151,10 +151,9 @@ internal sealed class RecordChecker
             if (_offsetOf[record] >= kept || _offsetOf[record] == -2) _offsetOf[record] = -1;
     }
 
-    /// <summary>Checks that a restored log is complete.</summary>
-    public void RequireRestored(long begin, int keys)
+    /// <summary>Checks that the transactions in a restored log have ended as in the lost one.</summary>
+    public void RequireRestored(long begin)
     {
-        if (Former?.FindMissing(begin, _offsetOf, keys) is { } record) throw Violation($"record {record} is not restored");
         if (_transactions.OpenCount > 0) throw Violation($"{_transactions.OpenCount} restored transactions stay open");
         foreach (long offset in _offsetOf.Where(offset => offset >= begin))
         {
@@ -164,15 +163,12 @@ internal sealed class RecordChecker
         }
     }
 
-    /// <summary>Checks that the records are all that were committed between two offsets.</summary>
-    public void RequireAll(IEnumerable<(long Record, long Offset)> records, long from, long to)
+    /// <summary>True if a batch that a restore has left in the store has the lost cluster's records.</summary>
+    public bool WasCommitted(ReadOnlySpan<byte> batch)
     {
-        HashSet<(long, long)> found = [.. records];
-        for (int record = 0; record < _offsetOf.Count; record++)
-        {
-            bool isMissing = _offsetOf[record] >= from && _offsetOf[record] < to && !found.Contains((record, _offsetOf[record]));
-            if (isMissing) throw Violation($"the store lacks record {record} at {_offsetOf[record]}");
-        }
+        if (Batches.IsControl(batch) || Batches.IsMoved(batch)) return true;
+        Batches.Read(batch, _records);
+        return _records.TrueForAll(one => Former!.Had(one.Record, one.Offset));
     }
 
     /// <summary>Adds a committed batch, which must start at the end of the previous one.</summary>
@@ -191,7 +187,9 @@ internal sealed class RecordChecker
         Batches.Read(payload, _records);
         bool isRestored = Former?.Includes(payload) == true; // A restored batch may be compacted.
         bool isNew = entry.Index > _takenAt;
-        if (isNew && _records.Count == 0) return; // The batch fills a gap of unused offsets.
+        if ((isNew || Former is not null) && _records.Count == 0) return; // The batch fills a gap of unused offsets.
+        if (!isRestored && start < Former?.UsedEnd)
+            throw Violation($"offset {start} is given out again after a restore, the lost cluster had come to {Former.UsedEnd}");
         if (isNew && start < LostEnd) throw Violation($"offset {start} is given out again, the lost cluster had come to {LostEnd}");
         if (!isRestored && entry.NextOffset.Value != start + _records.Count)
             throw Violation($"entry {entry.Index} ends at {entry.NextOffset}");

@@ -4,6 +4,7 @@ using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation.Checks;
@@ -12,10 +13,22 @@ namespace Chronik.Simulation.Checks;
 /// Checks a partition's objects in the bucket against its committed entries: the ranges have no gap or overlap, and each has an object with
 /// the committed records.
 /// </summary>
-internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check, Bucket bucket, RestoredPartition restores, int keys)
+internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket bucket, RestoredPartition restores)
 {
     private readonly List<RemoteRange> _ranges = [];
     private readonly Dictionary<string, long> _droppedAt = [];
+    private readonly List<RemoteRange> _replaced = []; // A restore takes them until the store has the list of their rewrite.
+    private readonly HashSet<RemoteRange> _lost = [];
+    private readonly HashSet<long> _restored = [];
+    private (RemoteRange Last, KafkaOffset EndBefore)? _unlisted;
+
+    public RecordHistory History { get; } = new(group.MayBeCompacted);
+
+    /// <summary>The end of the ranges that a restore can find.</summary>
+    public KafkaOffset ListedEnd => _unlisted?.EndBefore ?? End;
+
+    /// <summary>False while the store lacks an object or the list of a rewrite.</summary>
+    public bool IsWhole => _unlisted is null && _lost.Count == 0;
 
     /// <summary>The end of the last range.</summary>
     public KafkaOffset End { get; private set; }
@@ -27,61 +40,122 @@ internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check,
     /// <summary>True when all records that the partition should start with are restored.</summary>
     public bool IsRestored { get; private set; }
 
-    /// <summary>True when an object must not be deleted: the log names it, or it is still to be restored.</summary>
-    public bool Needs(string key) =>
-        StoreKeys.RangeOf(id, key) is { } range && (_ranges.Contains(range) || (!IsRestored && restores.Chosen().Contains(range)));
+    private RecordChecker Records => group.Check.Records;
 
-    /// <summary>When the log's start moved past an object, by the store's clock; null if it has not.</summary>
+    /// <summary>True if the records before an offset are copied or deleted.</summary>
+    public bool Reaches(KafkaOffset end) => ListedEnd >= end || LogStart >= end;
+
+    /// <summary>True when an object must not be deleted: the log names it, a restore needs it, or only it has some records.</summary>
+    public bool Needs(string key)
+    {
+        if (StoreKeys.RangeOf(group.Id, key) is not { } range) return false;
+        if (_ranges.Contains(range) || (!IsRestored && restores.Chosen().Contains(range))) return true;
+        bool isOnlyCopy = group.FirstConfig.Durability == Durability.Fsync && Records.Former?.IsLeftBehind(range) == true;
+        return range.Next > LogStart && (isOnlyCopy || _replaced.Contains(range));
+    }
+
+    /// <summary>When a deletion or a rewrite took an object from the log, by the store's clock; null if none has.</summary>
     public long? DroppedAt(string key) => _droppedAt.TryGetValue(key, out long at) ? at : null;
 
     /// <summary>Checks a committed entry.</summary>
     public void Apply(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.Kind == EntryKind.LogStart) MoveLogStart(new KafkaOffset(BinaryPrimitives.ReadInt64LittleEndian(payload)));
+        if (entry.Kind == EntryKind.Batch && Records.Former?.Includes(payload) == true) RecordHistory.AddOffsets(new(payload), _restored);
+        else if (entry.Kind == EntryKind.Batch) History.Add(new(payload));
         if (entry.Kind != EntryKind.Remote) return;
         RemoteLogChange change = RemoteLogChange.Read(payload);
         if (change.ExpectedEnd != End) return;
         if (change.Forgets) _ranges.Clear();
+        bool isRewrite = change.Added is [{ IsRewritten: true }, ..] && !change.CompletesRestore;
+        if (isRewrite) Replace(change.Added);
         foreach (RemoteRange range in change.Added) Add(range);
         if (change.Added is [.., var last] && last.Next != change.End)
             throw Violation($"the ranges end at {last.Next}, and are said to end at {change.End}");
         End = change.End;
         _ranges.RemoveAll(range => range.Next <= LogStart); // Records that were deleted while they were copied.
-        if (!change.CompletesRestore || IsRestored) return;
-        IsRestored = true;
-        if (_ranges.Count > 0) MoveLogStart(RemoteRanges.BeginOf(_ranges));
-        if (restores.Begin > LogStart) throw Violation($"it begins at {LogStart}, and everything before {restores.Begin} was deleted");
-        check.Records.RequireRestored(LogStart.Value, keys);
+        if (isRewrite) RequireRecords();
+        if (change.CompletesRestore && !IsRestored) CompleteRestore();
     }
 
-    /// <summary>Reads all records of the partition from the bucket.</summary>
-    public IEnumerable<(long Record, long Offset)> ReadAll()
+    public void Lose(RemoteRange range)
     {
-        List<(long Record, long Offset)> records = [];
-        foreach (RemoteRange range in _ranges)
+        _lost.Add(range);
+        bucket.Lose(StoreKeys.Range(group.Id, range));
+    }
+
+    /// <summary>The bucket has got an object of this partition.</summary>
+    public void Created(string key, byte[] content)
+    {
+        if (StoreKeys.RangeOf(group.Id, key) is { } range && _lost.Remove(range))
         {
-            byte[] batches = Open(range).ToArray();
-            for (int at = 0; at < batches.Length; at += Batches.Size(batches.AsSpan(at)))
-            {
-                check.Records.Read(batches.AsSpan(at), records);
-                foreach ((long Record, long Offset) record in records) yield return record;
-            }
+            RequireCommitted(range);
+            RequireRecords();
         }
+
+        bool isList = RangeList.Among([new StoredObject(key, default)], group.Id).Any();
+        if (!isList || _unlisted is not { } rewrite || !StoreKeys.ParseLines(content).Contains(rewrite.Last)) return;
+        _unlisted = null;
+        _replaced.Clear();
+    }
+
+    /// <summary>The objects must have all records, and no value of a deleted key.</summary>
+    public void RequireRecords()
+    {
+        if (_lost.Count > 0) return; // The check follows when the last one is back.
+        HashSet<long> found = [];
+        foreach (RemoteRange range in _ranges) Read(range, (in batch) => RecordHistory.AddOffsets(batch, found));
+        if (History.FindFault(found, LogStart.Value, End.Value, Records.IsAborted) is { } fault) throw Violation($"the store {fault}");
     }
 
     /// <summary>Reads the batches of the range that has an offset, if there is one.</summary>
     public void ReadRange(KafkaOffset offset, BatchReader read)
     {
-        foreach (RemoteRange range in _ranges.Where(range => range.First <= offset && offset < range.Next))
-            for (ReadOnlySpan<byte> rest = Open(range).Span; rest.Length > 0; rest = rest[Batches.Size(rest)..]) read(new(rest));
+        foreach (RemoteRange range in _ranges.Where(range => range.First <= offset && offset < range.Next)) Read(range, read);
+    }
+
+    private void Read(RemoteRange range, BatchReader read)
+    {
+        for (ReadOnlySpan<byte> rest = Open(range).Span; rest.Length > 0; rest = rest[Batches.Size(rest)..]) read(new(rest));
+    }
+
+    private void CompleteRestore()
+    {
+        IsRestored = true;
+        if (_ranges.Count > 0) MoveLogStart(RemoteRanges.BeginOf(_ranges));
+        if (restores.Begin > LogStart) throw Violation($"it begins at {LogStart}, and everything before {restores.Begin} was deleted");
+        FormerRecords former = Records.Former!;
+        if (History.FindFault(_restored, Math.Max(LogStart.Value, former.Start), former.End, former.IsAborted) is { } fault)
+            throw Violation($"the restore {fault}");
+        History.KeepOnly(_restored);
+        Records.RequireRestored(LogStart.Value);
+        if (restores.LocalStart is not null) sim.Used.Add(Feature.LocalParts);
+        if (restores.Positions is { Schedule.Mark: > 0 } or { ShareStarts: not null }) sim.Used.Add(Feature.Positions);
+    }
+
+    private void Replace(IReadOnlyList<RemoteRange> added)
+    {
+        sim.Used.Add(Feature.Rewrites);
+        if (added[^1].Next < End) throw Violation($"a rewrite ends at {added[^1].Next}, the copy had come to {End}");
+        if (added[^1].Next > LogStart) _unlisted = (added[^1], ListedEnd);
+        _replaced.AddRange(Drop(range => range.Next > added[0].First));
+        End = _ranges.LastOrDefault().Next;
     }
 
     private void MoveLogStart(KafkaOffset start)
     {
         if (start > LogStart) LogStart = start;
-        foreach (RemoteRange range in _ranges.Where(range => range.Next <= LogStart))
-            _droppedAt[StoreKeys.Range(id, range)] = bucket.Clock();
-        _ranges.RemoveAll(range => range.Next <= LogStart);
+        if (_unlisted?.Last.Next <= LogStart) _unlisted = null;
+        Drop(range => range.Next <= LogStart);
+    }
+
+    private List<RemoteRange> Drop(Predicate<RemoteRange> isGone)
+    {
+        List<RemoteRange> gone = _ranges.FindAll(isGone);
+        foreach (RemoteRange range in gone) _droppedAt[StoreKeys.Range(group.Id, range)] = bucket.Clock();
+        _ranges.RemoveAll(isGone);
+        _lost.ExceptWith(gone);
+        return gone;
     }
 
     private void Add(RemoteRange range)
@@ -90,25 +164,33 @@ internal sealed class RemoteRangeChecker(PartitionId id, RaftGroupChecker check,
         if (range.First < end) throw Violation($"the range {range.First} to {range.Next} overlaps those up to {end}");
         bool isAfterGap = range.First > end && range.First > LogStart && (IsRestored || range.First > RemoteRanges.BeginOf([range]));
         if (isAfterGap) throw Violation($"there is a gap between the ranges up to {end} and that from {range.First} to {range.Next}");
+        RequireCommitted(range);
+        _ranges.Add(range);
+    }
+
+    private void RequireCommitted(RemoteRange range)
+    {
+        bool isLeft = range.Next.Value <= restores.LocalStart; // The restored log has a hole there.
         KafkaOffset next = range.First;
         for (ReadOnlySpan<byte> rest = Open(range).Span; rest.Length > 0; rest = rest[Batches.Size(rest)..])
         {
             RecordBatchView batch = new(rest);
-            if (!batch.IsIntact || batch.BaseOffset != next || !check.Records.IsCommitted(rest[..Batches.Size(rest)]))
+            ReadOnlySpan<byte> bytes = rest[..Batches.Size(rest)];
+            if (isLeft) RecordHistory.AddOffsets(batch, _restored);
+            if (!batch.IsIntact || batch.BaseOffset != next || !(isLeft ? Records.WasCommitted(bytes) : Records.IsCommitted(bytes)))
                 throw Violation($"the object of {range.First} to {range.Next} has something else than the committed records at {next}");
             next = batch.NextOffset;
         }
 
         if (next != range.Next) throw Violation($"the object of {range.First} to {range.Next} ends at {next}");
-        _ranges.Add(range);
     }
 
     private ReadOnlyMemory<byte> Open(RemoteRange range)
     {
-        byte[] content = bucket.Read(StoreKeys.Range(id, range))
+        byte[] content = bucket.Read(StoreKeys.Range(group.Id, range))
             ?? throw Violation($"there is no object for {range.First} to {range.Next}");
-        return RangeObject.Open(content, id, range).Batches;
+        return RangeObject.Open(content, group.Id, range).Batches;
     }
 
-    private SimulationFailure Violation(string what) => new($"group {check.Name}: {what}");
+    private SimulationFailure Violation(string what) => new($"group {group.Check.Name}: {what}");
 }

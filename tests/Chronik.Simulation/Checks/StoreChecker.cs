@@ -8,20 +8,27 @@ namespace Chronik.Simulation.Checks;
 /// <summary>The rules that the object store must always keep.</summary>
 internal sealed class StoreChecker
 {
+    private const long LookMicros = 100_000;
+
     private readonly Simulation _sim;
     private readonly Bucket _bucket;
     private readonly Dictionary<Group, RemoteRangeChecker> _partitions = [];
+    private readonly PositionChecker _positions;
+    private readonly HashSet<PartitionId> _described = [];
 
     public StoreChecker(Simulation sim, Bucket bucket, RestorePlan? plan)
     {
         _sim = sim;
         _bucket = bucket;
+        _positions = new PositionChecker(sim);
+        bucket.Created = Created;
         long before = bucket.Clock(); // The time of the lost clusters.
         bucket.Clock = () => before + sim.Now;
         sim.Topics.ForEach(group =>
         {
             RestoredPartition restores = plan?.Find(group.Id) ?? RestoredPartition.Empty;
-            RemoteRangeChecker ranges = _partitions[group] = new(group.Id, group.Check, bucket, restores, group.SharedKeys);
+            RemoteRangeChecker ranges = _partitions[group] = new(sim, group, bucket, restores);
+            if (group.Check.Records.Former is { } former) ranges.History.Inherit(sim.Former!.HistoryOf(group.Id), former.End);
             group.Check.Commits = (in entry, payload) =>
             {
                 if (!group.IsDeleted) ranges.Apply(entry, payload);
@@ -43,22 +50,64 @@ internal sealed class StoreChecker
 
     public RemoteRangeChecker Of(Group group) => _partitions[group];
 
+    /// <summary>The store must have all records of the partitions that the node leads.</summary>
+    public void ShowsNothingPending(Node node)
+    {
+        foreach (Group group in Partitions)
+        {
+            if (_sim.Leader(group.Index) is not { } leader || leader.Node != node) continue;
+            if (leader.Partition.View is not { IsLeader: true, Failure: null, Config.IsCopied: true } view) continue;
+            if (!Of(group).IsWhole || !Of(group).Reaches(view.HighWatermark))
+                throw new SimulationFailure($"node {node.Id} shows nothing pending, and the store lacks a part of {group.Check.Name}");
+        }
+    }
+
     /// <summary>
-    /// At the end: all committed records must reach the store, and objects that the logs do not name must be deleted once there are new
-    /// leaders.
+    /// At the end: all committed records must reach the store. New leaders must copy lost objects again, and delete those that the logs do
+    /// not name.
     /// </summary>
     public void Finish()
     {
         long[] ends = [.. _sim.Groups.Select(group => group.Check.CommittedEnd)];
         Require(
-            () => Partitions.All(group => Of(group).End.Value >= ends[group.Index] || !group.FirstConfig.IsRemote),
+            () => Partitions.All(group => Of(group).Reaches(new KafkaOffset(ends[group.Index])) || !group.FirstConfig.IsRemote),
             "not everything is copied to the store");
         _sim.RunFor(3 * _sim.Parameters.Store!.DeadlineMicros); // Delayed requests arrive.
+        foreach (Group group in Partitions) LoseAnObject(group);
         foreach (Node node in _sim.Nodes) node.Crash(CrashKind.Kill);
         _sim.Start();
+        Require(() => Partitions.All(group => Of(group).IsWhole), "lost objects are not copied again");
+        Require(() => _sim.Nodes.All(node => node.Store is not { HasNothingPending: false }), "something stays pending");
         Require(() => !Unnamed().Any(), "objects that no log names are left");
         Require(() => Partitions.All(KnowTheSame), "not all members know the same ranges");
-        foreach (Group group in Partitions) RequireWhole(group);
+        foreach (Group group in Partitions) Of(group).RequireRecords();
+    }
+
+    private void Created(string key, byte[] content)
+    {
+        if (IsBelow(Bucket.Owners) && StoredJson.ReadOwner(key, content).Closed is { } cause)
+            throw new SimulationFailure($"the store is closed, because {cause}");
+        foreach (StoredTopic topic in IsBelow(StoreKeys.Clusters) ? StoredJson.ReadCluster(key, content).Topics : [])
+            _described.UnionWith(Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(new TopicId(topic.Id), i)));
+        foreach (Group group in Partitions)
+        {
+            if (IsBelow(StoredPositions.Prefix(_sim.Former?.Number ?? 1, group.Id))) _positions.Stored(group, content);
+            if (!IsBelow(StoreKeys.Partition(group.Id))) continue;
+            if (group.Check.Records.Former is null && !_described.Contains(group.Id))
+                throw new SimulationFailure($"no restore can find {key}: no description names {group.Check.Name}");
+            Of(group).Created(key, content);
+        }
+
+        bool IsBelow(string prefix) => key.StartsWith(prefix, StringComparison.Ordinal);
+    }
+
+    /// <summary>The bucket may lose an object whose records the brokers have.</summary>
+    private void LoseAnObject(Group group)
+    {
+        if (_sim.Leader(group.Index)?.View is not { } view || _sim.Random.Chance(0.2)) return;
+        RemoteRange[] local =
+            [.. Of(group).Ranges.Where(range => range.First >= view.LocalStartOffset || view.LocalStartOffset <= view.LogStartOffset)];
+        if (local.Length > 0) Of(group).Lose(_sim.Random.Pick(local));
     }
 
     private bool KnowTheSame(Group group) => _sim.Leader(group.Index) is { } leader && _sim.Nodes.All(node =>
@@ -74,28 +123,11 @@ internal sealed class StoreChecker
 
     private void Require(Func<bool> condition, string problem)
     {
-        if (_sim.RunUntil(condition, _sim.Parameters.ProgressWithin)) return;
+        // The conditions cost too much to be tested after each event.
+        for (long end = _sim.Now + _sim.Parameters.ProgressWithin; _sim.Now < end; _sim.RunFor(LookMicros))
+            if (condition()) return;
         string ranges = string.Join("; ", Partitions.Select(group => $"{group.Check.Name} up to {Of(group).End}"));
         throw new SimulationFailure(
             $"{problem} within {_sim.Parameters.ProgressWithin / 1e6} s: {ranges}; unnamed {string.Join(' ', Unnamed())}");
-    }
-
-    private void RequireWhole(Group group)
-    {
-        RaftGroupChecker check = group.Check;
-        RemoteRangeChecker ranges = Of(group);
-        int keys = group.SharedKeys;
-        (long Record, long Offset)[] records =
-            [.. ranges.ReadAll().Where(record => record.Offset >= ranges.LogStart.Value && record.Record >= 0)];
-        if (keys == 0)
-        {
-            check.Records.RequireAll(records, ranges.LogStart.Value, ranges.End.Value);
-            return;
-        }
-
-        Dictionary<int, long> last = [];
-        foreach ((long record, long offset) in records)
-            if (!check.Records.IsAborted(offset)) last[Batches.KeyOf(record, keys)] = record;
-        check.Records.ShowsValues(-1, ranges.LogStart.Value, ranges.End.Value, keys, last);
     }
 }

@@ -26,6 +26,9 @@ internal sealed class ScheduleChecker
         group.Check.Records.Committed += Waits;
     }
 
+    /// <summary>The checker of the lost cluster from which the partition is restored, or null.</summary>
+    public ScheduleChecker? Former { get; init; }
+
     public void TakenOver() => _uncertainTo = _byOffset.Keys.DefaultIfEmpty(-1).Max() + 1;
 
     public void Resumes(long timeMs)
@@ -72,9 +75,16 @@ internal sealed class ScheduleChecker
         if (record.Arrivals.Count >= record.Owed || record.IsCancelled || _group.Check.Records.IsAborted(offset)) return true;
         if (offset < _uncertainTo || offset < _group.GivenUpTo || offset < _group.Check.Records.Former?.Start) return true;
 
+        bool wasDone = Former?.IsDone(offset) == true;
+        if (wasDone && _resumedAtMs.Count == 0) return true;
+
         // Retention may delete a record after its first delivery.
-        return record.Arrivals.Count > 0 && offset < _sim.Leader(_group.Index)?.View.LogStartOffset.Value;
+        return (wasDone || record.Arrivals.Count > 0) && offset < _sim.Leader(_group.Index)?.View.LogStartOffset.Value;
     }
+
+    /// <summary>True if a restored cursor may pass a record. <see cref="PositionChecker"/> looks for the delivery in the store.</summary>
+    private bool IsDone(long offset) => _byOffset.GetValueOrDefault(offset) is { IsCancelled: true } or { Arrivals.Count: > 0 }
+        || offset < _group.GivenUpTo || Former?.IsDone(offset) == true;
 
     private void Waits(in RecordBatchView batch)
     {

@@ -20,7 +20,7 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
     {
         sim.Topics.ForEach(group =>
         {
-            if (group.Topic == Topics.Later) _checkers[group] = new ScheduleChecker(sim, group);
+            if (group.Topic == Topics.Later) _checkers[group] = new ScheduleChecker(sim, group) { Former = FormerOf(group) };
         });
         sim.Moves.Arrived += (source, target, in batch) =>
         {
@@ -59,6 +59,10 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
 
     private static void Append(ReplicaHost leader) =>
         leader.AppendBuilt(_ => { }, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0));
+
+    private ScheduleChecker? FormerOf(Group group) => group.Check.Records.Former is null
+        ? null
+        : sim.Former!.Clients<ScheduleClient>()._checkers.Single(one => one.Key.Id == group.Id).Value;
 
     private void Write(ReplicaHost leader)
     {

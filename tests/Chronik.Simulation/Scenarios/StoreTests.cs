@@ -5,9 +5,10 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>Copies committed records to an object store, and restores them from there.</summary>
 public sealed class StoreTests
 {
+    /// <summary><see cref="SeedTests"/> runs the first four seeds.</summary>
     [Fact]
     [Trait("Tier", "2")]
-    public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 10);
+    public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 6, first: 5);
 
     [Fact]
     [Trait("Tier", "2")]

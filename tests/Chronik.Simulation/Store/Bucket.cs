@@ -6,9 +6,9 @@ namespace Chronik.Simulation.Store;
 /// <summary>The objects outside the cluster. They survive its loss.</summary>
 internal sealed class Bucket
 {
-    private const string Owners = "owner/"; // Clusters compete for these objects.
+    public const string Owners = "owner/"; // Clusters compete for these objects.
 
-    private readonly SortedDictionary<string, byte[]> _objects = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, byte[]> _objects = [];
     private readonly Dictionary<string, ulong> _written = []; // Every object that was ever written.
     private readonly Dictionary<string, long> _writtenAt = [];
     private readonly List<(string Key, bool IsThere)> _changes = [];
@@ -16,10 +16,11 @@ internal sealed class Bucket
     /// <summary>Called before an object is deleted.</summary>
     public Action<string> Deletes { get; set; } = _ => { };
 
+    /// <summary>Called after an object is created.</summary>
+    public Action<string, byte[]> Created { get; set; } = (_, _) => { };
+
     /// <summary>The store's own time, in microseconds.</summary>
     public Func<long> Clock { get; set; } = () => 0;
-
-    public IEnumerable<string> Keys => _objects.Keys;
 
     public byte[]? Read(string key) => _objects.GetValueOrDefault(key);
 
@@ -33,6 +34,7 @@ internal sealed class Bucket
         _objects.Add(key, content);
         _writtenAt[key] = Clock();
         _changes.Add((key, true));
+        Created(key, content);
         return true;
     }
 
@@ -47,11 +49,18 @@ internal sealed class Bucket
         }
     }
 
+    /// <summary>An object disappears. A leader may write it again without the records that were deleted since.</summary>
+    public void Lose(string key)
+    {
+        _objects.Remove(key);
+        _written.Remove(key);
+    }
+
     /// <summary>A listing that lacks the latest changes.</summary>
     public List<StoredObject> List(string prefix, int late)
     {
-        SortedSet<string> keys = new(_objects.Keys, StringComparer.Ordinal);
-        foreach ((string key, bool isThere) in Enumerable.Reverse(_changes).Take(late))
+        SortedSet<string> keys = new(_objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)), StringComparer.Ordinal);
+        foreach ((string key, bool isThere) in _changes.TakeLast(late).Reverse())
         {
             if (isThere) keys.Remove(key);
             else keys.Add(key);

@@ -1,7 +1,3 @@
-using Chronik.Broker.Controller;
-using Chronik.Broker.Partitions;
-using Chronik.Broker.Remote;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Simulation.Checks;
@@ -13,7 +9,6 @@ namespace Chronik.Simulation.Store;
 internal sealed class LostCluster
 {
     private readonly Simulation _lost;
-    private readonly SimRandom _random;
 
     private LostCluster(Simulation lost)
     {
@@ -22,8 +17,7 @@ internal sealed class LostCluster
         Bucket.Settle();
         Number = (lost.Former?.Number ?? 1) + 1;
         ClusterId = $"cluster {Number}";
-        _random = new SimRandom(lost.Parameters.Seed ^ 0x1057);
-        Plan = Restore();
+        Plan = new OperatorRestore(lost, ClusterId).Run();
         RequirePlanned(lost);
     }
 
@@ -48,27 +42,11 @@ internal sealed class LostCluster
         return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, _lost.Store!.Check.Of(group).LogStart);
     }
 
-    /// <summary>Runs the production command with --force, and repeats it until the store has answered every request.</summary>
-    private RestorePlan Restore()
-    {
-        PublishedMetadata metadata = new();
-        metadata.Set(MetadataImage.Empty.Apply(new ClusterFormed(ClusterId), KafkaOffset.Zero), new KafkaOffset(1));
-        ClusterRestore restore = new(new ObjectStoreOptions(new OperatorStore(Bucket, _random)), metadata, Submit);
-        while (true)
-        {
-            try
-            {
-                return restore.Restore(new RestoreRequest(IsForced: true)).GetAwaiter().GetResult().Plan;
-            }
-            catch (ObjectStoreException failure) when (failure.IsTransient)
-            {
-                // The operator tries again.
-            }
-        }
+    public RecordHistory HistoryOf(PartitionId id) => _lost.Store!.Check.Of(_lost.Topics.Find(id)!).History;
 
-        static Task<CommandDone> Submit(MetadataCommand command, TimeSpan timeout) =>
-            Task.FromResult(new CommandDone(KafkaOffset.Zero, [new ItemResult(KafkaError.None, null)]));
-    }
+    /// <summary>The lost cluster's clients, which remember what it has told them.</summary>
+    public T Clients<T>()
+        where T : IWorkload => _lost.Workloads.OfType<T>().Single();
 
     /// <summary>Every range that a log named must be in the plan.</summary>
     private void RequirePlanned(Simulation lost)
@@ -77,43 +55,12 @@ internal sealed class LostCluster
         {
             RemoteRangeChecker named = lost.Store!.Check.Of(group);
             if (named.Ranges.Count == 0) continue; // All records were deleted, so the partition starts empty.
-            bool isDescribed = Plan.Topics.Any(one => one.Topic.Id == group.Id.Topic.Value && group.Id.Partition < one.Topic.Partitions);
-            bool isNew = lost.Former is null ? group.Index >= lost.Topics.FirstGroups : group.Check.Records.Former is null;
-            if (isNew && !isDescribed && lost.Parameters.Known != KnownFault.UndescribedPartition) continue;
             RestoredPartition restored = Plan.Find(group.Id);
-            if (restored.End < named.End)
+            if (restored.End < named.ListedEnd)
                 throw new SimulationFailure($"group {group.Check.Name} is restored up to {restored.End}, its ranges end at {named.End}");
             KafkaOffset begin = restored.Begin;
             if (begin > named.LogStart)
                 throw new SimulationFailure($"group {group.Check.Name} is restored from {begin} on, it began at {named.LogStart}");
-        }
-    }
-
-    /// <summary>The bucket for the operator's command: some requests get no answer.</summary>
-    private sealed class OperatorStore(Bucket bucket, SimRandom random) : IObjectStore
-    {
-        public string Name => "the bucket";
-
-        public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-            Ask(() => bucket.TryCreate(key, content.ToArray()));
-
-        public byte[]? Read(string key, CancellationToken cancellation) => Ask(() => bucket.Read(key));
-
-        public bool Exists(string key, CancellationToken cancellation) => Ask(() => bucket.Read(key) is not null);
-
-        public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => Ask(() => bucket.List(prefix, late: 0));
-
-        public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) =>
-            throw new SimulationFailure("a restore deletes objects");
-
-        public void Dispose()
-        {
-        }
-
-        private T Ask<T>(Func<T> request)
-        {
-            T result = random.Chance(0.1) ? throw new ObjectStoreException("slow down") { IsTransient = true } : request();
-            return random.Chance(0.1) ? throw new ObjectStoreException("no answer came") { IsTransient = true } : result;
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class NodeStore(Simulation sim, NodeThread thread, SimRandom ran
     public byte[]? Read(string key, CancellationToken cancellation) => Ask($"read {key}", () => sim.Store!.Bucket.Read(key));
 
     public bool Exists(string key, CancellationToken cancellation) =>
-        Ask($"look for {key}", () => sim.Store!.Bucket.Read(key) is not null);
+        Ask($"look for {key}", () => sim.Store!.Bucket.Read(key) is not null || sim.Plant.Shell == ShellFault.TrustStore);
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation)
     {

@@ -1,4 +1,5 @@
 using Akka.Event;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Model;
@@ -25,6 +26,9 @@ internal sealed class StoreWorker : IReplicaCalls
         _random = random;
         _thread = new NodeThread(node, Run);
     }
+
+    /// <summary>True if the node showed no pending bytes when it last looked for work.</summary>
+    public bool HasNothingPending { get; private set; }
 
     public void Stop() => _thread.Stop();
 
@@ -60,7 +64,8 @@ internal sealed class StoreWorker : IReplicaCalls
     {
         _thread.Pause(_random.Between(0, MailboxMicros));
         IEnumerable<Node> answering = _sim.Nodes.Where(node => node.Store is not null && _random.Chance(0.9));
-        return [.. answering.SelectMany(node => node.Services!.Copies.Answer(request).Copies)];
+        IEnumerable<CopyDescribed> copies = answering.SelectMany(node => node.Services!.Copies.Answer(request).Copies);
+        return [.. copies.Select(copy => _sim.Plant.Shell == ShellFault.PositionBeforeCopy ? copy with { CopiedTo = copy.End } : copy)];
     }
 
     void IReplicaCalls.ReportDamage(Partition partition, string reason) => _node.Plan(
@@ -84,13 +89,16 @@ internal sealed class StoreWorker : IReplicaCalls
     }
 
     /// <summary>Skips rounds without work, so that the thread need not wake.</summary>
-    private void AwaitWork(ObjectStoreRounds rounds, TimeSpan pause)
+    private void AwaitWork(ObjectStoreRounds rounds, ObjectStoreStatus status, TimeSpan pause)
     {
         _thread.Await(goOn => Look(pause, goOn));
 
         void Look(TimeSpan delay, Action goOn) => _node.Plan((long)delay.TotalMicroseconds, () =>
         {
-            if (rounds.IsIdle) Look(TimeSpan.FromMicroseconds(_sim.Parameters.Store!.CheckMicros), goOn);
+            bool isIdle = rounds.IsIdle;
+            HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && status.Describe("").PendingBytes == 0;
+            if (HasNothingPending) _sim.Store!.Check.ShowsNothingPending(_node);
+            if (isIdle) Look(TimeSpan.FromMicroseconds(_sim.Parameters.Store!.CheckMicros), goOn);
             else goOn();
         });
     }
@@ -102,16 +110,18 @@ internal sealed class StoreWorker : IReplicaCalls
         ObjectStoreOptions options = new(new NodeStore(_sim, _thread, _random))
         {
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
-            KeepDeleted = TimeSpan.FromMicroseconds(p.KeepMicros),
+            KeepDeleted = TimeSpan.FromMicroseconds(_sim.Plant.Shell == ShellFault.DeleteEarly ? 0 : p.KeepMicros),
             SignInterval = TimeSpan.FromMicroseconds(p.SignMicros),
+            PlantedFault = _sim.Plant.Store,
             RangeBytes = p.RangeBytes,
             PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
             CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),
         };
 
+        ObjectStoreStatus status = new(services.Context.Storage.Meters);
         using ObjectStoreRounds rounds = new(
             services.Context, services.Partitions, services.Copies, options, this, NoLogger.Instance,
-            new Random(_random.Next(int.MaxValue)));
-        for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, pause);
+            new Random(_random.Next(int.MaxValue)), status);
+        for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, status, pause);
     }
 }

@@ -24,4 +24,9 @@ internal enum Feature
     FullWal,
     ClockSteps,
     LateMetadata,
+
+    // Events in runs with a store. They are too rare to meet every feature.
+    Rewrites,
+    LocalParts,
+    Positions,
 }

@@ -29,9 +29,6 @@ internal sealed class FirstTopics
         if (_run.HasSchemas) Add(TopicNames.Schemas, 1, ["cleanup.policy=compact", "durability=fsync"], []);
         if (_run.HasVersions) Add(Topics.Events, 1, ["key.index=versions"], Wishes());
         if (_run.HasSchedule) Add(Topics.Later, 1 + _random.Next(2), [.. ScheduleClient.Settings], Wishes());
-
-        // Only this topic may be both compacted and in the object store.
-        if (_run is { Store: not null, CompactEvery: > 0 }) Add(TopicNames.ConsumerOffsets, 1, ["cleanup.policy=compact"], []);
         if (_run.HasLetters) AddLetters();
     }
 

@@ -23,9 +23,6 @@ internal enum KnownFault
     /// <summary>schedule.resume.at changes, and a leader with late metadata takes the former value for a new one.</summary>
     ResumeTwice,
 
-    /// <summary>All disks are lost when the store has records of a new partition, but no description that names it.</summary>
-    UndescribedPartition,
-
     /// <summary>A subject is deleted and compacted away before its registration is answered. The node registers it again.</summary>
     RepeatedRegistration,
 }

@@ -10,7 +10,10 @@ internal sealed class Meetings
     private readonly int[,] _runs = new int[All.Length, All.Length];
 
     public IEnumerable<(Feature, Feature)> Missing =>
-        from one in All from other in All where one < other && _runs[(int)one, (int)other] == 0 select (one, other);
+        from one in All
+        from other in All
+        where one < other && (other < Feature.Rewrites || one == Feature.Store) && _runs[(int)one, (int)other] == 0
+        select (one, other);
 
     public void Add(IReadOnlySet<Feature> used)
     {

@@ -92,12 +92,15 @@ internal sealed class Operator(Simulation sim, SimRandom random)
             foreach ((string key, string value) in Obstacles)
                 if (topic.Configs.GetValueOrDefault(key) == value) return Setting(topic.Name, key, first.Configs.GetValueOrDefault(key));
             bool awaitsResume = topic is { Name: Topics.Later, RestoredPartitions: > 0 }
-                && !topic.Configs.ContainsKey(ScheduleConfigs.ResumeAt);
+                && !topic.Configs.ContainsKey(ScheduleConfigs.ResumeAt) && sim.Topics.Of(Topics.Later).Exists(LacksCursor);
             if (awaitsResume) return Resume(WallClocks.FirstDay.AddDays(-1).ToUnixTimeMilliseconds());
         }
 
         return null;
     }
+
+    private bool LacksCursor(Group group) =>
+        sim.Former!.Plan.Find(group.Id) is { Ranges.Count: > 0, Positions: null or { Schedule: null } };
 
     private IncrementalAlterConfigs Resume(long timeMs)
     {

@@ -127,7 +127,7 @@ internal sealed class Topics
         TopicImage topic = Committed.TopicsById[topicId];
         TopicConfig config = ConfigOf(Committed, topic);
         bool compacts = ConfigOf(First, First.Topics[topic.Name]).IsCompacted; // The operator may switch that off and on.
-        int keys = compacts && topic.Name is Data or TopicNames.ConsumerOffsets ? _sim.Parameters.Keys : 0;
+        int keys = compacts && topic.Name == Data ? _sim.Parameters.Keys : 0;
         for (int partition = Of(topic.Name).Count; partition < topic.Partitions.Length; partition++)
         {
             PartitionId id = new(topicId, partition);

@@ -41,7 +41,6 @@ internal static class WorldRun
         {
             KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true, CompactEvery = 0, IdempotentEvery = 0 },
             KnownFault.RepeatedRegistration => Draw(seed) with { Known = fault, HasSchemas = true },
-            KnownFault.UndescribedPartition => run.WithStore().WithOperator() with { Duration = 5_000_000, OperatorEvery = 200_000 },
             KnownFault.SmallerTarget => schedule with { Partitions = 2 },
             _ => schedule with { OperatorEvery = 1_500_000, TransferEvery = 200_000, LagEvery = 1_000_000 },
         };

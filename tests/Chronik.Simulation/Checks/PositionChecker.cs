@@ -1,0 +1,61 @@
+using System.Text.Json;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Simulation.World;
+
+namespace Chronik.Simulation.Checks;
+
+/// <summary>A stored position may pass a record only when the store has its delivery or letter. Or a restore would skip it.</summary>
+internal sealed class PositionChecker
+{
+    private readonly Simulation _sim;
+    private readonly Dictionary<Work, (Group Target, long Offset)> _firstArrivals = [];
+    private readonly Dictionary<Group, StoredPositions> _stored = [];
+    private readonly HashSet<string> _paused = []; // The operator has taken these topics out of the backup for a while.
+
+    public PositionChecker(Simulation sim)
+    {
+        _sim = sim;
+        sim.Moves.Arrived += Arrives;
+        sim.Topics.Configured += changed =>
+        {
+            if (changed.Key == TopicConfigs.RemoteCopyDisable) _paused.Add(changed.Resource.Name);
+        };
+    }
+
+    public void Stored(Group source, byte[] content)
+    {
+        _stored[source] = JsonSerializer.Deserialize(content, StoredJsonContext.Default.StoredPositions)!;
+        foreach (Work work in _firstArrivals.Keys.Where(work => work.Source == source)) Require(work);
+    }
+
+    private void Arrives(Group source, Group target, in RecordBatchView batch)
+    {
+        bool isLetter = target.Topic != Topics.Data;
+        foreach (RecordView copy in batch.Records())
+        {
+            string? origin = Batches.Header(copy, isLetter ? DeadLetterHeaders.Offset : ScheduleHeaders.Source);
+            // The work for a restored record may be a repetition.
+            if (!long.TryParse(origin?.Split('@')[^1], out long offset) || offset < source.Check.Records.Former?.End) continue;
+            Work work = new(source, offset, isLetter);
+            if (_firstArrivals.TryAdd(work, (target, copy.Offset.Value))) Require(work);
+        }
+    }
+
+    private void Require(Work work)
+    {
+        StoredPositions? stored = _stored.GetValueOrDefault(work.Source);
+        long position = (work.IsLetter ? stored?.ShareStarts?.GetValueOrDefault(ShareClient.GroupId) : stored?.Schedule?.Oldest) ?? 0;
+        if (work.Offset >= position || work.Offset < work.Source.GivenUpTo || work.Source.IsDeleted) return;
+        (Group target, long offset) = _firstArrivals[work];
+        if (target.IsDeleted || !target.FirstConfig.IsRemote || _paused.Contains(target.Topic)) return;
+        if (_sim.Store!.Check.Of(target).Reaches(new KafkaOffset(offset + 1))) return;
+        throw new SimulationFailure(
+            $"group {work.Source.Check.Name}: the stored position {position} passes the record at {work.Offset}, and the store lacks its "
+            + $"{(work.IsLetter ? "letter" : "delivery")} at {offset} of {target.Check.Name}");
+    }
+
+    private readonly record struct Work(Group Source, long Offset, bool IsLetter);
+}

@@ -1,0 +1,89 @@
+using Chronik.Broker.Controller;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Simulation.Store;
+
+/// <summary>
+/// Runs the production restore command, first as a dry run. The production controller decides on it, for a new cluster that has only one
+/// broker, and lacks the lost one's defaults.
+/// </summary>
+internal sealed class OperatorRestore(Simulation lost, string clusterId)
+{
+    private readonly SimRandom _random = new(lost.Parameters.Seed ^ 0x1057);
+
+    private readonly DecisionContext _context = new()
+    {
+        Self = new NodeId(0),
+        Settings = new BrokerSettings(new Dictionary<string, string>()) { HasObjectStore = true },
+        NewTopicId = lost.Decisions.NewTopicId,
+    };
+
+    private MetadataImage _image = Formed(clusterId, lost.Parameters.Level);
+
+    private ShellFault Fault => lost.Plant.Shell;
+
+    public RestorePlan Run()
+    {
+        Decide(new RegisterBroker(_context.Self, [new BrokerEndpoint("PLAINTEXT", "localhost", 9092)], null));
+        Repeat(new RestoreRequest(IsDry: Fault != ShellFault.ClaimInDryRun, IsForced: true), isReadOnly: true);
+        if (_image.Topics.Count > 0) throw new SimulationFailure("a dry run creates topics");
+        RestorePlan plan = Repeat(new RestoreRequest(IsForced: true), isReadOnly: false);
+        foreach (RestoredTopic topic in plan.Topics) RequireAsBefore(topic.Topic);
+        return plan;
+    }
+
+    private static MetadataImage Formed(string id, int level) =>
+        MetadataImage.Empty.Apply(new LevelChanged(level), KafkaOffset.Zero).Apply(new ClusterFormed(id), KafkaOffset.Zero);
+
+    /// <summary>The operator tries again until the store has answered every request.</summary>
+    private RestorePlan Repeat(RestoreRequest request, bool isReadOnly)
+    {
+        PublishedMetadata metadata = new();
+        metadata.Set(Fault == ShellFault.RestoreWithoutGap ? Formed(clusterId, FeatureLevel.Recoverable - 1) : _image, new KafkaOffset(1));
+        ObjectStoreOptions options = new(new OperatorStore(lost.Store!.Bucket, _random, isReadOnly));
+        ClusterRestore restore = new(options, metadata, (command, _) => Task.FromResult(Decide(WithPlant((RestoreTopics)command))));
+        while (true)
+        {
+            try
+            {
+                return restore.Restore(request).GetAwaiter().GetResult().Plan;
+            }
+            catch (ObjectStoreException failure)
+            {
+                if (!failure.IsTransient) throw new SimulationFailure($"the restore is refused: {failure.Message}");
+            }
+        }
+    }
+
+    private MetadataCommand WithPlant(RestoreTopics command) => Fault switch
+    {
+        ShellFault.ForgetRetention => command with { Settings = null },
+        ShellFault.RestoreAsNew => new CreateTopics([.. command.Topics.Select(one => one.Topic)]),
+        _ => command,
+    };
+
+    private CommandDone Decide(MetadataCommand command)
+    {
+        Decision decision = MetadataMachine.Decide(_image, command, _context);
+        foreach (MetadataRecord record in decision.Records) _image = _image.Apply(record, KafkaOffset.Zero);
+        return new CommandDone(KafkaOffset.Zero, [.. decision.Results]);
+    }
+
+    /// <summary>With other settings, the new cluster could delete restored records.</summary>
+    private void RequireAsBefore(StoredTopic stored)
+    {
+        if (!_image.TopicsById.TryGetValue(new TopicId(stored.Id), out TopicImage? topic) || topic.Partitions.Length != stored.Partitions)
+            throw new SimulationFailure($"the topic {stored.Name} does not come back with its {stored.Partitions} partitions");
+        SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(MetadataImage.Empty, lost.Decisions.Settings);
+        foreach (string key in (string[])[TopicConfigs.RetentionMs, TopicConfigs.RetentionBytes, TopicConfigs.CleanupPolicy])
+        {
+            string before = stored.Configs.GetValueOrDefault(key) ?? defaults[key];
+            string now = TopicConfigs.Value(_image, topic, _context.Self, _context.Settings, key);
+            if (now != before) throw new SimulationFailure($"the topic {stored.Name} is restored with {key}={now}, it had {before}");
+        }
+    }
+}
