@@ -39,8 +39,9 @@ internal sealed class NodeActor : ReceiveActor
         Context.System.EventStream.Subscribe(Self, typeof(ReplicaEnded));
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Context.ActorOf(Props.Create(() => new PeersActor(setup.Node.Peers)), PeersActor.Name);
-        IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
+        // Before /partitions ends a take-over, because the worker must know of it.
         _objectStore = new ObjectStoreWorker(setup.Node, setup.Partitions, setup.Backup.Copies, setup.Backup.Replicas, Context.System);
+        IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
         IActorRef groups = Context.ActorOf(
             Props.Create(() => new CoordinatorsActor(
                 TopicNames.ConsumerOffsets, setup.Groups.Coordinators, setup.Partitions, setup.Groups.Coordinator)),

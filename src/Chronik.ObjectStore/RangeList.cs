@@ -4,7 +4,7 @@ using Chronik.Protocol;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Lists a partition's ranges up to the last rewritten one. A restore takes a rewritten object only from the newest list. So it never
+/// Lists a partition's ranges up to the last rewritten one. With the newest list, a restore knows which rewrite is complete. It never
 /// combines an old value with a later object that lacks the value's tombstone.
 /// </summary>
 /// <param name="Epoch">Of the leader that wrote it.</param>
@@ -31,18 +31,11 @@ internal sealed record RangeList(StoredObject Object, int Epoch)
         store.TryCreate(StoreKeys.Partition(partition) + name, lines, cancellation);
     }
 
-    /// <summary>Null if the object is gone or damaged.</summary>
-    public static List<RemoteRange>? TryRead(IObjectStore store, string key, CancellationToken cancellation) =>
-        store.Read(key, cancellation) is { } lines && key.EndsWith(ChecksumOf(lines), StringComparison.Ordinal)
+    /// <summary>Null if the object is gone or damaged, and without a key.</summary>
+    public static List<RemoteRange>? TryRead(IObjectStore store, string? key, CancellationToken cancellation) =>
+        key is not null && store.Read(key, cancellation) is { } lines && key.EndsWith(ChecksumOf(lines), StringComparison.Ordinal)
             ? [.. StoreKeys.ParseLines(lines).OfType<RemoteRange>()]
             : null;
-
-    /// <summary>No ranges without a key.</summary>
-    /// <exception cref="ObjectStoreException">The object is gone or damaged.</exception>
-    public static List<RemoteRange> Read(IObjectStore store, string? key, CancellationToken cancellation) => key is null
-        ? []
-        : TryRead(store, key, cancellation) ?? throw new ObjectStoreException(
-            $"{key} in {store.Name} is gone or damaged. Put an intact copy in its place; or delete it, and older objects count.");
 
     private static string ChecksumOf(byte[] lines) => StoreKeys.Format((long)Crc32C.Compute(lines));
 }

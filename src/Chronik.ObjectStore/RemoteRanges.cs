@@ -27,6 +27,7 @@ public static class RemoteRanges
         List<RemoteRange> chosen = later.Count == 0 ? [] : [later.MaxBy(range => (range.Epoch.Value, range.Next))];
         foreach (RemoteRange range in later)
             if (Precedes(range, chosen[^1])) chosen.Add(range);
+        if (listed.Count == 0) AddUnlisted(chosen, there);
         chosen.Reverse();
         return [.. listed.Where(there.Contains), .. chosen];
     }
@@ -53,5 +54,21 @@ public static class RemoteRanges
         long missing = 0;
         for (int i = 1; i < chosen.Count; i++) missing += chosen[i].First - chosen[i - 1].Next;
         return missing;
+    }
+
+    /// <summary>
+    /// Without a list, the beginning of a log may be only in rewritten objects. Those of one rewrite fit any later ordinary ranges.
+    /// A leader counts them, so the one before an object has the next lower number.
+    /// </summary>
+    /// <param name="chosen">The last range comes first.</param>
+    private static void AddUnlisted(List<RemoteRange> chosen, HashSet<RemoteRange> there)
+    {
+        IEnumerable<RemoteRange> rewritten = there.Where(range => range.IsRewritten)
+            .OrderByDescending(range => (range.Next, range.Epoch.Value, range.Rewrite));
+        foreach (RemoteRange range in rewritten)
+            if (chosen.Count == 0 || Fits(range, chosen[^1])) chosen.Add(range);
+
+        static bool Fits(RemoteRange range, RemoteRange next) => range.Next == next.First
+            && (next.IsRewritten ? range.Epoch == next.Epoch && range.Rewrite < next.Rewrite : Precedes(range, next));
     }
 }

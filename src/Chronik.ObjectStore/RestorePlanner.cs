@@ -85,10 +85,10 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
     {
         RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
-        string? list = RangeList.Among(objects, partition).LastOrDefault(one => one.Epoch > formerEpoch || one.Object.Key == former.List)
-            ?.Object.Key;
-        List<RemoteRange> chosen =
-            RemoteRanges.WithoutDeleted(RemoteRanges.ChooseKept(RangeList.Read(store, list, cancellation), RangesOf(partition, objects)));
+        (string? list, List<RemoteRange> kept) = ChooseWith(
+            RangeList.Among(objects, partition).LastOrDefault(one => one.Epoch > formerEpoch || one.Object.Key == former.List),
+            RangesOf(partition, objects));
+        List<RemoteRange> chosen = RemoteRanges.WithoutDeleted(kept);
         List<DeletionNote> notes = [.. DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value > formerEpoch)];
         int epoch = chosen.Select(range => range.Epoch.Value).Concat(notes.Select(note => note.Epoch.Value)).Append(formerEpoch).Max();
         // A survivor may not have heard of the last deletion. Its own objects say where its log begins.
@@ -108,18 +108,24 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
     /// <summary>Takes the list of that time. If the store has deleted objects since, it takes the first later one that is whole.</summary>
     private (string? List, List<RemoteRange> Chosen) ChooseAsOf(List<RangeList> lists, List<RemoteRange> ranges, DateTimeOffset asOf)
     {
-        string? key = lists.FindLast(list => list.Object.Written <= asOf)?.Object.Key;
-        List<RemoteRange> chosen = RemoteRanges.ChooseKept(RangeList.Read(store, key, cancellation), ranges);
+        (string? key, List<RemoteRange> chosen) = ChooseWith(lists.FindLast(list => list.Object.Written <= asOf), ranges);
         foreach (RangeList later in lists.Where(list => list.Object.Written > asOf))
         {
-            List<RemoteRange> next = RemoteRanges.ChooseKept(RangeList.Read(store, later.Object.Key, cancellation), ranges);
+            (string? nextKey, List<RemoteRange> next) = ChooseWith(later, ranges);
             bool isWhole = chosen.Count > 0 && (next.Count == 0 || chosen[0].First <= next[0].First)
                 && RemoteRanges.CountMissing(chosen) <= RemoteRanges.CountMissing(next);
             if (isWhole) break;
-            (key, chosen) = (later.Object.Key, next);
+            (key, chosen) = (nextKey, next);
         }
 
         return (key, chosen);
+    }
+
+    /// <summary>A damaged list counts as none.</summary>
+    private (string? List, List<RemoteRange> Chosen) ChooseWith(RangeList? list, IEnumerable<RemoteRange> ranges)
+    {
+        List<RemoteRange>? listed = RangeList.TryRead(store, list?.Object.Key, cancellation);
+        return (listed is null ? null : list!.Object.Key, RemoteRanges.ChooseKept(listed ?? [], ranges));
     }
 
     /// <summary>The records of a replaced cluster count up to the point to which it was restored.</summary>
@@ -130,8 +136,8 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
         bool lacksEnd = !ranges.Exists(range => range.Next == end && !range.IsRewritten);
         foreach (RemoteRange range in ranges)
         {
-            if (range.Epoch.Value > formerEpoch || range.Next <= end || range.IsRewritten) yield return range;
-            else if (range.First < end && lacksEnd) yield return range with { Next = end };
+            if (range.Epoch.Value > formerEpoch || range.Next <= end) yield return range;
+            else if (range.First < end && lacksEnd && !range.IsRewritten) yield return range with { Next = end };
         }
     }
 

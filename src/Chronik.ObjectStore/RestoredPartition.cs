@@ -78,6 +78,9 @@ public sealed record RestoredPartition
         if (Chosen() is not [.., var last]) return this;
         IEnumerable<RemoteRange> stored = StoreKeys.RangesAmong(store.List(StoreKeys.Partition(partition), cancellation), partition)
             .Where(range => RemoteRanges.Precedes(range, last)).Append(last);
-        return With(RemoteRanges.ChooseKept(RangeList.Read(store, List, cancellation), stored).Where(range => range.Next > Begin));
+        // An earlier leader may have restored a part of this list, and no other rewrite fits that.
+        List<RemoteRange> listed = List is null ? [] : RangeList.TryRead(store, List, cancellation)
+            ?? throw new InvalidDataException($"{List} has left {store.Name} meanwhile. Delete the topic, and restore it again.");
+        return With(RemoteRanges.ChooseKept(listed, stored).Where(range => range.Next > Begin));
     }
 }

@@ -60,11 +60,13 @@ internal sealed record StoredPositions
 
     public long Checksum() => Crc32C.Compute(ToBytes());
 
+    /// <summary>Returns the object's key.</summary>
     /// <param name="count">Above that of the leader's earlier objects.</param>
-    public void Write(IObjectStore store, int owner, PartitionId partition, LeaderEpoch epoch, long count, CancellationToken cancellation)
+    public string Write(IObjectStore store, int owner, PartitionId partition, LeaderEpoch epoch, long count, CancellationToken cancellation)
     {
         string name = $"{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(count)}-{StoreKeys.Format(Checksum())}";
         store.TryCreate(Prefix(owner, partition) + name, ToBytes(), cancellation);
+        return Prefix(owner, partition) + name;
     }
 
     private byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, StoredJsonContext.Default.StoredPositions);

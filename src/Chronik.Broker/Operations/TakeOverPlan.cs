@@ -9,9 +9,6 @@ namespace Chronik.Broker.Operations;
 /// <summary>Compares the partitions of a node that takes over with its last metadata, and says where each continues.</summary>
 internal sealed class TakeOverPlan
 {
-    /// <summary>More offsets than a partition uses between two recoveries.</summary>
-    private const long OffsetsOfLostLog = 1_000L * RecoveryGaps.Offsets;
-
     private readonly NodeId _self;
 
     /// <param name="storage">Before its replicas start. This opens the metadata's log, so reopen the storage before they do.</param>
@@ -75,7 +72,7 @@ internal sealed class TakeOverPlan
     /// <summary>The checkpoints with which the missing partitions start.</summary>
     public IEnumerable<(PartitionId Group, Checkpoint Checkpoint)> EmptyLogs()
     {
-        KafkaOffset start = new(Recoveries * OffsetsOfLostLog);
+        KafkaOffset start = new(Recoveries * RecoveryGaps.OffsetsOfLostLog);
         foreach (PartitionId missing in Missing)
         {
             TopicImage topic = Image.TopicsById[missing.Topic];

@@ -45,9 +45,11 @@ internal sealed class BackupVerification(
         };
     }
 
-    private static string? Compare(CopyDescribed? before, CopyDescribed? after, RestoredPartition plan)
+    private string? Compare(CopyDescribed? before, CopyDescribed? after, RestoredPartition plan)
     {
         if (before is null || after is null) return "it has no leader, so its copy cannot be compared with its log";
+        if (after.SecondsBehind > ((3 * options.UploadInterval) + TimeSpan.FromMinutes(1)).TotalSeconds)
+            return $"its copy is {after.SecondsBehind:0} s behind, far more than chronik.remote.upload-interval";
         // The end is from before the listing, and the start from after it, because both move on.
         (long start, long end) = (after.LogStart, before.CopiedTo);
         if (end <= start) return null;

@@ -11,6 +11,8 @@ namespace Chronik.Broker.Remote;
 /// <summary>Copies, deletes and restores objects for the partitions that this node leads, one at a time.</summary>
 internal sealed class ObjectStoreRounds : IDisposable
 {
+    private const int ChoresInRound = 50; // Cleanings and repeated checks. Thousands of them must not hold up the next uploads.
+
     // Restored partitions do not serve clients until they are complete, so do not wait for long.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ForeignPause = TimeSpan.FromMinutes(1);
@@ -22,6 +24,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly IReplicaCalls _replicas;
     private readonly ILoggingAdapter _logger;
     private readonly Random _random;
+    private readonly MeteredStore _store;
     private readonly StoreOwnership _ownership;
     private readonly SignsOfLife _signs;
     private readonly StoreSuccession _succession;
@@ -34,7 +37,7 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private long? _foreignSince; // When this node last saw that the store belongs to another cluster.
     private long _checkedAt; // Checks of the store before this timestamp are out of date.
-    private LeaderEpoch? _describedIn; // Another controller may have written a description since that epoch.
+    private LeaderEpoch? _controlledIn; // The last epoch in which this node has begun to write as the controller.
     private int _failures; // In a row.
 
     public ObjectStoreRounds(
@@ -49,12 +52,12 @@ internal sealed class ObjectStoreRounds : IDisposable
         _logger = logger;
         _random = random;
         _status = status ?? new ObjectStoreStatus(node.Storage.Meters);
-        MeteredStore store = new(options.Store, _status);
+        MeteredStore store = _store = new(options.Store, _status);
         _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId);
         _succession = new StoreSuccession(node, store, options);
         _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
         _signs = new SignsOfLife(store, _ownership, node.Time, options.SignInterval);
-        DeletionDelay delay = new(node, _signs, options);
+        DeletionDelay delay = new(node, replicas, _signs, options);
         RangeCleaner cleaner = new(replicas, store, _ownership, _deletions, delay, node.Time, options);
         _steps = new CopySteps(node, replicas, store, options, _status, _ownership, cleaner, logger);
         _positions = new PositionUpload(node, replicas, store, _ownership, _deletions, options);
@@ -117,8 +120,7 @@ internal sealed class ObjectStoreRounds : IDisposable
 
         bool describes = Describes;
         if ((work.IsEmpty && !describes) || !IsOwner(isRestoring: work.Restores.Count > 0, cancellation)) return false;
-        ShowLife(cancellation);
-        Describe(cancellation);
+        Control(cancellation);
         _steps.Described.NextRound();
         bool didSomething = false;
         foreach (Partition partition in work.Restores)
@@ -163,14 +165,26 @@ internal sealed class ObjectStoreRounds : IDisposable
 
     private void ShowLife(CancellationToken cancellation)
     {
-        if (IsSignDue && Controller is { } view) _signs.Write(view.Epoch, cancellation);
+        if (IsSignDue && Controller is { } view && view.Epoch == _controlledIn) _signs.Write(view.Epoch, cancellation);
     }
 
-    private void Describe(CancellationToken cancellation)
+    /// <summary>Writes the controller's objects.</summary>
+    private void Control(CancellationToken cancellation)
     {
-        if (Controller is not { } view) return;
-        if (_describedIn != view.Epoch) _description.Doubt();
-        _describedIn = view.Epoch;
+        if (_partitions.Find(PartitionId.Metadata) is not { View: { IsLeader: true } view } log) return;
+        if (_controlledIn != view.Epoch)
+        {
+            if (_node.Level >= FeatureLevel.Recoverable && ControllerCheck.IsOutdated(_store, _ownership.Number, log, view, cancellation))
+            {
+                _ownership.Close("it has a newer state of the cluster than the brokers", cancellation);
+                return;
+            }
+
+            _description.Doubt(); // Another controller may have written one meanwhile.
+            _controlledIn = view.Epoch;
+        }
+
+        ShowLife(cancellation);
         if (_description.IsDue) _description.Write(_ownership.Number, _ownership.Plan, cancellation);
     }
 
@@ -180,6 +194,7 @@ internal sealed class ObjectStoreRounds : IDisposable
         Work work = new();
         if (!IsReady) return work;
         long bytes = 0;
+        int chores = 0;
         foreach (Partition partition in _partitions.All)
         {
             bool rests = _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < _options.PauseAfterFailure;
@@ -188,8 +203,10 @@ internal sealed class ObjectStoreRounds : IDisposable
             if (!view.IsLeader || view.Failure is not null || partition.Id == PartitionId.Metadata) continue;
             PartitionCopy copy = _copies.Of(partition, view);
             (CopyStep? step, long pending) = _steps.Observe(copy, view, _checkedAt);
-            if (step is not null && !rests) work.Steps.Add((copy, view, step.Value));
+            bool waits = rests || (step >= CopyStep.Clean && ++chores > ChoresInRound);
+            if (step is not null && !waits) work.Steps.Add((copy, view, step.Value));
             if (_positions.Observe(copy, view)) work.Positions.Add(copy);
+            copy.Publish();
             work.Led.Add(copy);
             // Positions and an unchecked copy count as one byte, so that 0 means that the store has everything.
             bytes += Math.Max(pending, copy.BehindSince is null ? 0 : 1);

@@ -54,7 +54,9 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
     /// <summary>Writes this cluster's object again if it is gone, unless another cluster has found the store empty meanwhile.</summary>
     public void Check(CancellationToken cancellation)
     {
-        if (Number == 0 || TryReadOwner(Number, cancellation)) return;
+        if (Number == 0) return;
+        // A cluster that finds the store empty takes the first number. The later objects have plans, which can be large.
+        if (Number == 1 ? TryReadOwner(1, cancellation) : store.Exists(StoreKeys.Owner(Number), cancellation)) return;
         bool isFree = StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(Number), cancellation).Any();
         if (!IsOwner || !isFree || !_owner!.TryWrite(store, Number, cancellation)) (Number, _owner) = (0, null);
     }

@@ -15,8 +15,10 @@ public sealed class CompactedCopyTests
 {
     private readonly MemoryStore _store = new();
 
-    [Fact]
-    public async Task The_copy_shrinks_with_the_log_and_forgets_a_deleted_value()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_copy_shrinks_with_the_log_and_forgets_a_deleted_value(bool losesLists)
     {
         await using (NodeFixture old = await StartWithAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero }))
         {
@@ -30,6 +32,7 @@ public sealed class CompactedCopyTests
             await VerifiedAsync(restarted);
         }
 
+        if (losesLists) _store.Delete([.. _store.Objects.Keys.Where(key => key.Contains("/list-", StringComparison.Ordinal))], default);
         await using NodeFixture fresh = await RestoreFromAsync(_store);
 
         Assert.Equal(["kept", "other"], LiveKeys(await ServedAsync(fresh)));

@@ -92,13 +92,28 @@ public sealed class StoreCheckTests
         await node.AppendAsync(await ServedAsync(node), "day");
         await UploadedAsync(await ServedAsync(node));
         await node.DisposeAsync();
+        _store.Delete([.. _store.List("alive/", default).Select(found => found.Key)], default); // They would show the old folder first.
         for (int i = 0; i < startsWithoutStore; i++) await (await NodeFixture.StartAsync(night)).DisposeAsync();
 
         await using NodeFixture old = await NodeFixture.StartAsync(night, objectStore: Quick(_store) with { KeepDeleted = TimeSpan.Zero });
         await old.AppendAsync(await ServedAsync(old), "evening", "evening");
-        await Eventually.TrueAsync(() => old.Node.Backup.Status!.Problem?.Contains("newer records of orders-0") == true);
+        await Eventually.TrueAsync(() => old.Node.Backup.Status!.Problem?.Contains("is closed") == true);
 
         await using NodeFixture fresh = await RestoreFromAsync(_store);
         Assert.Equal("day", NodeFixture.Values(await ServedAsync(fresh))[^1]);
+    }
+
+    [Fact]
+    public async Task A_broker_with_an_old_folder_leaves_the_topics_that_it_has_forgotten()
+    {
+        NodeFixture first = await StartWithAsync(Quick(_store));
+        MemoryDisk night = first.Disk.Crash();
+        await using (NodeFixture day = await first.CrashAsync(objectStore: Quick(_store))) await FillAsync(day, records: 1);
+
+        await using NodeFixture old = await NodeFixture.StartAsync(night, objectStore: Quick(_store) with { KeepDeleted = TimeSpan.Zero });
+        await Eventually.TrueAsync(() => old.Node.Backup.Status!.Problem?.Contains("is closed") == true);
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Single(NodeFixture.Values(await ServedAsync(fresh)));
     }
 }

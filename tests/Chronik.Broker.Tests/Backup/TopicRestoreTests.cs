@@ -97,6 +97,26 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    public async Task The_objects_do_not_expire_while_they_are_being_restored()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero });
+        Partition partition = await FillAsync(node, records: 20);
+        List<string> keys = RangeKeys(_store, partition);
+        _store.Delete([keys[0]], default);
+        _store.TryCreate(keys[0], new byte[100], default); // The restore waits here.
+        await node.Node.Backup.RestoreAsync(_request, default);
+
+        await partition.DeleteRecordsAsync(KafkaOffset.Unknown);
+        await Eventually.TrueAsync(() => DeletionNote.Among(_store.List("topics/", default), partition.Id).Any());
+        await DeleteTopicAsync(node);
+        await FillAsync(node, records: 20); // Several rounds pass.
+
+        Assert.Equal(keys, RangeKeys(_store, partition));
+        await node.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("undone")]), Eventually.Timeout);
+        await Eventually.TrueAsync(() => RangeKeys(_store, partition).Count == 0);
+    }
+
+    [Fact]
     public async Task A_name_that_was_used_twice_needs_an_id_and_a_taken_name_is_refused()
     {
         await using NodeFixture node = await StartWithAsync(Quick(_store));

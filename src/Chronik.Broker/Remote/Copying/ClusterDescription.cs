@@ -69,6 +69,12 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
                 .SelectMany(older => older.Topics).Select(topic => topic.Id).Where(id => !there.Contains(id)).Distinct();
             foreach (Guid id in gone)
             {
+                if (delay.IsBeingRestored(new TopicId(id), cancellation))
+                {
+                    _cleaning = (node.Time.GetTimestamp(), cleaningDelay);
+                    return;
+                }
+
                 string[] prefixes = [StoreKeys.Topic(new TopicId(id)), StoredPositions.Prefix(owner, new TopicId(id))];
                 List<string> objects = [.. prefixes.SelectMany(prefix => store.List(prefix, cancellation)).Select(found => found.Key)];
                 if (objects.Count > 0) store.Delete(objects, cancellation);

@@ -13,14 +13,13 @@ namespace Chronik.Broker.Remote;
 internal sealed class CopyCheck(
     NodeContext node, IObjectStore store, StoreOwnership ownership, ObjectStoreOptions options, ILoggingAdapter logger)
 {
+    private const int UnlistedMax = 20; // A listing may lack a few new objects. A new store lacks too many to ask for each.
+
     private long _lists;
 
-    /// <summary>
-    /// True if an earlier leader's object has records that this log never got. It may be their only copy. Relaxed durability allows such
-    /// a loss.
-    /// </summary>
+    /// <summary>True if an earlier leader's object has records that this log never got. It may be their only copy.</summary>
     public static bool IsBeyondLog(RemoteRange range, PartitionView view) =>
-        view.Config.Durability == Durability.Fsync && range.Next > view.LogStartOffset && range.Epoch.Value < view.Epoch.Value
+        range.Next > view.LogStartOffset && range.Epoch.Value < view.Epoch.Value
         && range.Next > view.Epochs.EndOffsetFor(range.Epoch, view.Epoch, view.HighWatermark).End;
 
     /// <summary>False if the check cannot end yet.</summary>
@@ -36,20 +35,20 @@ internal sealed class CopyCheck(
             WriteList(id, view, objects, cancellation);
         }
 
-        // A listing may lack new objects.
-        List<RemoteRange> missing =
-            [.. view.Remote.Ranges.Where(range => !there.Contains(range) && !store.Exists(StoreKeys.Range(id, range), cancellation))];
+        List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !there.Contains(range))];
+        if (missing.Count <= UnlistedMax) missing.RemoveAll(range => store.Exists(StoreKeys.Range(id, range), cancellation));
         Note(copy, view, missing);
         copy.CheckedAt = began;
         return true;
     }
 
-    /// <summary>A recovery also loses records, but it skips many epochs.</summary>
+    /// <summary>A recovery also loses records, but it skips many epochs. Relaxed durability allows such a loss.</summary>
     private static bool IsForgotten(RemoteRange range, PartitionCopy copy, PartitionView view)
     {
         if (range.Epoch == view.Epoch) return !copy.HasWritten;
         int next = view.Epochs.Starts.Select(start => start.Epoch.Value).FirstOrDefault(one => one > range.Epoch.Value, view.Epoch.Value);
-        return IsBeyondLog(range, view) && next - range.Epoch.Value < RecoveryGaps.Epochs / 2;
+        return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view)
+            && next - range.Epoch.Value < RecoveryGaps.Epochs / 2;
     }
 
     /// <summary>Closes the store if this cluster has written objects that it no longer knows of.</summary>

@@ -15,6 +15,7 @@ internal enum CopyStep
     CopyAgain,
     Rewrite,
     Clean,
+    CheckAgain,
 }
 
 /// <summary>Decides what a partition's copy needs next, and does it.</summary>
@@ -70,7 +71,7 @@ internal sealed class CopySteps
     {
         switch (step)
         {
-            case CopyStep.Check:
+            case CopyStep.Check or CopyStep.CheckAgain:
                 _cleaner.Doubt(copy.Partition.Id);
                 return Described.Contains(copy.Partition.Id, cancellation) && _check.TryCheck(copy, view, cancellation);
             case CopyStep.Upload:
@@ -94,10 +95,11 @@ internal sealed class CopySteps
     private CopyStep? Choose(PartitionCopy copy, PartitionView view, long waiting, long checkSince)
     {
         if (copy.Rewrite is not null) return CopyStep.Rewrite;
-        if (copy.CheckedAt is null || (copy.CheckedAt < checkSince && view.Remote.End > KafkaOffset.Zero)) return CopyStep.Check;
+        if (copy.CheckedAt is null) return CopyStep.Check;
         if (_rewrite.IsDue(copy, view)) return CopyStep.Rewrite;
         if (_upload.IsDue(copy, view, waiting)) return CopyStep.Upload;
-        return copy.Missing.Count > 0 ? CopyStep.CopyAgain : CleaningOf(copy, view);
+        if (copy.Missing.Count > 0) return CopyStep.CopyAgain;
+        return copy.CheckedAt < checkSince && view.Remote.End > KafkaOffset.Zero ? CopyStep.CheckAgain : CleaningOf(copy, view);
     }
 
     private CopyStep? CleaningOf(PartitionCopy copy, PartitionView view) => _cleaner.IsDue(copy.Partition, view) ? CopyStep.Clean : null;

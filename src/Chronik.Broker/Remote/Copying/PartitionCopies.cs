@@ -23,7 +23,7 @@ internal sealed record CopiesDescribed(IReadOnlyList<CopyDescribed> Copies) : IR
 /// <param name="CopiedTo">Where the ranges of the log end.</param>
 /// <param name="Gaps">The offsets between the ranges, whose records an earlier restore has lacked.</param>
 internal sealed record CopyDescribed(
-    Guid Topic, int Partition, long LogStart, long LocalStart, long CopiedTo, long End, long Gaps, bool IsWhole);
+    Guid Topic, int Partition, long LogStart, long LocalStart, long CopiedTo, long End, long Gaps, bool IsWhole, double SecondsBehind);
 
 /// <summary>The copies of the partitions that this node leads. Thread-safe.</summary>
 internal sealed class PartitionCopies(NodeContext node, LocalPartitions partitions)
@@ -59,7 +59,8 @@ internal sealed class PartitionCopies(NodeContext node, LocalPartitions partitio
             KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionCopy.EndOf(view);
             copies.Add(new CopyDescribed(
                 id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value,
-                view.HighWatermark.Value, RemoteRanges.CountMissing([.. view.Remote.Ranges]), copy is { IsWhole: true }));
+                view.HighWatermark.Value, RemoteRanges.CountMissing([.. view.Remote.Ranges]), copy is { IsWhole: true },
+                copy?.BehindSince is { } since ? node.Time.GetElapsedTime(since).TotalSeconds : 0));
         }
 
         return new CopiesDescribed(copies);

@@ -9,6 +9,9 @@ namespace Chronik.Broker.Remote;
 /// </summary>
 internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
 {
+    private const long Never = long.MaxValue;
+
+    private long _behindSince = Never;
     private volatile bool _isWhole;
     private long _wantedTo;
 
@@ -47,8 +50,8 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
     /// <summary>Since when the copy has not been whole.</summary>
     public long? DoubtfulSince { get; set; }
 
-    /// <summary>Since when the store has lacked anything; null if it has everything.</summary>
-    public long? BehindSince => Earlier(Waiting?.Since, Earlier(DoubtfulSince, Positions.ChangedAt));
+    /// <summary>Since when the store has lacked anything; null if it has everything. Thread-safe.</summary>
+    public long? BehindSince => Volatile.Read(ref _behindSince) is not Never and var since ? since : null;
 
     /// <summary>True if a restore would find the ranges of the log. Thread-safe.</summary>
     public bool IsWhole { get => _isWhole; set => _isWhole = value; }
@@ -71,5 +74,7 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
     /// <summary>The store may no longer agree with the log, so it must be checked before anything else.</summary>
     public void Doubt() => (CheckedAt, IsWhole) = (null, false);
 
-    private static long? Earlier(long? one, long? other) => one < other ? one : other ?? one;
+    /// <summary>Updates <see cref="BehindSince"/>.</summary>
+    public void Publish() =>
+        Volatile.Write(ref _behindSince, Math.Min(Waiting?.Since ?? Never, Math.Min(DoubtfulSince ?? Never, Positions.ChangedAt ?? Never)));
 }

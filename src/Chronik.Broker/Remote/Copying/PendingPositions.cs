@@ -16,6 +16,9 @@ internal sealed class PendingPositions
     /// <summary>Of the positions that a restore would find; null until the store is listed.</summary>
     public long? StoredChecksum { get; set; }
 
+    /// <summary>The object that the next one replaces; null if there is none.</summary>
+    public string? StoredKey { get; set; }
+
     /// <summary>The share groups that the store knows from this leader; null before its first write.</summary>
     public IEnumerable<string>? StoredGroups { get; set; }
 

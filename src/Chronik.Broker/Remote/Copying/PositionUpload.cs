@@ -50,18 +50,18 @@ internal sealed class PositionUpload(
     {
         List<PartitionCopy> unlisted = due.FindAll(copy => copy.Positions.StoredChecksum is null);
         List<PartitionCopy> ready = FindReady([.. due.Except(unlisted)], cancellation);
+        List<string> replaced = unlisted.Count > 0 ? List(unlisted, cancellation) : [];
         foreach (PartitionCopy copy in ready)
         {
             keepAlive();
+            string? before = copy.Positions.StoredKey;
             Write(copy, cancellation);
+            // A leader that has just been replaced may have seen the object of its successor.
+            if (before is not null && string.CompareOrdinal(before, copy.Positions.StoredKey) < 0) replaced.Add(before);
         }
 
-        if (ready.Count == 0 && unlisted.Count == 0) return false;
-        ILookup<string, string> stored = StoredPositions.List(store, StoredPositions.Prefix(ownership.Number), cancellation);
-        foreach (PartitionCopy copy in unlisted) copy.Positions.StoredChecksum = ChecksumOf(copy.Partition.Id, stored);
-        List<string> replaced = [.. stored.SelectMany(keys => keys.SkipLast(1))];
         if (replaced.Count > 0) deletions.Try(() => store.Delete(replaced, cancellation));
-        return true;
+        return ready.Count > 0 || unlisted.Count > 0;
     }
 
     private static StoredPositions Describe(PositionSources sources) => new()
@@ -132,13 +132,23 @@ internal sealed class PositionUpload(
     {
         PendingPositions positions = copy.Positions;
         StoredPositions next = positions.Next!;
-        next.Write(store, ownership.Number, copy.Partition.Id, copy.Epoch, ++_count, cancellation);
+        positions.StoredKey = next.Write(store, ownership.Number, copy.Partition.Id, copy.Epoch, ++_count, cancellation);
         (positions.StoredChecksum, positions.StoredGroups) = (next.Checksum(), GroupsOf(next));
         (positions.Next, positions.Moves, positions.Barriers, positions.ChangedAt) = (null, [], null, null);
     }
 
-    private long ChecksumOf(PartitionId id, ILookup<string, string> stored) =>
-        stored[StoredPositions.Prefix(ownership.Number, id)].LastOrDefault() is { } key
-            ? StoredPositions.ChecksumIn(key)
-            : (ownership.Plan?.Find(id).Positions ?? StoredPositions.None).Checksum();
+    /// <summary>Notes what the store has of these partitions. Returns the keys of all partitions that newer ones have replaced.</summary>
+    private List<string> List(List<PartitionCopy> copies, CancellationToken cancellation)
+    {
+        ILookup<string, string> stored = StoredPositions.List(store, StoredPositions.Prefix(ownership.Number), cancellation);
+        foreach (PartitionCopy copy in copies)
+        {
+            string? key = stored[StoredPositions.Prefix(ownership.Number, copy.Partition.Id)].LastOrDefault();
+            StoredPositions planned = ownership.Plan?.Find(copy.Partition.Id).Positions ?? StoredPositions.None;
+            copy.Positions.StoredChecksum = key is null ? planned.Checksum() : StoredPositions.ChecksumIn(key);
+            copy.Positions.StoredKey = key;
+        }
+
+        return [.. stored.SelectMany(keys => keys.SkipLast(1))];
+    }
 }

@@ -67,6 +67,7 @@ internal sealed class RangeCleaner(
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
             ? _kept.Sort(partition.Id, view, objects, unneeded, cancellation)
             : (unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range)), null);
+        if (keys.Count > 0 && delay.IsBeingRestored(partition.Id.Topic, cancellation)) (keys, wait) = ([], options.PauseAfterFailure);
         if (keys.Count > 0)
         {
             _deletedAt[partition.Id] = time.GetTimestamp();
@@ -86,9 +87,9 @@ internal sealed class RangeCleaner(
     /// </summary>
     private bool IsLeftBehind(PartitionId id, RemoteRange range, PartitionView view)
     {
-        int formerEpoch = ownership.FormerEpochOf(id, view);
-        bool wasLacked = ownership.Plan is { IsTakeOver: true } && view.Epoch.Value - formerEpoch > RecoveryGaps.EpochsOfLostLog / 2;
-        return (wasLacked && range.Epoch.Value <= formerEpoch) || CopyCheck.IsBeyondLog(range, view);
+        bool wasLacked = view.Epoch.Value - range.Epoch.Value > RecoveryGaps.EpochsOfLostLog / 2
+            && view.LogStartOffset - range.Next > RecoveryGaps.OffsetsOfLostLog / 2;
+        return range.Epoch.Value <= ownership.FormerEpochOf(id, view) && (wasLacked || CopyCheck.IsBeyondLog(range, view));
     }
 
     private static bool MustForget(PartitionView view) => view.Config.IsCopyDeleted && !view.Remote.Ranges.IsEmpty;

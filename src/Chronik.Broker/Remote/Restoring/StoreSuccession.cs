@@ -6,25 +6,30 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// After a take-over, takes the store from the old cluster once that shows no signs of life. If it does show one, the take-over may be
-/// a trial with a copy of a folder. Then only 'chronik cluster restore' takes the store.
+/// a trial with a copy of a folder. Then only 'chronik cluster restore' takes the store. So it is after a restart, which would forget that
+/// sign.
 /// </summary>
 internal sealed class StoreSuccession(NodeContext node, IObjectStore store, ObjectStoreOptions options)
 {
     private (LastOwner Last, HashSet<string> Signs, long Since)? _watched;
-    private bool _hasGivenUp;
+    private bool _hasGivenUp = !node.Storage.Identity.IsTakingOver;
 
-    public bool IsPossible => !_hasGivenUp && node.Storage.Identity.Predecessor is not null && node.Level >= FeatureLevel.Recoverable;
+    public bool IsPossible => !_hasGivenUp && node.Level >= FeatureLevel.Recoverable;
 
     /// <summary>Call it regularly. True when it has taken the store.</summary>
     public bool TryTake(CancellationToken cancellation)
     {
         if (!IsPossible) return false;
-        LastOwner last = _watched?.Last ?? LastOwner.Of(store, cancellation);
+        // A failed request begins the watch again, because the old cluster may not reach the store either.
+        (LastOwner Last, HashSet<string> Signs, long Since)? watched = _watched;
+        _watched = null;
+        LastOwner last = watched?.Last ?? LastOwner.Of(store, cancellation);
         HashSet<string> signs = [.. store.List(StoreKeys.SignsOf(last.Number), cancellation).Select(found => found.Key)];
-        (_, HashSet<string> known, long since) = _watched ??= (last, signs, node.Time.GetTimestamp());
+        (_, HashSet<string> known, long since) = watched ??= (last, signs, node.Time.GetTimestamp());
         // Below level 6, a running cluster writes no signs.
         _hasGivenUp = last.Owner.ClusterId != node.Storage.Identity.Predecessor || known.Count == 0 || !known.IsSupersetOf(signs)
             || store.Exists(StoreKeys.Owner(last.Next), cancellation);
+        _watched = watched;
         if (_hasGivenUp || node.Time.GetElapsedTime(since) < SignsOfLife.WatchedIntervals * options.SignInterval) return false;
         last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, cancellation);
         return true;

@@ -87,8 +87,9 @@ internal sealed class TopicRestore(
         return topic with { Name = name, Configs = configs };
     }
 
-    private bool IsCompactedBeyond(RestoredPartition plan) =>
-        RangeList.Read(_store, plan.List, cancellation) is [.., var last] && last.Next > plan.End;
+    private bool IsCompactedBeyond(RestoredPartition plan) => RangeList.TryRead(_store, plan.List, cancellation) is [.., var last]
+        ? last.Next > plan.End
+        : plan.Chosen().Any(range => range.IsRewritten);
 
     /// <summary>The last records of a living topic may still wait for the upload interval.</summary>
     private bool AwaitUpload(string name)
