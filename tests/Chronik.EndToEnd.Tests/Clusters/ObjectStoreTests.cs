@@ -2,6 +2,7 @@ using System.Globalization;
 using Chronik.EndToEnd.Tests.Clusters.Processes;
 using Chronik.EndToEnd.Tests.Clusters.Wire;
 using Chronik.EndToEnd.Tests.Clusters.Work;
+using Chronik.EndToEnd.Tests.Recovery;
 using Chronik.ObjectStore.Tests;
 using Chronik.Protocol.Messages;
 using Xunit.Abstractions;
@@ -15,8 +16,6 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
     private const string Topic = "orders";
     private const string Group = "accounting";
     private const int Partitions = 3;
-
-    private static readonly TimeSpan Writing = TimeSpan.FromSeconds(5);
 
     [Fact]
     [Trait("Tier", "2")]
@@ -52,10 +51,10 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
             await old.Client.CreateTopicAsync(Topic, Partitions, 3, ("remote.storage.enable", "true"));
             List<Writer> writers = [.. Enumerable.Range(0, Partitions).Select(i => new Writer(old.Client, Topic, i, findings))];
             Task writing = Task.WhenAll(writers.Select(writer => writer.RunAsync()));
-            await Task.Delay(Writing);
+            await UploadsAsync(old, writers);
             NodeProcess victim = old[(await old.Client.LeaderAsync(Topic, 0)).Leader];
             victim.Kill(); // During its uploads.
-            await Task.Delay(Writing);
+            await UploadsAsync(old, writers);
             victim.Start();
             await victim.ReadyAsync();
             writers.ForEach(writer => writer.Stop());
@@ -63,8 +62,7 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
             ends = [.. writers.Select(writer => writer.AcknowledgedEnd)];
             committed = [.. ends.Select(end => end / 2)];
             await CommitAsync(old.Client, committed);
-            await Task.Delay(TimeSpan.FromSeconds(3)); // Until every node has seen the waiting records.
-            await UploadedAsync(old);
+            await old.Nodes[0].CopiedAsync();
 
             // A trial has no store of its own, and leaves the running cluster alone.
             await using TestCluster trial = await TestCluster.StartAsync(1, []);
@@ -100,18 +98,19 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
         }, "every record is read");
     }
 
-    private static Task UploadedAsync(TestCluster cluster) => Eventually.TrueAsync(async () =>
+    /// <summary>Waits until the nodes have copied more than they had at the call, and each writer has come further.</summary>
+    private static async Task UploadsAsync(TestCluster cluster, List<Writer> writers)
     {
-        foreach (NodeProcess node in cluster.Nodes)
-        {
-            string metrics = await node.MetricsAsync();
-            string? pending = metrics.Split('\n').FirstOrDefault(
-                line => line.StartsWith("chronik_remote_pending_bytes", StringComparison.Ordinal));
-            if (pending is null || double.Parse(pending.Split(' ')[1], CultureInfo.InvariantCulture) > 0) return false;
-        }
+        long[] ends = [.. writers.Select(writer => writer.AcknowledgedEnd)];
+        await Eventually.TrueAsync(() => writers.Zip(ends).All(one => one.First.AcknowledgedEnd > one.Second + 10));
+        double before = await UploadedBytesAsync();
+        await Eventually.TrueAsync(async () => await UploadedBytesAsync() > before, "records are uploaded");
 
-        return true;
-    }, "everything is uploaded");
+        async Task<double> UploadedBytesAsync() => (await Task.WhenAll(cluster.Nodes.Select(node => node.MetricsAsync())))
+            .SelectMany(metrics => metrics.Split('\n'))
+            .Where(line => line.StartsWith("chronik_remote_uploaded_bytes_total", StringComparison.Ordinal))
+            .Sum(line => double.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture));
+    }
 
     private static Task CommitAsync(ClusterClient client, long[] offsets) => Eventually.TrueAsync(async () =>
     {

@@ -1,0 +1,41 @@
+using System.Text.Json.Nodes;
+using Chronik.EndToEnd.Tests.Clusters.Processes;
+
+namespace Chronik.EndToEnd.Tests.Recovery;
+
+/// <summary>Starts clusters with an object store, and runs commands on them.</summary>
+internal static class BackedUpCluster
+{
+    public static string[] SettingsOf(string store) =>
+    [
+        "--set", $"chronik.remote.store={store}", "--set", "chronik.remote.upload-interval=500ms",
+        "--set", "chronik.broker.offsets.topic.num.partitions=2", "--set", "chronik.broker.transaction.state.log.num.partitions=1",
+        "--set", "chronik.kafka.acls=log",
+    ];
+
+    public static async Task<TestCluster> StartAsync(int nodes, string store)
+    {
+        TestCluster cluster = new(nodes, _ => TestCluster.OnLoopback() with { RegistryPort = FreePort.Next() }, SettingsOf(store));
+        await cluster.StartAllAsync();
+        return cluster;
+    }
+
+    /// <param name="command">The words after "chronik".</param>
+    public static Task<string> RunAsync(this NodeProcess node, string command, string? input = null) =>
+        Shell.RunAsync(Shell.Chronik, [.. command.Split(' '), "-b", $"{node.Kafka.Host}:{node.Kafka.Port}"], input);
+
+    /// <summary>
+    /// Waits until the store has all earlier changes. Nodes renew their status once a second, so one answer is not enough.
+    /// </summary>
+    public static async Task CopiedAsync(this NodeProcess node)
+    {
+        using HttpClient http = new();
+        long since = TimeProvider.System.GetTimestamp();
+        await Eventually.TrueAsync(async () =>
+        {
+            JsonNode backup = JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{node.HttpAddress}/cluster/status")))!["backup"]!;
+            if ((long)backup["pendingBytes"]! > 0 || backup["problem"] is not null) since = TimeProvider.System.GetTimestamp();
+            return TimeProvider.System.GetElapsedTime(since) > TimeSpan.FromSeconds(3);
+        }, "everything is copied");
+    }
+}
