@@ -353,13 +353,13 @@ internal sealed record Parameters
     /// <summary>Adds a store for one log that is compacted often. It has so many keys that some stay deleted.</summary>
     public Parameters WithCompactedCopy() => WithStore() with
     {
-        Store = StoreParameters.Draw(Seed) with { LocalBytes = -1 },
+        Store = StoreParameters.Draw(Seed) with { LocalBytes = -1, LosesTombstones = true },
         Partitions = 1,
         CompactEvery = 200_000,
-        Keys = 8 * Keys,
+        Keys = Math.Min(8 * Keys, byte.MaxValue), // A shared key is one byte.
         SegmentBytes = Math.Min(SegmentBytes, 2 << 10),
         RetentionBytes = -1,
-        Duration = Math.Min(Duration, 10_000_000),
+        Duration = Math.Min(Duration, 15_000_000),
     };
 
     /// <summary>Makes sure that logs are compacted.</summary>

@@ -50,7 +50,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     {
         if (StoreKeys.RangeOf(group.Id, key) is not { } range) return false;
         if (_ranges.Contains(range) || (!IsRestored && restores.Chosen().Contains(range))) return true;
-        bool isOnlyCopy = group.FirstConfig.Durability == Durability.Fsync && Records.Former?.IsLeftBehind(range) == true;
+        bool isOnlyCopy = Records.Former?.IsLeftBehind(range) == true;
         return range.Next > LogStart && (isOnlyCopy || _replaced.Contains(range));
     }
 

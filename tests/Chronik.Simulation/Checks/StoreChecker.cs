@@ -107,7 +107,9 @@ internal sealed class StoreChecker
         if (_sim.Leader(group.Index)?.View is not { } view || _sim.Random.Chance(0.2)) return;
         RemoteRange[] local =
             [.. Of(group).Ranges.Where(range => range.First >= view.LocalStartOffset || view.LocalStartOffset <= view.LogStartOffset)];
-        if (local.Length > 0) Of(group).Lose(_sim.Random.Pick(local));
+        RemoteRange[] cleaned = Array.FindAll(local, range => range.Next <= view.Log.Cleaning.TombstonesTo);
+        if (_sim.Parameters.Store!.LosesTombstones && cleaned.Length > 0) Of(group).Lose(cleaned[^1]);
+        else if (local.Length > 0) Of(group).Lose(_sim.Random.Pick(local));
     }
 
     private bool KnowTheSame(Group group) => _sim.Leader(group.Index) is { } leader && _sim.Nodes.All(node =>

@@ -41,6 +41,9 @@ internal sealed record StoreParameters
     /// <summary>True when the cluster runs on for a while after another one has replaced it. Needs <see cref="LosesAllAtOnce"/>.</summary>
     public bool GoesOn { get; init; }
 
+    /// <summary>True if the bucket prefers to lose an object with tombstones that the log has dropped.</summary>
+    public bool LosesTombstones { get; init; }
+
     /// <summary>How long the store keeps objects that are no longer needed.</summary>
     public long KeepMicros { get; init; }
 
