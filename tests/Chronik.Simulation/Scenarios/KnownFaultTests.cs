@@ -18,7 +18,7 @@ public sealed class KnownFaultTests
         { nameof(KnownFault.ResumeReusedId), 1, "is not repeated" },
         { nameof(KnownFault.ResumeTwice), 1, "arrives too often" },
         { nameof(KnownFault.UndescribedPartition), 3, "is restored up to 0" },
-        { nameof(KnownFault.RepeatedRegistration), 72, "is still there after its hard delete" },
+        { nameof(KnownFault.RepeatedRegistration), 2, "is still there after its hard delete" },
     };
 
     [Theory]
