@@ -38,7 +38,8 @@ internal static class SchemasTopic
 
     /// <summary>True if too few brokers of the topic are left to elect a leader. Deleting the topic is then the only way on.</summary>
     public static bool HasLostMajority(MetadataImage image, TopicImage topic) =>
-        topic is { Name: Name, Partitions: [{ Origin: var replicas }] }
+        image.Level >= FeatureLevel.Recoverable // The registry of an older version would give the ids again.
+        && topic is { Name: Name, Partitions: [{ Origin: var replicas }] }
         && 2 * replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true }) <= replicas.Length;
 
     public static string? RefuseChange(TopicChange change) =>

@@ -91,7 +91,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
             .Select(fault => None with { Name = fault.ToString(), Coordinator = fault }),
         .. Enum.GetValues<StorageFault>().Where(fault => fault != StorageFault.None)
             .Select(fault => None with { Name = fault.ToString(), Storage = fault }),
-        .. Enum.GetValues<StoreFault>().Where(fault => fault != StoreFault.None)
+        .. Enum.GetValues<CopyFault>().Where(fault => fault != CopyFault.None)
             .Select(fault => None with { Name = fault.ToString(), Store = fault }),
     ];
 
@@ -99,11 +99,11 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
 
     public StorageFault Storage { get; init; }
 
-    public StoreFault Store { get; init; }
+    public CopyFault Store { get; init; }
 
     /// <summary>The kind of run that shows the fault.</summary>
-    public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == StoreFault.CopyCompactedAgain ? RunKind.Compacted
-        : Store != StoreFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
+    public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == CopyFault.CopyCompactedAgain ? RunKind.Compacted
+        : Store != CopyFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups
         : Shell is ShellFault.LeaveTransactionsOpen or ShellFault.AbortTransactions ? RunKind.Standby

@@ -37,5 +37,5 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
 
     internal TimeSpan CheckInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    internal StoreFault PlantedFault { get; init; }
+    internal CopyFault PlantedFault { get; init; }
 }

@@ -119,7 +119,9 @@ internal sealed class ObjectStoreRounds : IDisposable
         }
 
         bool describes = Describes;
-        if ((work.IsEmpty && !describes) || !IsOwner(isRestoring: work.Restores.Count > 0, cancellation)) return false;
+        bool mayHaveHealed = IsReady && _status.Problem is not null; // Without work, only a request shows that the store is back.
+        if (work.IsEmpty && !describes && !mayHaveHealed) return false;
+        if (!IsOwner(isRestoring: work.Restores.Count > 0, cancellation)) return false;
         Control(cancellation);
         _steps.Described.NextRound();
         bool didSomething = false;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Chronik.Broker.Remote;
-using Microsoft.AspNetCore.Http;
 
 namespace Chronik.WebConsole;
 

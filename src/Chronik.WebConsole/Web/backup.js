@@ -9,8 +9,9 @@ import { count, duration, plural } from './format.js';
 const namesMax = 5;
 
 /** @type {(backup: Backup) => string} */
-export function backupSummary({ store, secondsBehind, pendingBytes, uncopiedCount, uncopied }) {
-  const age = pendingBytes > 0 ? `is ${duration(Math.ceil(secondsBehind))} behind` : 'is up to date';
+export function backupSummary({ store, secondsBehind, pendingBytes, lostObjects, problem, uncopiedCount, uncopied }) {
+  const state = problem || lostObjects > 0 ? 'has a problem' : 'is up to date';
+  const age = pendingBytes > 0 ? `is ${duration(Math.ceil(secondsBehind))} behind` : state;
   const more = uncopiedCount > namesMax ? ` and ${count(uncopiedCount - namesMax)} more` : '';
   const lacks = uncopiedCount > 0 ? ` It lacks ${plural(uncopiedCount, 'topic')}: ${uncopied.slice(0, namesMax).join(', ')}${more}.` : '';
   return `The backup in ${store} ${age}.${lacks}`;

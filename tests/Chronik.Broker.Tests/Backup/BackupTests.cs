@@ -123,9 +123,10 @@ public sealed class BackupTests : IDisposable
         await using NodeFixture trial = await NodeFixture.StartAsync(objectStore: hasOwnStore ? Options(_store) : null);
         await trial.Node.Restore.RestoreAsync(new RestoreRequest(From: _folder));
         Partition restored = await ServedAsync(trial);
-        await trial.Node.Restore.RestoreAsync(new RestoreRequest(From: _folder));
+        RestoreResult repeated = await trial.Node.Restore.RestoreAsync(new RestoreRequest(From: _folder));
         if (hasOwnStore) await Eventually.TrueAsync(() => RangesOf(restored).Count > 0);
 
+        Assert.StartsWith("This cluster only continues its earlier trial", repeated.Notes[^1], StringComparison.Ordinal);
         Assert.Equal(before, [.. source.List("topics/", default), .. source.List("owner/", default)]);
         Directory.Delete(Path.Combine(_folder, "topics"), recursive: true);
         await using NodeFixture again = await trial.CrashAsync();

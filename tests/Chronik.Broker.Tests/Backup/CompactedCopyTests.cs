@@ -2,7 +2,6 @@ using System.Text;
 using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
-using Chronik.Model;
 using Chronik.ObjectStore.Testing;
 using Chronik.Protocol.RecordBatches;
 using Xunit;

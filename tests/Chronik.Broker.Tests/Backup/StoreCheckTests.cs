@@ -1,9 +1,7 @@
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
-using Chronik.Storage;
 using Chronik.Storage.Testing;
 using Xunit;
 using static Chronik.Broker.Tests.BackupSteps;

@@ -26,7 +26,7 @@ public sealed class ObjectStoreTests
     [Fact]
     public void Compacted_topics_schemas_and_the_brokers_default_are_copied_from_level_6_on()
     {
-        (string, string)[] both = [("remote.storage.enable", "true"), ("cleanup.policy", "compact")];
+        (string, string?)[] both = [("remote.storage.enable", "true"), ("cleanup.policy", "compact")];
         World world = new(1, new BrokerSettings([new("log.remote.storage.enable", "true")]) { HasObjectStore = true });
         World.Granted(world.Do(new ChangeLevel(FeatureLevel.RecordAware)).Results.Single());
         string[] topics = ["plain", TopicNames.Schemas, TopicNames.TransactionState];

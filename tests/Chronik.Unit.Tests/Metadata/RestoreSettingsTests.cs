@@ -47,7 +47,7 @@ public sealed class RestoreSettingsTests
     public void A_topic_keeps_its_own_value_and_drops_what_the_new_cluster_lacks()
     {
         TopicToRestore topic = Topic(new("retention.ms", "5"), new("leader.datacenter", "fra"), new("remote.storage.enable", "true"));
-        ItemResult result = Restore(topic with { Source = new("/backup", [new(0, 1)]) });
+        ItemResult result = Restore(topic with { Source = new("/backup", topic.Id, ["{}"]) });
 
         Assert.Equal([new("retention.ms", "5")], _new.Image.Topics["t"].Configs);
         Assert.Equal(

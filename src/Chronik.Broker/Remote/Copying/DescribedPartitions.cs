@@ -5,7 +5,7 @@ using Chronik.ObjectStore;
 namespace Chronik.Broker.Remote;
 
 /// <summary>The partitions that the store's description names. A restore finds no others, so their leaders wait before they copy.</summary>
-internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership ownership, StoreFault fault)
+internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership ownership, CopyFault fault)
 {
     private Dictionary<Guid, int> _counts = [];
     private bool _isFresh;
@@ -17,7 +17,7 @@ internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership own
 
     public bool Contains(PartitionId id, CancellationToken cancellation)
     {
-        if (fault == StoreFault.CopyUndescribed) return true;
+        if (fault == CopyFault.CopyUndescribed) return true;
         if (!IsKnown(id) && !_isFresh)
         {
             IReadOnlyList<StoredTopic> topics = StoredCluster.ReadLatest(store, ownership.Number, cancellation)?.Topics ?? [];

@@ -65,7 +65,7 @@ internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, Obje
         if (view.Remote.Lists(range))
         {
             if (range.IsRewritten || !PartitionCopy.IsLocal(range, view) || !writer.TryReadAgain(copy.Partition, view, range)) return false;
-            if (view.Log.Cleaning.ChangedTo > range.First && options.PlantedFault != StoreFault.CopyCompactedAgain) return false;
+            if (view.Log.Cleaning.ChangedTo > range.First && options.PlantedFault != CopyFault.CopyCompactedAgain) return false;
             writer.Write(copy, view, range, cancellation);
         }
 

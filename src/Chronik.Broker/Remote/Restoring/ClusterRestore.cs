@@ -22,6 +22,9 @@ public sealed class ClusterRestore
 {
     internal const string NoStore = "this node has no object store: set chronik.remote.store";
 
+    private const string RepeatedTrial =
+        "This cluster only continues its earlier trial, and lacks records that were copied since. For a new trial, use an empty broker.";
+
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ObjectStoreOptions? _options;
@@ -104,11 +107,13 @@ public sealed class ClusterRestore
     private async Task<RestoreResult> TryFromAsync(string location, bool isDry)
     {
         // First, so that a request cannot make a cluster in use contact any address.
-        if (!_metadata.Image.HasRestoreSources) RequireUnused();
+        bool isRepeated = _metadata.Image.HasRestoreSources;
+        if (!isRepeated) RequireUnused();
         if (StoreLocation.Refusal(location) is { } refusal) throw new ObjectStoreException($"the store {location} {refusal}");
         using IObjectStore store = StoreLocation.Open(location);
         RestorePlan plan = RestorePlan.Make(store, LastOwner.Of(store, default).Number, default);
-        return await SubmitAsync(plan, location, isDry).ConfigureAwait(false);
+        RestoreResult result = await SubmitAsync(plan, location, isDry).ConfigureAwait(false);
+        return isRepeated ? result with { Notes = [.. result.Notes, RepeatedTrial] } : result;
     }
 
     private async Task<RestoreResult> TakeStoreAsync(RestoreRequest request)
