@@ -130,7 +130,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     /// <summary>Makes a command ask a node's HTTP port.</summary>
     /// <param name="name">For <see cref="ClusterRun.Verb"/>.</param>
-    /// <param name="canFollow">True if it begins an operation that goes on without it.</param>
+    /// <param name="canFollow">True if it begins an operation that continues without it.</param>
     public Command OverHttp(Command command, string name, bool canFollow, Func<ClusterRun, ParseResult, Task<int>> action)
     {
         foreach (Option option in canFollow ? HttpOptions : [_http]) command.Add(option);
