@@ -44,6 +44,7 @@ public sealed class NodeStorage : IDisposable
         _meters = new StorageMeters(options.Meters);
         Wal = new Wal(options, disk, walFiles, pool, _latch, _meters, ballast, recovery);
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
+        SetAside.FinishMoves();
         _space = new DiskSpace(options, disk, time, ballast, () => _maintenance!.Wake());
         _maintenance = new StorageMaintenance(options, disk, _latch, _meters, walFiles, _writeback, ballast, _space, Wal);
         foreach (RecoveringGroup group in recovery.Found.Values)

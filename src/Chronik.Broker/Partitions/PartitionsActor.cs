@@ -211,8 +211,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         List<PartitionId> orphans = [.. _node.Storage.Recovered.Keys.Where(partitionId =>
             !PersistenceGroup.Contains(partitionId) && !wanted.Contains(partitionId)
             && !_replicas.Assigned.ContainsKey(partitionId) && !_leaving.Contains(partitionId))];
-        List<PartitionId> unwanted = [.. _replicas.Assigned.Keys.Except(wanted), .. orphans];
-        if (unwanted.Count > 0 && _removal.DoubtsMetadata) unwanted.ForEach(KeepRecords);
+        _removal.Review([.. _replicas.Assigned.Keys.Except(wanted), .. orphans]).ForEach(KeepRecords);
         HashSet<TopicId> topics = [.. truth.Configs.Select(config => config.Key)];
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId) && !topics.Contains(partitionId.Topic))]);
         Unassign([.. _replicas.Assigned.Keys.Where(partitionId => !wanted.Contains(partitionId))], areElsewhere: true);

@@ -9,9 +9,21 @@ namespace Chronik.Broker.Partitions;
 internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger)
 {
     private readonly Dictionary<PartitionId, string> _kept = []; // With their names for the log.
+    private readonly bool _hasTakenOver = storage.Identity.IsTakingOver;
+    private bool _isFirstReview = true;
 
-    /// <summary>True if the cluster may have lost metadata that this node had. A missing partition may then not be a deleted one.</summary>
-    public bool DoubtsMetadata => storage.SetAside.Has(PartitionId.Metadata);
+    /// <summary>
+    /// Returns those of the replicas outside the metadata that may not be deleted ones, because the cluster may have lost metadata. The
+    /// doubt ends with a start that finds no such replica, so no crash ends it early.
+    /// </summary>
+    public List<PartitionId> Review(List<PartitionId> unlisted)
+    {
+        bool isFirst = _isFirstReview;
+        _isFirstReview = false;
+        if (unlisted.Count > 0) return (isFirst && _hasTakenOver) || storage.SetAside.HasMetadataToReview ? unlisted : [];
+        if (isFirst) storage.SetAside.EndReview();
+        return [];
+    }
 
     /// <summary>Makes the next removal of a replica set its records aside.</summary>
     public void Keep(PartitionId partitionId, TopicPartition? name) => _kept[partitionId] = name?.ToString() ?? partitionId.ToString();

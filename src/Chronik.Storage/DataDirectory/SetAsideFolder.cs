@@ -11,11 +11,39 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
 {
     public const string Name = "set-aside";
 
+    private const string Moving = "moving"; // An empty file, until the folder has all segments.
+    private const string Reviewed = "reviewed"; // An empty file beside metadata that no replica of this node depends on.
+
     private readonly string _root = Path.Combine(directory, Name);
 
-    public long Bytes => List(_root).SelectMany(folder => List(Path.Combine(_root, folder.Name))).Sum(file => file.Length);
+    public long Bytes => Folders.SelectMany(List).Sum(file => file.Length);
 
-    public bool Has(PartitionId group) => List(_root).Any(folder => folder.Name.StartsWith($"{group}.", StringComparison.Ordinal));
+    /// <summary>True if metadata were set aside since the last <see cref="EndReview"/>.</summary>
+    public bool HasMetadataToReview => MetadataToReview.Any();
+
+    private IEnumerable<string> Folders => List(_root).Where(entry => entry.IsDirectory).Select(entry => Path.Combine(_root, entry.Name));
+
+    private IEnumerable<string> MetadataToReview => Folders.Where(
+        folder => Path.GetFileNameWithoutExtension(folder) == $"{PartitionId.Metadata}" && !Has(folder, Reviewed));
+
+    public void EndReview()
+    {
+        try
+        {
+            foreach (string folder in MetadataToReview) Mark(folder, Reviewed);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The next start repeats the review.
+        }
+    }
+
+    /// <summary>Call before any log is opened. A log that lacks some segments counts as damaged, and would lose the others.</summary>
+    public void FinishMoves()
+    {
+        foreach (string folder in Folders.Where(one => Has(one, Moving)))
+            MoveSegments(Path.Combine(directory, DataDirectory.LogsName, Path.GetFileNameWithoutExtension(folder)), folder);
+    }
 
     /// <summary>Copies the batches of the WAL's entries from an index on. Returns the folder once it is durable; null for none.</summary>
     /// <exception cref="StorageException">Space is short, an entry is damaged, or the storage has failed.</exception>
@@ -36,19 +64,35 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     {
         string? folder = Copy(group, wal.FirstOf(group), logEnd); // First: the WAL may refer to the segments.
         string log = DataDirectory.LogOf(directory, group);
-        foreach (DiskEntry segment in disk.List(log))
-        {
-            if (segment.Length == 0 || !segment.Name.EndsWith(".log", StringComparison.Ordinal)) continue;
-            folder ??= Create(group);
-            (string from, string to) = (Path.Combine(log, segment.Name), Path.Combine(folder, segment.Name));
-            if (disk.FileExists(to)) continue; // The copy of the WAL has all batches from this offset on.
-            using (IDiskFile file = disk.Open(from, DiskOpen.ReadWrite)) file.Sync();
-            disk.Rename(from, to);
-        }
-
-        if (folder is not null) disk.SyncDirectory(folder);
+        if (!SegmentsIn(log).Any()) return folder;
+        folder ??= Create(group);
+        Mark(folder, Moving);
+        disk.SyncDirectory(folder);
+        MoveSegments(log, folder);
         return folder;
     }
+
+    private void MoveSegments(string log, string folder)
+    {
+        foreach (string segment in SegmentsIn(log))
+        {
+            if (Has(folder, segment)) continue; // The copy of the WAL has all batches from this offset on.
+            string from = Path.Combine(log, segment);
+            using (IDiskFile file = disk.Open(from, DiskOpen.ReadWrite)) file.Sync();
+            disk.Rename(from, Path.Combine(folder, segment));
+        }
+
+        disk.SyncDirectory(folder);
+        disk.Delete(Path.Combine(folder, Moving));
+        disk.SyncDirectory(folder); // Otherwise a later start could move the segments of the next replica.
+    }
+
+    private IEnumerable<string> SegmentsIn(string log) =>
+        disk.List(log).Where(file => file.Length > 0 && file.Name.EndsWith(".log", StringComparison.Ordinal)).Select(file => file.Name);
+
+    private bool Has(string folder, string name) => disk.FileExists(Path.Combine(folder, name));
+
+    private void Mark(string folder, string name) => disk.Open(Path.Combine(folder, name), DiskOpen.Replace).Dispose();
 
     private string? Copy(PartitionId group, LogIndex from, KafkaOffset after)
     {
