@@ -36,7 +36,7 @@ internal static class SchemasTopic
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
         topic.Name == Name && draft.Context.Settings.HasRegistry && Flaw(topic.Partitions.Length, topic.Configs) is null;
 
-    /// <summary>True if too few brokers of the topic are left to elect a leader. Deleting the topic is then the only way on.</summary>
+    /// <summary>True if too few brokers of the topic are left to elect a leader.</summary>
     public static bool HasLostMajority(MetadataImage image, TopicImage topic) =>
         image.Level >= FeatureLevel.Recoverable // The registry of an older version would give the ids again.
         && topic is { Name: Name, Partitions: [{ Origin: var replicas }] }

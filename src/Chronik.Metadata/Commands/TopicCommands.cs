@@ -121,10 +121,10 @@ internal static class TopicCommands
                 : Refused(null, KafkaError.UnknownTopicId, $"No topic has the id {reference.Id}.", reference.Id);
         }
 
+        if (SchemasTopic.IsGuarded(draft, topic))
+            return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.DeletionRefusal, topic.Id);
         if (SchemasTopic.HasLostMajority(draft.Image, topic)) // This counts as a recovery, so that schema ids jump.
             draft.Add(new ProducerIdsAllocated(draft.Image.NextProducerId + RecoveryGaps.ProducerIds));
-        else if (SchemasTopic.IsGuarded(draft, topic))
-            return Refused(topic.Name, KafkaError.PolicyViolation, SchemasTopic.DeletionRefusal, topic.Id);
         draft.Add(new TopicDeleted(topic.Id));
         return new TopicResult(KafkaError.None, null, topic.Name, topic.Id);
     }

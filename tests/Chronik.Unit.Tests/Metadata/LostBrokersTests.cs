@@ -46,13 +46,14 @@ public sealed class LostBrokersTests
     }
 
     [Fact]
-    public void Schemas_without_a_majority_can_be_deleted_so_that_their_brokers_can_be_removed()
+    public void Schemas_without_a_majority_are_deleted_only_without_the_registry_and_their_ids_are_skipped()
     {
         World world = Operable(5, new BrokerSettings { HasRegistry = true });
         Granted(world.Create(Assigned(TopicNames.Schemas, [0, 3, 4]) with { Configs = [new("cleanup.policy", "compact")] }));
         world.Fence(3);
-        Refused(world.Delete(TopicNames.Schemas), KafkaError.PolicyViolation, "holds the schemas");
         world.Fence(4);
+        Refused(world.Delete(TopicNames.Schemas), KafkaError.PolicyViolation, "holds the schemas");
+        world.Context = world.Context with { Settings = new BrokerSettings() };
         DrainBroker remove = new(new NodeId(4), true) { ThenRemove = true };
         Refused(world.Do(remove).Results.Single(), KafkaError.PolicyViolation, "lost for good");
         Granted(world.Delete(TopicNames.Schemas));
