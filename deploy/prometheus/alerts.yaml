@@ -159,7 +159,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: 'The object store has lost records that {{ $labels.instance }} cannot copy again'
+          summary: 'The object store has lost records that {{ $labels.instance }} cannot replace by itself'
           runbook: docs/troubleshooting.md#the-backup-lacks-topics-or-objects
 
       - alert: ChronikBackupLacksTopics

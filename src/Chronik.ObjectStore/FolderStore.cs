@@ -126,7 +126,8 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
     private T Call<T>(Func<T> call)
     {
         if (!Directory.Exists(folder))
-            throw new ObjectStoreException($"there is no folder {folder}. Create or mount it, or correct chronik.remote.store.");
+            throw new ObjectStoreException(
+                $"there is no folder {folder}. Create or mount it, or correct its name in chronik.remote.store or --from.");
         try
         {
             return call();

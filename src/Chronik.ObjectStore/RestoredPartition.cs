@@ -61,6 +61,17 @@ public sealed record RestoredPartition
 
     internal RestoredPartition With(IEnumerable<RemoteRange> ranges) => this with { Ranges = [.. ranges.Select(StoreKeys.Text)] };
 
+    /// <summary>The offsets before the last range that no range has, although the store knows of no deletion.</summary>
+    internal IEnumerable<(long First, long Last)> FindGaps()
+    {
+        long expected = Math.Max(LogStart ?? 0, Chosen() is [.., var last] ? last.LogStart.Value : 0);
+        foreach (RemoteRange range in Chosen())
+        {
+            if (range.First.Value > expected) yield return (expected, range.First.Value - 1);
+            expected = range.Next.Value;
+        }
+    }
+
     /// <summary>Skips whole gaps, until one lies between an offset that was in use and the new records.</summary>
     internal RestoredPartition ResumingAfter(long used)
     {

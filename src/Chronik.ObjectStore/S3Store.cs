@@ -197,7 +197,7 @@ internal sealed class S3Store : IObjectStore
 
     private string AdviceFor(AmazonS3Exception refused) => refused.ErrorCode switch
     {
-        "NoSuchBucket" => $"there is no bucket {_bucket}. Create it, or correct chronik.remote.store.",
+        "NoSuchBucket" => $"there is no bucket {_bucket}. Create it, or correct its name in chronik.remote.store or --from.",
         "RequestTimeTooSkewed" => "the clock of this machine is wrong by 15 minutes or more, and the store refuses every request. Set it.",
         "InvalidAccessKeyId" or "SignatureDoesNotMatch" or "ExpiredToken" or "InvalidToken" =>
             $"the credentials are refused ({refused.ErrorCode}). They come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, a profile, or "

@@ -50,7 +50,7 @@ internal sealed class ObjectStoreStatus : IDisposable
             "Whether the object store belongs to this cluster; 0: another one has it, and nothing is copied.");
         _meter.CreateObservableGauge(
             "chronik.remote.lost.objects", () => Volatile.Read(ref _lostObjects), "{object}",
-            "Objects of partitions led by this node that the object store lacks, and that the brokers cannot copy again.");
+            "Objects of partitions led by this node that are known to be damaged, or are missing and cannot be copied again.");
         _meter.CreateObservableGauge(
             "chronik.remote.uncopied.topics", () => CountUncopied(), "{topic}",
             "Topics whose new records are not copied to the object store, without those that set remote.storage.enable=false.");

@@ -55,6 +55,7 @@ public sealed class ClusterOperator
         ILookup<NodeId, StuckReplica> stuck = image.Brokers.Values.Any(broker => broker.IsDraining)
             ? Balancer.Plan(image, LocalInput()).Stuck.ToLookup(replica => replica.Broker)
             : Array.Empty<StuckReplica>().ToLookup(replica => replica.Broker);
+        List<RestoreStatus> restores = RestoreStatus.ByTopic(facts.Values.SelectMany(known => known?.Restores ?? []));
         return new ClusterStatus
         {
             ClusterId = image.ClusterId,
@@ -69,13 +70,18 @@ public sealed class ClusterOperator
                     broker => Describe(broker, image, facts[broker.Id], census, stuck[broker.Id].Count())),
             ],
             Partitions = census.Counts,
-            UnderReplicated = census.Troubles,
+            UnderReplicated = [.. census.Troubles.Select(Explain)],
             Moves = balance?.Moves ?? census.Moves,
             Balancer = balance?.Status,
             Transfers = [.. facts.Values.Where(known => known is not null).SelectMany(known => known!.Transfers)],
             Backup = BackupStatus.Of(facts.Values.Select(known => known?.Backup), RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
-            Restores = RestoreStatus.ByTopic(facts.Values.SelectMany(known => known?.Restores ?? [])),
+            Restores = restores,
         };
+
+        PartitionTrouble Explain(PartitionTrouble trouble) =>
+            trouble.Reason == PartitionHealth.NoLeader && restores.Exists(restore => restore.Topic == trouble.Topic)
+                ? trouble with { Reason = "its topic is being restored" }
+                : trouble;
     }
 
     /// <summary>Drains a broker, ends a drain, or drains and removes a broker.</summary>

@@ -26,6 +26,9 @@ public enum PartitionProblem
 /// <param name="Why">The problem in words; null if there is none.</param>
 public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<NodeId> OutOfSync, string? Why)
 {
+    internal const string NoLeader =
+        "no leader is known: an election is under way, or its replicas cannot reach each other or lost their data";
+
     /// <param name="minIsr">Returns the topic's min.insync.replicas.</param>
     /// <param name="isThere">Whether a node is reachable.</param>
     /// <param name="failure">Why this node's own replica has stopped; null if it has not.</param>
@@ -42,7 +45,7 @@ public sealed record PartitionHealth(PartitionProblem Problem, IReadOnlyList<Nod
             int majority = (replicas.Count / 2) + 1;
             return new(PartitionProblem.Leaderless, behind, replicas.Count - missing.Count < majority
                 ? WithoutMajority(missing, replicas.Count, majority) + stopped
-                : $"no leader is known: an election is under way, or its replicas cannot reach each other or lost their data{stopped}");
+                : NoLeader + stopped);
         }
 
         if (behind.Count > 0)

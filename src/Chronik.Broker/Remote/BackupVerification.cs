@@ -17,6 +17,7 @@ internal sealed class BackupVerification(
 
     private readonly IObjectStore _store = options.Store;
     private readonly List<string> _faults = [];
+    private readonly List<string> _damaged = [];
     private volatile VerifyAnswer _progress = new();
 
     /// <summary>Thread-safe.</summary>
@@ -34,7 +35,7 @@ internal sealed class BackupVerification(
             _faults.Add(failure.Message);
         }
 
-        if (_faults.Count > 0) replicas.DescribeCopies(new DescribeCopies([]) { Checks = true }, cancellation);
+        replicas.DescribeCopies(new DescribeCopies([]) { Checks = _faults.Count > 0, Damaged = _damaged }, cancellation);
         IEnumerable<TopicImage> uncopied = RemoteConfigs.Uncopied(node.Metadata.Image, node.Self, node.Settings);
         return _progress with
         {
@@ -136,16 +137,11 @@ internal sealed class BackupVerification(
     {
         cancellation.ThrowIfCancellationRequested();
         PartitionId id = new(topic.Id, partition);
+        if (CopyCheck.FindDamage(_store, id, range, cancellation) is not { } damage) return;
         string key = StoreKeys.Range(id, range);
-        try
-        {
-            if (_store.Read(key, cancellation) is { } bytes) RangeObject.Open(bytes, id, range);
-        }
-        catch (InvalidDataException damage)
-        {
-            bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
-            string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";
-            _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage.Message}. {advice}");
-        }
+        bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
+        string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";
+        _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage}. {advice}");
+        if (_damaged.Count < FaultsMax) _damaged.Add(key);
     }
 }

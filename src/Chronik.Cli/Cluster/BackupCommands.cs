@@ -17,16 +17,18 @@ internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
     {
         Option<bool> quick = new("--quick") { Description = "Only look for missing objects; do not read the records" };
         Command command = new("verify", "Checks that chronik.remote.store has all copied records, undamaged; ends with 1 if not") { quick };
-        return cluster.OverHttp(command, command.Name, canFollow: false, (run, parsed) => run.VerifyAsync(parsed.GetValue(quick)));
+        return cluster.OverHttp(command, command.Name, (run, parsed) => run.VerifyAsync(parsed.GetValue(quick)));
     }
 
     public Command List()
     {
         Argument<string?> name = new("TOPIC") { Description = "Only the topics with this name", Arity = ArgumentArity.ZeroOrOne };
         Command command = new("backups", "Lists the living and deleted topics that topic restore can bring back, and until when") { name };
-        return cluster.OverHttp(command, command.Name, canFollow: false, async (run, parsed) =>
+        return cluster.OverHttp(command, command.Name, async (run, parsed) =>
         {
             List<KeptTopicAnswer> topics = await run.KeptTopicsAsync(parsed.GetValue(name));
+            if (topics.Count == 0 && parsed.GetValue(name) is { } wanted)
+                throw new CommandException($"the object store has no records of {wanted}");
             if (run.IsJson) await run.ShowAsync(topics, ClusterJson.Default.ListKeptTopicAnswer, _ => "");
             else BackupText.Of(topics, isForPeople: terminal.IsOutputRead).Write(terminal);
             return ExitCodes.Done;
@@ -46,9 +48,9 @@ internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
         Option<string> id = new("--id") { Description = "Chooses among topics of the same name; topic backups shows it", HelpName = "ID" };
         Command command = new("restore", "Brings a deleted, emptied or spoilt topic back from chronik.remote.store, as a new topic")
         {
-            name, newName, until, offsets, id, cluster.DryRun,
+            name, newName, until, offsets, id, cluster.DryRun, cluster.NoWait,
         };
-        return cluster.OverHttp(command, TopicRestore, canFollow: true, (run, parsed) => run.RestoreTopicAsync(
+        return cluster.OverHttp(command, TopicRestore, (run, parsed) => run.RestoreTopicAsync(
             parsed.GetValue(name)!,
             [
                 ("as", parsed.GetValue(newName)), ("id", parsed.GetValue(id)), ("until", TimeOf(parsed.GetValue(until))),

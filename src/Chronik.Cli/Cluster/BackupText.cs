@@ -15,7 +15,7 @@ internal static class BackupText
         if (status.Backup is not { } backup) yield break;
         string age = backup switch
         {
-            { PendingBytes: > 0 } => $"is {Math.Ceiling(backup.SecondsBehind)} s behind",
+            { PendingBytes: > 0, LostObjects: 0 } => $"is {Math.Ceiling(backup.SecondsBehind)} s behind",
             { Problem: not null } or { LostObjects: > 0 } => "has a problem",
             _ => "is up to date",
         };
@@ -23,7 +23,7 @@ internal static class BackupText
         yield return $"backup: {backup.Store} {age}{(isPartial ? ", for the partitions whose leaders answer" : "")}";
         if (backup.Problem is { } problem) yield return $"backup: {problem}";
         if (backup.LostObjects > 0)
-            yield return $"backup: it lacks {Words.Count(backup.LostObjects, "object")}; run chronik cluster verify";
+            yield return $"backup: it lacks {Words.Count(backup.LostObjects, "intact object")}; run chronik cluster verify";
         if (backup.UncopiedCount > 0) yield return $"backup: {Uncopied(backup.Uncopied!, backup.UncopiedCount)}";
     }
 

@@ -31,7 +31,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     private readonly Option<bool> _dry = new("--dry-run")
     {
-        Description = "Change nothing: only list the moves, or the topics and what is lost",
+        Description = "Change nothing: only show what would happen",
     };
 
     private readonly Option<bool> _cancel = new("--cancel") { Description = "Use the broker again; for balance, cancel all moves" };
@@ -64,7 +64,9 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     /// <summary>The options of the commands that use HTTP. They may stand before or after the verb.</summary>
     private Option[] HttpOptions => [_http, _leaves, _waits, _timeout];
 
-    public Option<bool> DryRun => _dry;
+    public Option DryRun => _dry;
+
+    public Option NoWait => _leaves;
 
     public Command Create()
     {
@@ -125,18 +127,20 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             else command.Add((Option)symbol);
         }
 
-        return OverHttp(command, name, canFollow: true, action);
+        OverHttp(command, name, action);
+        foreach (Option option in HttpOptions.Except(command.Options)) command.Add(option);
+        return command;
     }
 
     /// <summary>Makes a command ask a node's HTTP port.</summary>
     /// <param name="name">For <see cref="ClusterRun.Verb"/>.</param>
-    /// <param name="canFollow">True if it begins an operation that continues without it.</param>
-    public Command OverHttp(Command command, string name, bool canFollow, Func<ClusterRun, ParseResult, Task<int>> action)
+    public Command OverHttp(Command command, string name, Func<ClusterRun, ParseResult, Task<int>> action)
     {
-        foreach (Option option in canFollow ? HttpOptions : [_http]) command.Add(option);
+        command.Add(_http);
         command.SetAction(async (parsed, stop) =>
         {
-            double seconds = parsed.GetValue(_timeout);
+            // The commands below "topic" have its --timeout.
+            double seconds = parsed.GetValue(parsed.GetResult(common.Timeout) is { Implicit: false } ? common.Timeout : _timeout);
             string? wait = parsed.Tokens.Select(token => token.Value).LastOrDefault(word => word is Waits or LeavesAtOnce);
             using ClientSecurity? security = common.SecurityOf(parsed, terminal.Errors);
             try

@@ -88,7 +88,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         (int all, int leaderless) = (status.Partitions.All, status.Partitions.Leaderless);
         return leaderless == 0
             ? new(ExitCodes.Done, "all partitions are restored and serve clients")
-            : new(null, $"{all - leaderless} of {all} partitions are restored{BackupText.Left(status.Restores ?? [])}");
+            : Restoring($"{all - leaderless} of {all} partitions are restored", status.Restores ?? []);
     });
 
     /// <summary>Follows until every partition of one topic has a leader.</summary>
@@ -96,9 +96,12 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     {
         List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
         return restores.Count > 0 || status.UnderReplicated.Any(one => one.Topic == topic && !one.Leader.IsSome)
-            ? new(null, $"restoring {topic}{BackupText.Left(restores)}")
+            ? Restoring($"restoring {topic}", restores)
             : new(ExitCodes.Done, $"{topic} is restored and serves clients");
     });
+
+    private static Step Restoring(string text, IReadOnlyList<RestoreStatus> restores) =>
+        new(null, text + BackupText.Left(restores), IsSaidOnce: restores.Any(restore => restore.Problem is not null));
 
     private static Step BalanceStep(ClusterStatus status)
     {
@@ -141,6 +144,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         long began = TimeProvider.System.GetTimestamp();
         long answered = began;
         ClusterStatus? last = null;
+        Step? said = null;
         try
         {
             while (true)
@@ -158,7 +162,8 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                     now = (last is null ? null : silent?.Invoke(last)) ?? new(null, e.Message);
                 }
 
-                await SayAsync(now);
+                if (!now.IsSaidOnce || now != said) await SayAsync(now);
+                said = now;
                 if (now.ExitCode is { } code) return code;
                 if (run.Timeout is { } timeout && TimeProvider.System.GetElapsedTime(began) >= timeout)
                 {
@@ -188,5 +193,5 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         new FollowLine(step.ExitCode is not null, step.ExitCode, step.Text), Json.Default.FollowLine, line => line.Message);
 
     /// <param name="ExitCode">Null while the operation continues.</param>
-    private sealed record Step(int? ExitCode, string Text);
+    private sealed record Step(int? ExitCode, string Text, bool IsSaidOnce = false);
 }

@@ -4,7 +4,7 @@ namespace Chronik.Metadata;
 /// <param name="Store">The store's name.</param>
 /// <param name="SecondsBehind">For how long the oldest change has waited for the store.</param>
 /// <param name="PendingBytes">The size of the changes that wait.</param>
-/// <param name="LostObjects">Objects that the store lacks, and that no broker can copy again.</param>
+/// <param name="LostObjects">Objects that are known to be damaged, or that are missing and cannot be copied again.</param>
 /// <param name="Problem">Why nothing is copied; null while the store works.</param>
 public sealed record BackupStatus(string Store, double SecondsBehind, long PendingBytes, int LostObjects, string? Problem)
 {

@@ -21,6 +21,6 @@ export function backupSummary({ store, secondsBehind, pendingBytes, lostObjects,
 export function backupFindings(backup) {
   if (backup?.problem) return [{ kind: 'warn', what: 'Nothing is copied to the backup.', more: backup.problem }];
   if (!backup?.lostObjects) return [];
-  const what = `The backup lacks ${plural(backup.lostObjects, 'object')} that no broker can copy again.`;
+  const what = `The backup lacks ${plural(backup.lostObjects, 'object')} that the brokers cannot replace by themselves.`;
   return [{ kind: 'bad', what, todo: 'Put them back. This command names the records:', command: 'verify --quick' }];
 }

@@ -1,6 +1,8 @@
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 using Chronik.Storage.Testing;
 using Xunit;
@@ -38,6 +40,7 @@ public sealed class StoreCheckTests
         await using NodeFixture node = await StartWithAsync(Quick(_store));
         await node.CreateAsync("local");
         string key = RangeKeys(_store, await FillAsync(node, records: 1))[0];
+        byte[] intact = _store.Objects[key];
         _store.Delete([key], default);
         _store.TryCreate(key, new byte[100], default);
 
@@ -46,6 +49,31 @@ public sealed class StoreCheckTests
         Assert.Contains($"{key} cannot be used", Assert.Single(answer.Faults), StringComparison.Ordinal);
         Assert.Equal(["local"], answer.Uncopied);
         Assert.Equal(["local"], (await node.Node.Operator.DescribeAsync()).Backup!.Uncopied);
+        await Eventually.TrueAsync(() => node.Node.Backup.Status is { LostObjects: 1 });
+        _store.Delete([key], default);
+        _store.TryCreate(key, intact, default);
+        await VerifiedAsync(node);
+        await Eventually.TrueAsync(() => node.Node.Backup.Status is { LostObjects: 0, PendingBytes: 0 });
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public async Task A_restore_names_the_offsets_of_a_missing_object(int number)
+    {
+        RemoteRange range;
+        await using (NodeFixture node = await StartWithAsync(Quick(_store)))
+        {
+            Partition partition = await FillAsync(node, records: 30);
+            range = partition.View.Remote.Ranges[number];
+            _store.Delete([StoreKeys.Range(partition.Id, range)], default);
+        }
+
+        await using NodeFixture fresh = await StartWithAsync(Quick(_store));
+        RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsDry: true));
+
+        Assert.Equal(
+            [$"Objects are missing, so these offsets are lost: orders-0 from {range.First} to {range.Next.Value - 1}."], result.Notes);
     }
 
     [Fact]

@@ -53,6 +53,17 @@ public sealed class TopicRestoreTests
         Assert.Equal(4, NodeFixture.Values(partition).Count);
     }
 
+    [Theory]
+    [InlineData(0, "Records are left out: undone-0 from offset 0 on.")]
+    [InlineData(1, "No record comes after that point, so none is left out: undone.")]
+    public async Task The_answer_says_what_a_time_leaves_out(int untilMs, string note)
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await PutAsync(node, await node.CreateAsync("orders", 1, Copied), "key", "value", timeMs: 1);
+        TopicRestoreRequest request = _request with { Until = DateTimeOffset.UnixEpoch.AddMilliseconds(untilMs), IsDry = true };
+        Assert.Contains(note, (await node.Node.Backup.RestoreAsync(request, default)).Notes!);
+    }
+
     [Fact]
     public async Task A_transaction_that_crosses_the_cut_is_aborted()
     {
@@ -105,6 +116,8 @@ public sealed class TopicRestoreTests
         _store.Delete([keys[0]], default);
         _store.TryCreate(keys[0], new byte[100], default); // The restore waits here.
         await node.Node.Backup.RestoreAsync(_request, default);
+        await Eventually.GetAsync(
+            () => node.Node.Operator.DescribeAsync(), status => status.UnderReplicated is [{ Reason: "its topic is being restored" }]);
 
         await partition.DeleteRecordsAsync(KafkaOffset.Unknown);
         await Eventually.TrueAsync(() => DeletionNote.Among(_store.List("topics/", default), partition.Id).Any());

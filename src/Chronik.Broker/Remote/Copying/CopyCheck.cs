@@ -22,6 +22,20 @@ internal sealed class CopyCheck(
         range.Next > view.LogStartOffset && range.Epoch.Value < view.Epoch.Value
         && range.Next > view.Epochs.EndOffsetFor(range.Epoch, view.Epoch, view.HighWatermark).End;
 
+    /// <summary>Reads an object. Returns why it cannot be used; null if it is intact or gone.</summary>
+    public static string? FindDamage(IObjectStore store, PartitionId id, RemoteRange range, CancellationToken cancellation)
+    {
+        try
+        {
+            if (store.Read(StoreKeys.Range(id, range), cancellation) is { } bytes) RangeObject.Open(bytes, id, range);
+            return null;
+        }
+        catch (InvalidDataException damage)
+        {
+            return damage.Message;
+        }
+    }
+
     /// <summary>False if the check cannot end yet.</summary>
     public bool TryCheck(PartitionCopy copy, PartitionView view, CancellationToken cancellation)
     {
@@ -38,6 +52,8 @@ internal sealed class CopyCheck(
         List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !there.Contains(range))];
         if (missing.Count <= UnlistedMax) missing.RemoveAll(range => store.Exists(StoreKeys.Range(id, range), cancellation));
         Note(copy, view, missing);
+        IEnumerable<RemoteRange> suspects = copy.Suspects.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>();
+        copy.Lost.AddRange(suspects.Where(range => FindDamage(store, id, range, cancellation) is not null));
         copy.CheckedAt = began;
         return true;
     }

@@ -16,6 +16,9 @@ internal sealed record DescribeCopies(IReadOnlyList<Guid> Topics) : IRpcMessage
 
     /// <summary>True to look for missing objects now, in all topics.</summary>
     public bool Checks { get; init; }
+
+    /// <summary>After a verification: the keys of the objects in which it has found damage.</summary>
+    public IReadOnlyList<string>? Damaged { get; init; }
 }
 
 internal sealed record CopiesDescribed(IReadOnlyList<CopyDescribed> Copies) : IRpcMessage;
@@ -47,7 +50,10 @@ internal sealed class PartitionCopies(NodeContext node, LocalPartitions partitio
 
     public CopiesDescribed Answer(DescribeCopies request)
     {
-        if (request.Checks) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
+        if (request.Damaged is { Count: > 0 } keys)
+            foreach (PartitionCopy copy in _copies.Values) copy.Suspects = keys;
+        bool mayBeRepaired = request.Damaged is not null && node.ObjectStore?.Describe().LostObjects > 0;
+        if (request.Checks || mayBeRepaired) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
         IEnumerable<TopicImage> topics =
             request.Topics.Select(id => node.Metadata.Image.TopicsById.GetValueOrDefault(new TopicId(id))).OfType<TopicImage>();
         List<CopyDescribed> copies = [];

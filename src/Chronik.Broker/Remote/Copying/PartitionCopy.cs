@@ -31,8 +31,11 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
     /// <summary>Ranges whose objects are gone, and which the local log has.</summary>
     public Queue<RemoteRange> Missing { get; } = new();
 
-    /// <summary>Ranges whose objects are gone, and which only the store had.</summary>
+    /// <summary>Ranges whose objects are damaged, or gone although only the store had them.</summary>
     public List<RemoteRange> Lost { get; } = [];
+
+    /// <summary>Keys of any partition's objects in which a verification has found damage. Thread-safe.</summary>
+    public IReadOnlyList<string> Suspects { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
     /// <summary>An object that is written, but not in the log.</summary>
     public RemoteRange? Unconfirmed { get; set; }

@@ -80,13 +80,6 @@ public sealed class ClusterRestore
     internal static RestoreSource SourceOf(RestoredTopic topic, string? store) =>
         new(store, new TopicId(topic.Topic.Id), [.. topic.Partitions.Select(partition => partition.ToOutline())]);
 
-    internal static void NoteWaitingSchedule(RestoredTopic topic, RestoreNotes notes)
-    {
-        bool lacksCursor = topic.Partitions.Any(partition => partition is { Ranges.Count: > 0, Positions: null or { Schedule: null } });
-        if (lacksCursor && topic.Topic.Configs.ContainsKey(ScheduleConfigs.Target))
-            notes.Add($"The schedule delivers nothing until you set {ScheduleConfigs.ResumeAt}", topic.Topic.Name);
-    }
-
     /// <summary>Returns the lines that say how the topics differ from the old ones.</summary>
     /// <exception cref="ObjectStoreException">The controller has refused.</exception>
     internal async Task<string[]> SubmitAsync(RestoreTopics command, RestoreNotes notes)
@@ -184,7 +177,12 @@ public sealed class ClusterRestore
         RestoreNotes notes = new();
         foreach (RestoredTopic topic in plan.Topics.Where(topic => HasUnknownRetention(plan, topic)))
             notes.Add($"{TopicConfigs.RetentionMs}=-1 is set, because the old cluster's default is unknown", topic.Topic.Name);
-        foreach (RestoredTopic topic in plan.Topics) NoteWaitingSchedule(topic, notes);
+        foreach (RestoredTopic topic in plan.Topics)
+        {
+            notes.AddGaps(topic, knowsDeletions: plan.Settings is not null);
+            notes.AddWaitingSchedule(topic);
+        }
+
         if (plan.Settings is null) notes.Add("The store of a cluster below level 6 lacks", "settings, users, ACLs and quotas");
         return new RestoreResult(plan, await SubmitAsync(command, notes).ConfigureAwait(false));
     }

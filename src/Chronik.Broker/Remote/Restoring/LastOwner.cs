@@ -13,7 +13,7 @@ internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Own
         int latest = StoreKeys.LatestOwner(store, cancellation);
         for (int number = latest; number > 0; number--)
             if (StoredOwner.Read(store, number, cancellation) is { Closed: null } owner) return new(store, number, owner, latest + 1);
-        throw new ObjectStoreException($"{store.Name} is empty: there is nothing to restore");
+        throw new ObjectStoreException($"{store.Name} has no backup: there is nothing to restore. Is its path or prefix complete?");
     }
 
     /// <summary>The plan is in the store before any partition serves. So a later restore skips the numbers that this one uses.</summary>

@@ -11,11 +11,17 @@ namespace Chronik.Broker.Remote;
 /// <param name="id">The partition that the objects belong to.</param>
 internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartition plan, CancellationToken cancellation)
 {
+    protected const string ReplaceOrDelete =
+        "Put an intact copy in its place; or delete it, and the partition is restored without these records.";
+
     public RestoredPartition Plan => plan;
 
     protected IObjectStore Store => store;
 
     protected CancellationToken Cancellation => cancellation;
+
+    protected virtual string AdviceOnDamage =>
+        $"{ReplaceOrDelete} If the old topic still exists, first delete the new one: 'chronik cluster verify' shows a repair.";
 
     public string KeyOf(RemoteRange range) => StoreKeys.Range(id, range);
 
@@ -56,9 +62,7 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
         }
         catch (InvalidDataException damage)
         {
-            throw new InvalidDataException(
-                $"{KeyOf(range)} in {store.Name} cannot be restored: {damage.Message}. Put an intact copy in its place; or delete it, and "
-                + "the partition is restored without these records.");
+            throw new InvalidDataException($"{KeyOf(range)} in {store.Name} cannot be restored: {damage.Message}. {AdviceOnDamage}");
         }
     }
 }
@@ -67,6 +71,8 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
 internal sealed class OwnObjects(IObjectStore store, PartitionId id, RestoredPartition plan, CancellationToken cancellation)
     : SourceObjects(store, id, plan, cancellation)
 {
+    protected override string AdviceOnDamage => ReplaceOrDelete;
+
     /// <summary>Without ranges, the objects before the log's start must still be deleted.</summary>
     public override (IReadOnlyList<RemoteRange> Ranges, KafkaOffset End) FindNamed()
     {

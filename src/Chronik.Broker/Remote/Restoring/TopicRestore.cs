@@ -56,13 +56,15 @@ internal sealed class TopicRestore(
         if (request.UntilOffsets.Keys.DefaultIfEmpty().Max() is int highest && highest >= topic.Partitions.Count)
             throw new ObjectStoreException($"{request.Name} has no partition {highest}: it has {topic.Partitions.Count}");
 
+        notes.AddGaps(topic, knowsDeletions: true);
         int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
         SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(node.Metadata.Image, node.Settings);
         topic = topic with { Partitions = [.. topic.Partitions.Select(Cut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
         notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
-        ClusterRestore.NoteWaitingSchedule(topic, notes);
+        if (request.Until is not null || request.UntilOffsets.Count > 0) notes.AddCuts(topic);
+        notes.AddWaitingSchedule(topic);
         RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
         TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
         // Schema ids jump with the producer ids. The copy may lack the last schemas.

@@ -1,0 +1,37 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Broker.Remote;
+
+/// <summary>Tells the operator what the plan of a topic lacks.</summary>
+internal static class PlanNotes
+{
+    /// <param name="knowsDeletions">False below level 6, where a missing first object may have expired.</param>
+    public static void AddGaps(this RestoreNotes notes, RestoredTopic topic, bool knowsDeletions)
+    {
+        string lack = knowsDeletions ? "Objects are missing, so these offsets are lost" : "These offsets have expired, or are lost";
+        bool expectsRecords = topic.LatestUpload is not null && !TopicNames.IsInternal(topic.Topic.Name);
+        foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
+        {
+            string name = $"{topic.Topic.Name}-{number}";
+            foreach ((long first, long last) in partition.FindGaps()) notes.Add(lack, $"{name} from {first} to {last}");
+            if (expectsRecords && partition is { Ranges.Count: 0, LogStart: null }) notes.Add("The store has no records for", name);
+        }
+    }
+
+    public static void AddCuts(this RestoreNotes notes, RestoredTopic topic)
+    {
+        foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
+            if (partition.Cut is { } cut) notes.Add("Records are left out", $"{topic.Topic.Name}-{number} from offset {cut} on");
+        if (topic.Partitions.All(partition => partition.Cut is null))
+            notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
+    }
+
+    public static void AddWaitingSchedule(this RestoreNotes notes, RestoredTopic topic)
+    {
+        bool lacksCursor = topic.Partitions.Any(partition => partition is { Ranges.Count: > 0, Positions: null or { Schedule: null } });
+        if (lacksCursor && topic.Topic.Configs.ContainsKey(ScheduleConfigs.Target))
+            notes.Add($"The schedule delivers nothing until you set {ScheduleConfigs.ResumeAt}", topic.Topic.Name);
+    }
+}
