@@ -1,5 +1,4 @@
 using Chronik.Metadata;
-using Chronik.Model;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Remote;
