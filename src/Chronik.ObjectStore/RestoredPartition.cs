@@ -67,6 +67,7 @@ public sealed record RestoredPartition
         long expected = Math.Max(LogStart ?? 0, Chosen() is [.., var last] ? last.LogStart.Value : 0);
         foreach (RemoteRange range in Chosen())
         {
+            expected = Math.Max(expected, range.LogStart.Value); // Records may have been deleted before their upload.
             if (range.First.Value > expected) yield return (expected, range.First.Value - 1);
             expected = range.Next.Value;
         }

@@ -44,7 +44,7 @@ public sealed class NodeStorage : IDisposable
         _meters = new StorageMeters(options.Meters);
         Wal = new Wal(options, disk, walFiles, pool, _latch, _meters, ballast, recovery);
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
-        SetAside.FinishMoves();
+        SetAside.FindUnfinished();
         _space = new DiskSpace(options, disk, time, ballast, () => _maintenance!.Wake());
         _maintenance = new StorageMaintenance(options, disk, _latch, _meters, walFiles, _writeback, ballast, _space, Wal);
         foreach (RecoveringGroup group in recovery.Found.Values)
@@ -209,6 +209,8 @@ public sealed class NodeStorage : IDisposable
     /// <exception cref="StorageException">A segment is missing or damaged.</exception>
     public PartitionLog OpenLog(PartitionId group, LogOptions options)
     {
+        if (SetAside.IsUnfinished(group))
+            throw new StorageException($"the log of partition {group} is being moved to {SetAsideFolder.Name}") { IsDamage = true };
         GroupFiles files = FilesOf(group);
         lock (files)
         {
@@ -277,6 +279,12 @@ public sealed class NodeStorage : IDisposable
     /// </summary>
     public void DeleteGroup(PartitionId group, Action<Exception?>? done = null)
     {
+        if (SetAside.IsUnfinished(group))
+        {
+            SetGroupAside(group, _ => { }, failure => done?.Invoke(failure));
+            return;
+        }
+
         GroupFiles files = FilesOf(group);
         lock (files) files.Deleted = true;
         _recovered.TryRemove(group, out _);

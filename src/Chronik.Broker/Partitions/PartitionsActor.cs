@@ -128,6 +128,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         {
             _replicas.Assigned[replica.Group] = replica;
             if (--left > 0) return;
+            _node.Storage.SetAside.DemandReview(); // This node may lack the last metadata.
             _node.Storage.Owner.EndTakeOver();
             StartAll();
         });

@@ -9,7 +9,6 @@ namespace Chronik.Broker.Partitions;
 internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger)
 {
     private readonly Dictionary<PartitionId, string> _kept = []; // With their names for the log.
-    private readonly bool _hasTakenOver = storage.Identity.IsTakingOver;
     private bool _isFirstReview = true;
 
     /// <summary>
@@ -20,7 +19,7 @@ internal sealed class ReplicaRemoval(NodeStorage storage, ILoggingAdapter logger
     {
         bool isFirst = _isFirstReview;
         _isFirstReview = false;
-        if (unlisted.Count > 0) return (isFirst && _hasTakenOver) || storage.SetAside.HasMetadataToReview ? unlisted : [];
+        if (unlisted.Count > 0) return storage.SetAside.HasMetadataToReview ? unlisted : [];
         if (isFirst) storage.SetAside.EndReview();
         return [];
     }

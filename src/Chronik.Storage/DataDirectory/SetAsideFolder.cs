@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
@@ -15,6 +16,7 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     private const string Reviewed = "reviewed"; // An empty file beside metadata that no replica of this node depends on.
 
     private readonly string _root = Path.Combine(directory, Name);
+    private readonly ConcurrentDictionary<string, string> _unfinished = new(); // The folders that are moving, by their partitions.
 
     public long Bytes => Folders.SelectMany(List).Sum(file => file.Length);
 
@@ -38,12 +40,17 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
         }
     }
 
-    /// <summary>Call before any log is opened. A log that lacks some segments counts as damaged, and would lose the others.</summary>
-    public void FinishMoves()
+    /// <summary>Makes a review necessary, although no metadata are set aside.</summary>
+    public void DemandReview() => Create(PartitionId.Metadata);
+
+    /// <summary>Call at the start, before any log is opened.</summary>
+    public void FindUnfinished()
     {
-        foreach (string folder in Folders.Where(one => Has(one, Moving)))
-            MoveSegments(Path.Combine(directory, DataDirectory.LogsName, Path.GetFileNameWithoutExtension(folder)), folder);
+        foreach (string folder in Folders.Where(one => Has(one, Moving))) _unfinished[Path.GetFileNameWithoutExtension(folder)] = folder;
     }
+
+    /// <summary>True if a crash or an error has interrupted <see cref="MoveLog"/>. The log must be neither used nor deleted.</summary>
+    public bool IsUnfinished(PartitionId group) => _unfinished.ContainsKey($"{group}");
 
     /// <summary>Copies the batches of the WAL's entries from an index on. Returns the folder once it is durable; null for none.</summary>
     /// <exception cref="StorageException">Space is short, an entry is damaged, or the storage has failed.</exception>
@@ -62,13 +69,15 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     /// <summary>Moves the segments of a closed log, and copies the later batches of the WAL. Returns the folder; null for none.</summary>
     public string? MoveLog(PartitionId group, KafkaOffset logEnd)
     {
-        string? folder = Copy(group, wal.FirstOf(group), logEnd); // First: the WAL may refer to the segments.
+        // The copy comes first: the WAL may refer to the segments.
+        string? folder = _unfinished.GetValueOrDefault($"{group}") ?? Copy(group, wal.FirstOf(group), logEnd);
         string log = DataDirectory.LogOf(directory, group);
-        if (!SegmentsIn(log).Any()) return folder;
-        folder ??= Create(group);
+        if (!IsUnfinished(group) && !SegmentsIn(log).Any()) return folder;
+        _unfinished[$"{group}"] = folder ??= Create(group);
         Mark(folder, Moving);
         disk.SyncDirectory(folder);
         MoveSegments(log, folder);
+        _unfinished.TryRemove($"{group}", out _);
         return folder;
     }
 

@@ -11,7 +11,7 @@ public sealed class SetAsideTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void The_next_start_finishes_an_interrupted_move(int segmentsMoved)
+    public void A_log_that_is_moved_in_part_is_neither_used_nor_deleted(int segmentsMoved)
     {
         using NodeStorage storage = Make.Open(_disk, pool: _pool);
         PartitionLog log = storage.OpenLog(Make.GroupA, LogOptions.Default with { SegmentBytes = 1_000 });
@@ -23,10 +23,12 @@ public sealed class SetAsideTests
         Assert.InRange(storage.SetAside.Bytes, 0, bytes / 2);
 
         using NodeStorage again = Make.Open(_disk.Crash(), pool: _pool);
+        Assert.True(Assert.Throws<StorageException>(() => again.OpenLog(Make.GroupA, LogOptions.Default)).IsDamage);
         again.DeleteGroup(Make.GroupA);
         again.RunQueued();
 
         Assert.Equal(bytes, again.SetAside.Bytes);
+        Assert.Equal(KafkaOffset.Zero, again.OpenLog(Make.GroupA, LogOptions.Default).NextOffset);
     }
 
     [Fact]

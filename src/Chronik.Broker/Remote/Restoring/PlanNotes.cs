@@ -19,12 +19,12 @@ internal static class PlanNotes
         }
     }
 
-    public static void AddCuts(this RestoreNotes notes, RestoredTopic topic)
+    /// <param name="whole">The plan without the operator's limit.</param>
+    public static void AddCuts(this RestoreNotes notes, RestoredTopic topic, RestoredTopic whole)
     {
-        foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
-            if (partition.Cut is { } cut) notes.Add("Records are left out", $"{topic.Topic.Name}-{number} from offset {cut} on");
-        if (topic.Partitions.All(partition => partition.Cut is null))
-            notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
+        List<int> cut = [.. Enumerable.Range(0, topic.Partitions.Count).Where(i => topic.Partitions[i].End != whole.Partitions[i].End)];
+        foreach (int i in cut) notes.Add("Records are left out", $"{topic.Topic.Name}-{i} from offset {topic.Partitions[i].End} on");
+        if (cut.Count == 0) notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
     }
 
     public static void AddWaitingSchedule(this RestoreNotes notes, RestoredTopic topic)

@@ -63,7 +63,8 @@ internal sealed class TopicRestore(
         notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
-        if (request.Until is not null || request.UntilOffsets.Count > 0) notes.AddCuts(topic);
+        if (request.Until is not null || request.UntilOffsets.Count > 0)
+            notes.AddCuts(topic, Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue));
         notes.AddWaitingSchedule(topic);
         RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
         TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
