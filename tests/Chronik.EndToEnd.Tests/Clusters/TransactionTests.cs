@@ -104,7 +104,8 @@ public sealed class TransactionTests(ITestOutputHelper output)
         using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
             new ProducerConfig { BootstrapServers = bootstrap, TransactionalId = "copier", TransactionTimeoutMs = 20_000 }).Build();
         producer.InitTransactions(CallTimeout);
-        using IConsumer<Ignore, string> consumer = Reader(bootstrap, "copiers");
+        IConsumer<Ignore, string> consumer = Reader(bootstrap, "copiers");
+        using BackgroundDisposal disposal = new(consumer);
         Dictionary<TopicPartition, long> positions = consumer.Committed(All(From), CallTimeout)
             .ToDictionary(one => one.TopicPartition, one => one.Offset.IsSpecial ? 0 : one.Offset.Value);
         consumer.Assign(positions.Select(one => new TopicPartitionOffset(one.Key, one.Value)));
@@ -141,7 +142,8 @@ public sealed class TransactionTests(ITestOutputHelper output)
     /// <summary>Reads the copies as they arrive.</summary>
     private static int Check(string bootstrap, Task<int> feeding)
     {
-        using IConsumer<Ignore, string> consumer = Reader(bootstrap, "checkers");
+        IConsumer<Ignore, string> consumer = Reader(bootstrap, "checkers");
+        using BackgroundDisposal disposal = new(consumer);
         consumer.Assign(All(To).Select(partition => new TopicPartitionOffset(partition, Offset.Beginning)));
         int[] next = [.. Enumerable.Range(0, Partitions)];
         int read = 0;
@@ -172,4 +174,10 @@ public sealed class TransactionTests(ITestOutputHelper output)
 
     private static List<TopicPartition> All(string topic) =>
         [.. Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(topic, partition))];
+
+    /// <summary>librdkafka can wait for ever when it destroys a consumer, so the test's verdict does not wait for that.</summary>
+    private sealed class BackgroundDisposal(IDisposable client) : IDisposable
+    {
+        public void Dispose() => new Thread(client.Dispose) { IsBackground = true }.Start();
+    }
 }
