@@ -101,8 +101,11 @@ public sealed class TransactionTests(ITestOutputHelper output)
 
     private static void CopyOn(string bootstrap, Task<int> feeding, Random random)
     {
-        using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(
-            new ProducerConfig { BootstrapServers = bootstrap, TransactionalId = "copier", TransactionTimeoutMs = 20_000 }).Build();
+        ProducerConfig config = new() { BootstrapServers = bootstrap, TransactionalId = "copier", TransactionTimeoutMs = 20_000 };
+
+        // By default, SendOffsetsToTransaction can hang after the client has lost its brokers (docs/troubleshooting.md).
+        config.MetadataRecoveryStrategy = MetadataRecoveryStrategy.None;
+        using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
         producer.InitTransactions(CallTimeout);
         IConsumer<Ignore, string> consumer = Reader(bootstrap, "copiers");
         using BackgroundDisposal disposal = new(consumer);
