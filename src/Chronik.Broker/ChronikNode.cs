@@ -158,6 +158,8 @@ public sealed class ChronikNode : IBrokerNode
 
     internal KeyMemory KeyMemory => _parts.Node.Replicas.KeyMemory;
 
+    internal MemoryAccount ScheduleMemory => _parts.Node.Replicas.ScheduleMemory.Account;
+
     public Partition? Find(TopicPartition name) =>
         Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic) ? Find(topic.Id, name.Partition) : null;
 

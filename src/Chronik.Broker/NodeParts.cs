@@ -49,6 +49,9 @@ internal sealed class NodeParts : IDisposable
         PeerHub peers = new(identity.NodeId, identity.DirectoryId, time, buffers, new PeerOptions
         {
             Liveness = liveness,
+            Timeouts = new ElectionTimeouts(
+                options.ElectionTimeout, LivenessOptions.Default.ElectionTimeout, storage.ElectionTimeout, time,
+                text => Logging.GetLogger(system, typeof(PeerHub)).Warning(text)),
             HasPingThread = machine == BootTime.Instance || machine == TimeProvider.System,
             IsCrowded = () => ticker.IsCrowded,
             NewestLevel = options.NewestLevel,

@@ -16,6 +16,11 @@ internal interface INodes
     /// </summary>
     long ConfirmedAt(NodeId node, long since);
 
+    /// <summary>
+    /// A node's election timeout as a multiple of this node's, rounded up. For no node: the longest that may still count.
+    /// </summary>
+    int TimeoutRatio(NodeId node);
+
     /// <summary>True if a node and this one hear each other; always true for this one.</summary>
     bool IsAlive(NodeId node);
 

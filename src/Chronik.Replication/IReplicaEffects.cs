@@ -43,7 +43,7 @@ internal interface IReplicaEffects
 
     /// <summary>
     /// Calls <see cref="Replica.TaskDue"/> later. Without a delay: after all inputs that wait already, so that appends among them join the
-    /// same proposal. With a delay: once per task; a new call replaces the earlier delay.
+    /// same proposal. With a delay: once per task; a new call replaces the earlier delay. Without one, any thread may call.
     /// </summary>
     void Schedule(ReplicaTask task, TimeSpan delay = default);
 

@@ -59,9 +59,10 @@ internal sealed class Outbox(GroupContext group, StateMachine machine, Leadershi
         if (message.Kind == MessageKind.Append) group.Node.Meters.SentAppend();
         if (message.Kind == MessageKind.AppendReply)
         {
-            // Without an end, the leader sends no readers here and transfers no leadership: the log may be damaged, or lack records.
+            // Without an end, the leader sends no readers here and transfers no leadership: the log or its index may lack records.
             _lastReply = message;
-            group.Effects.Send(_isDamaged || machine.HasShortage ? message with { NextOffset = KafkaOffset.Unknown } : message);
+            bool isUnfit = _isDamaged || machine.HasShortage || machine.Keys is { IsFitToLead: false };
+            group.Effects.Send(isUnfit ? message with { NextOffset = KafkaOffset.Unknown } : message);
         }
         else if (message.LoadCount == 0) group.Effects.Send(message);
         else SendLoaded(message);

@@ -63,6 +63,11 @@ public sealed record PartitionLimits
     /// <summary>Bytes of all key indexes of a node; 0: a quarter of the process's. Key: chronik.limits.key-index-memory.</summary>
     public long KeyIndexMemory { get; init; }
 
+    /// <summary>
+    /// Bytes for the waiting records of a node's schedules; 0: an eighth of the process's. Key: chronik.limits.schedule-memory.
+    /// </summary>
+    public long ScheduleMemory { get; init; }
+
     /// <summary>Bytes a second that compaction reads; 0: no limit. Key: chronik.compaction.rate.</summary>
     public long CompactionRate { get; init; } = 32 << 20;
 

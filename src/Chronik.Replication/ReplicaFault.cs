@@ -45,4 +45,5 @@ internal enum ReplicaFault
     FinishDeadApart, // A dead record is finished by a later entry than the one with its letter.
     SkipPause, // A record that a member gives back is free at once.
     DiscardReplaced, // Records that the leader's log replaces are not set aside.
+    IgnoreLeadersTimeout, // A voter keeps its promise only for its own election timeout.
 }

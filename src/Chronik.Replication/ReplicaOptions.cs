@@ -33,8 +33,9 @@ internal sealed record ReplicaServices(
     /// <summary>The hash decides how much memory an index needs, so the simulator takes its secret from the seed.</summary>
     public Func<KeyHash> NewKeyHash { get; init; } = KeyHash.New;
 
-    public KeyMemory KeyMemory { get; } =
-        new(Limits.KeyIndexMemory > 0 ? Limits.KeyIndexMemory : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 4);
+    public KeyMemory KeyMemory { get; } = new(Limits.KeyIndexMemory > 0 ? Limits.KeyIndexMemory : HeapBytes / 4);
+
+    public ScheduleMemory ScheduleMemory { get; } = new(Limits.ScheduleMemory > 0 ? Limits.ScheduleMemory : HeapBytes / 8);
 
     /// <summary>In milliseconds since 1970.</summary>
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -47,6 +48,8 @@ internal sealed record ReplicaServices(
 
     /// <summary>True while this node's clock may be far ahead.</summary>
     public bool DoubtsClock => NowMs - ExpiryMs > TimeSpan.MillisecondsPerMinute;
+
+    private static long HeapBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 }
 
 /// <param name="Voters">The first voters of the group; empty for a replica that learns its members from the leader.</param>

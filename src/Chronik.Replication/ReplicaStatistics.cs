@@ -74,7 +74,8 @@ internal sealed class ReplicaStatistics
     {
         if (!core.TryGetProgress(reply.From, out PeerProgress progress) || Find(reply.From) is not { } follower) return;
         bool hasEnd = reply.NextOffset != KafkaOffset.Unknown; // A sleeping core ignores the reply.
-        follower.ReportedEnd = hasEnd ? progress.NextOffset : KafkaOffset.Unknown;
+        KafkaOffset end = core.IsAsleep && progress.Match >= core.LastIndex ? core.NextOffset : progress.NextOffset;
+        follower.ReportedEnd = hasEnd ? end : KafkaOffset.Unknown;
         if (progress.Match >= core.LastIndex) follower.Has(core.NextOffset);
         else if (progress.NextOffset != KafkaOffset.Unknown) follower.Has(progress.NextOffset); // A damaged follower does not say.
     }

@@ -60,6 +60,8 @@ internal sealed class NodeMetrics : IDisposable
             () => node.DiskProblem is null ? 0 : 1);
         Gauge("chronik.clock.offset", "s", "How far this machine's clock is ahead of the other nodes; negative if it is behind.",
             () => (long)node.ClockOffset.TotalSeconds);
+        Gauge("chronik.key.indexes.blocked", "{partition}", "Key indexes that do not follow their log, mostly for lack of memory.",
+            () => node.KeyMemory.Blocked);
         Gauge("chronik.buffers.lent", "By", "Bytes of pooled buffers in use.", () => buffers.LentBytes);
         Gauge("chronik.buffers.kept", "By", "Bytes of pooled buffers kept for reuse.", () => buffers.KeptBytes);
         _meter.CreateObservableGauge(
@@ -72,6 +74,7 @@ internal sealed class NodeMetrics : IDisposable
             new("answers", () => gateway.AnswerBytesInUse, () => gateway.Limits.MaxAnswerMemory),
             new("wal-queue", () => storage.Wal.QueueBytes, () => options.Storage.WalQueueBytes),
             new("groups", () => options.Groups.Memory.Bytes, () => options.Groups.Memory.MaxBytes),
+            new("schedules", () => node.ScheduleMemory.Used, () => node.ScheduleMemory.Limit),
             new("key-index", () => node.KeyMemory.Used, () => node.KeyMemory.Limit),
         ]);
         _dispatcherDelay = _meter.CreateDurationHistogram(

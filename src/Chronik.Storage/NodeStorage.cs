@@ -43,6 +43,7 @@ public sealed class NodeStorage : IDisposable
         _latch = new FailureLatch();
         _meters = new StorageMeters(options.Meters);
         Wal = new Wal(options, disk, walFiles, pool, _latch, _meters, ballast, recovery);
+        ElectionTimeout = new ElectionTimeoutFile(disk, options.DataDirectory);
         SetAside = new SetAsideFolder(disk, options.DataDirectory, Wal, _latch);
         SetAside.FindUnfinished();
         _space = new DiskSpace(options, disk, time, ballast, () => _maintenance!.Wake());
@@ -134,6 +135,8 @@ public sealed class NodeStorage : IDisposable
     public Wal Wal { get; }
 
     internal SetAsideFolder SetAside { get; }
+
+    internal ElectionTimeoutFile ElectionTimeout { get; }
 
     public NodeMeters Meters => _options.Meters;
 

@@ -13,7 +13,7 @@ public sealed class ReadKeyTests
     private static readonly byte[] Key = [1];
 
     private readonly ReadKeyRequest _read = new() { Topic = "t", Key = Key, MaxRecords = 1 };
-    private readonly KeyIndex _index = new(new KeyMemory(1 << 20), hash: default);
+    private readonly KeyIndex _index = new("t", hasVersions: false, new KeyMemory(1 << 20), hash: default, evicted: () => { });
 
     [Fact]
     public async Task A_read_has_the_records_that_arrive_before_its_confirmation()
@@ -64,6 +64,6 @@ public sealed class ReadKeyTests
         using KafkaClient producer = await host.ConnectAsync();
         await producer.CallAsync(KafkaClient.Produce("t", batch), 9);
         RecordBatchStamp.Place(batch, _index.End, LeaderEpoch.Unknown);
-        _index.Add(new RecordBatchView(batch), hasVersions: false);
+        _index.Add(new RecordBatchView(batch));
     }
 }

@@ -70,6 +70,9 @@ internal sealed class Node
 
     public NodeContacts Contacts { get; }
 
+    /// <summary>The election timeout as a multiple of the usual one. Set it only while the node is down.</summary>
+    public int TimeoutFactor { get; set; } = 1;
+
     public PlannedStop Stop { get; }
 
     /// <summary>The time by this node's clock, in microseconds.</summary>
@@ -126,6 +129,7 @@ internal sealed class Node
 
             if (_sim.Standby is { IsAlone: false } other && other.Node == this) Storage.Owner.StandBy(true);
             Storage.CheckpointWanted += WantCheckpoint;
+            if (_sim.Parameters.TimeoutFactorMax > 1) TimeoutFactor = (int)_random.Between(1, _sim.Parameters.TimeoutFactorMax);
             Services = new NodeServices(_sim, this, Storage);
             Context = NodeSettings.ContextOf(_sim, this, Services.Context);
             if (_sim.Store is not null) Store = new StoreWorker(_sim, this, _random.Fork());
@@ -299,7 +303,7 @@ internal sealed class Node
 
     private void Tick()
     {
-        PlanTick(_tickMicros);
+        PlanTick(TimeoutFactor * _tickMicros);
         Take(Contacts.Tick);
         foreach (ReplicaHost? replica in Replicas) replica?.Tick();
         foreach (ReplicaHost? replica in Replicas)

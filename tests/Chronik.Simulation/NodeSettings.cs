@@ -48,7 +48,8 @@ internal static class NodeSettings
         PartitionProducers = 1_000,
         ReadIndexTimeout = TimeSpan.FromMilliseconds(200), // Reads often give up before a late answer.
         SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
-        KeyIndexMemory = parameters.Known == KnownFault.CompetingIndexes ? 64 << 10 : 64 << 20,
+        KeyIndexMemory = 64 << 20,
+        ScheduleMemory = 1 << 20,
     };
 
     public static ReplicaServices ContextOf(Simulation sim, Node node, NodeContext context)
@@ -56,8 +57,8 @@ internal static class NodeSettings
         Parameters parameters = sim.Parameters;
         return new ReplicaServices(context.Storage, sim.Buffers, context.Time, node.Contacts, new NoMeters(), context.Limits)
         {
-            TickInterval = TimeSpan.FromMicroseconds(parameters.TickMicros),
-            LeaseTimestamps = parameters.LeaseMicros,
+            TickInterval = TimeSpan.FromMicroseconds(node.TimeoutFactor * parameters.TickMicros),
+            LeaseTimestamps = node.TimeoutFactor * parameters.LeaseMicros,
             Level = () => node.Metadata.Level,
             ExpiryClock = () => context.ExpiryMs,
             Recorded = id => RecordedOf(sim, node, id),

@@ -31,6 +31,9 @@ internal sealed record Parameters
 
     public long TickMicros { get; init; } = 50_000;
 
+    /// <summary>At each start, a node draws an election timeout of up to this multiple of the usual one.</summary>
+    public int TimeoutFactorMax { get; init; } = 1;
+
     public int ElectionTicks { get; init; } = 10;
 
     public int HeartbeatTicks { get; init; } = 2;
@@ -303,9 +306,9 @@ internal sealed record Parameters
     };
 
     /// <summary>The times of production for this run's ticks, but with a round of pings at each tick.</summary>
-    public LivenessOptions Liveness()
+    public LivenessOptions Liveness(int factor = 1)
     {
-        LivenessOptions usual = new(TimeSpan.FromMicroseconds(ElectionTicks * TickMicros));
+        LivenessOptions usual = new(TimeSpan.FromMicroseconds(factor * ElectionTicks * TickMicros));
         return usual with
         {
             Raft = usual.Raft with
@@ -314,7 +317,7 @@ internal sealed record Parameters
                 HeartbeatTicks = HeartbeatTicks,
                 QuiesceTicks = 2 * ElectionTicks,
             },
-            PingInterval = TimeSpan.FromMicroseconds(TickMicros),
+            PingInterval = TimeSpan.FromMicroseconds(factor * TickMicros),
             MaxSilenceTimeout = HasFixedSilence ? usual.SilenceTimeout : usual.MaxSilenceTimeout,
         };
     }

@@ -31,7 +31,11 @@ namespace Chronik.Broker.Liveness;
 /// node gives up a contact, it changes a number that all its pings carry (<see cref="PeerContact"/>). The leader counts only voters that
 /// have agreed, and only while their nodes still send the same number as before (<see cref="FailureDetector.ConfirmedAt"/>).
 /// </item>
-/// <item><b>A voter that restarts</b> has forgotten its last leader, so it refuses all votes for an election timeout.</item>
+/// <item>
+/// <b>Election timeouts may differ.</b> Pings name them (<see cref="ElectionTimeouts"/>). A voter whose leader has a longer one counts only
+/// every second or n-th tick, so that its promise lasts as long as the leader assumes.
+/// </item>
+/// <item><b>A voter that restarts</b> has forgotten its last leader, so it refuses all votes for the longest timeout that it knew.</item>
 /// <item><b>In a transfer of leadership</b>, the successor may be elected at once. The leader ends its lease before it says so.</item>
 /// <item>
 /// <b>A process that has ended</b> serves no reads, so voters do not wait for its lease. They know that it has ended when its connection
@@ -40,9 +44,9 @@ namespace Chronik.Broker.Liveness;
 /// <item><b>Followers</b> have no lease. They ask the leader, which first has a majority confirm that it leads (ReadIndex).</item>
 /// </list>
 /// <para>
-/// <b>The argument fails</b> if a node has a longer election timeout than the others, or if a virtual machine is paused together with all
-/// its clocks. It also fails if a proxy between the nodes ends, because that closes and refuses connections like the end of a process. A
-/// former leader may then serve old reads for one more lease (docs/guarantees.md). No write is lost, because commits depend on no clock.
+/// <b>The argument fails</b> if a virtual machine is paused together with all its clocks. It also fails if a proxy between the nodes ends,
+/// because that closes and refuses connections like the end of a process. A former leader may then serve old reads for one more lease
+/// (docs/guarantees.md). No write is lost, because commits depend on no clock.
 /// </para>
 /// <para>
 /// Only <see cref="Tick"/> and <see cref="Lease"/> matter for safety. The other values decide how soon a node counts as lost. A wrong guess

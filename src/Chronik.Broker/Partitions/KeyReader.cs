@@ -1,5 +1,6 @@
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol;
 using Chronik.Protocol.Messages;
 using Chronik.Replication;
 using Chronik.Storage;
@@ -36,6 +37,10 @@ internal static class KeyReader
         {
             if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
             return Refused(KafkaError.KafkaStorageError, null);
+        }
+        catch (ProtocolException failure)
+        {
+            return Refused(KafkaError.MessageTooLarge, failure.Message);
         }
     }
 

@@ -172,6 +172,8 @@ internal sealed class PeerHub : INodes, IFailureDetectorEffects, IDisposable
 
     public long ConfirmedAt(NodeId node, long since) => Detector.ConfirmedAt(node, since);
 
+    public int TimeoutRatio(NodeId node) => Options.Timeouts?.RatioOf(node) ?? 1;
+
     public TimeSpan Since(long timestamp) => _time.GetElapsedTime(timestamp);
 
     /// <summary>

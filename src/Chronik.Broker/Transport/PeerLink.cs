@@ -120,10 +120,12 @@ internal sealed class PeerLink
     /// </summary>
     public void Ping()
     {
+        bool isRecent = _hub.LevelWith(Node) >= FeatureLevel.Recoverable;
         Ping ping = new(Contact.NextPing(_hub.Now), Volatile.Read(ref _heardFromPeer), _hub.Followed)
         {
             Disk = _hub.Options.Disks[_hub.Self],
-            ClockMs = _hub.LevelWith(Node) >= FeatureLevel.Recoverable ? _hub.Clock?.MachineMs : null,
+            ClockMs = isRecent ? _hub.Clock?.MachineMs : null,
+            ElectionTimeoutMs = isRecent ? _hub.Options.Timeouts?.OwnMs : null,
         };
         Outgoing message = new(default, default, ping);
         if (IsAlive && SendBare is { } sendBare && _control.TrySendBeside(message, sendBare)) return;
@@ -158,7 +160,9 @@ internal sealed class PeerLink
 
     public void Pinged(Ping ping)
     {
+        bool isUrgent = _hub.Options.Timeouts?.Pinged(Node, ping.ElectionTimeoutMs) == true;
         _hub.Detector.Pinged(Contact, ping.Times, _hub.Now);
+        if (isUrgent) Ping();
         Volatile.Write(ref _followed, ping.Followed.Value);
         _hub.Options.Disks[Node] = ping.Disk;
         _hub.Clock?.Pinged(Contact, ping.Times, ping.ClockMs);

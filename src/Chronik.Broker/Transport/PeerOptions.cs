@@ -7,6 +7,9 @@ internal sealed record PeerOptions
 {
     public LivenessOptions Liveness { get; init; } = LivenessOptions.Default;
 
+    /// <summary>Null for a hub that neither names nor compares election timeouts.</summary>
+    public ElectionTimeouts? Timeouts { get; init; }
+
     /// <summary>True: a <see cref="PingTimer"/> sends the pings, in real time. False: a timer of the node's clock does.</summary>
     public bool HasPingThread { get; init; }
 

@@ -41,9 +41,14 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
     /// <summary>The time of day on the sender's machine, in milliseconds since 1970. Null below level 6.</summary>
     public long? ClockMs { get; init; }
 
+    /// <summary>The sender's chronik.raft.election-timeout. Null below level 6.</summary>
+    public long? ElectionTimeoutMs { get; init; }
+
     public FrameRecord Kind => FrameRecord.Ping;
 
-    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes + (ClockMs is null ? 0 : sizeof(long));
+    public int Bytes => (5 * sizeof(long)) + ReservedBytes + DiskReport.Bytes + (HasTimes ? 2 * sizeof(long) : 0);
+
+    private bool HasTimes => ClockMs is not null || ElectionTimeoutMs is not null;
 
     public void Write(ref FrameWriter writer)
     {
@@ -54,7 +59,9 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         writer.Long(Times.Number);
         writer.Zeros(ReservedBytes);
         Disk.GetValueOrDefault().Write(ref writer);
-        if (ClockMs is { } clockMs) writer.Long(clockMs);
+        if (!HasTimes) return;
+        writer.Long(ClockMs ?? -1);
+        writer.Long(ElectionTimeoutMs ?? -1);
     }
 
     public static Ping? Read(ref FrameReader reader)
@@ -68,6 +75,8 @@ internal sealed record Ping(PingTimes Times, long Heard, KafkaOffset Followed) :
         DiskReport? disk = reader.Left > 0 ? DiskReport.Read(ref reader) : null;
         long? clockMs = reader.Left > 0 ? reader.Long() : null;
         if (clockMs < 0 || clockMs > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) clockMs = null;
-        return reader.Failed ? null : new Ping(new PingTimes(sentAt, echo, number), heard, followed) { Disk = disk, ClockMs = clockMs };
+        long? timeoutMs = reader.Left > 0 && reader.Long() is > 0 and <= int.MaxValue and var ms ? ms : null;
+        PingTimes times = new(sentAt, echo, number);
+        return reader.Failed ? null : new Ping(times, heard, followed) { Disk = disk, ClockMs = clockMs, ElectionTimeoutMs = timeoutMs };
     }
 }

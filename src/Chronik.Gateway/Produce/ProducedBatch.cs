@@ -66,7 +66,7 @@ internal static class ProducedBatch
     private static List<int> RecordsWithoutKey(BufferSlice batch)
     {
         List<int> found = [];
-        foreach (RecordView record in new RecordBatchView(batch.Span).Records())
+        foreach (RecordView record in new RecordBatchView(batch.Span).BoundedRecords())
             if (record.IsKeyNull && found.Count < RecordErrorsMax) found.Add((int)record.Offset.Value); // The batch begins at offset 0.
         return found;
     }

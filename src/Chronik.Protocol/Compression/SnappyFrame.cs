@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Buffers.Binary;
+using Chronik.Protocol.RecordBatches;
 using Snappier;
 
 namespace Chronik.Protocol.Compression;
@@ -51,7 +51,7 @@ internal sealed unsafe class SnappyFrame : PullStream
 
     protected override void Dispose(bool disposing)
     {
-        if (_block.Length > 0) ArrayPool<byte>.Shared.Return(_block);
+        Decompressor.Return(_block);
         _block = [];
         _blockLength = _blockPosition = 0;
         _position = _length;
@@ -62,11 +62,13 @@ internal sealed unsafe class SnappyFrame : PullStream
     {
         int claimed = Snappy.GetUncompressedLength(block);
         if (claimed > (long)block.Length * LargestRatio) throw new InvalidDataException($"a snappy block claims {claimed} bytes");
+        if (claimed > RecordLimits.BlockBytes)
+            ProtocolException.Throw(RecordLimits.Exceeded("a snappy block", claimed, RecordLimits.BlockBytes));
         if (claimed > _block.Length)
         {
-            if (_block.Length > 0) ArrayPool<byte>.Shared.Return(_block);
+            Decompressor.Return(_block);
             _block = [];
-            _block = ArrayPool<byte>.Shared.Rent(claimed);
+            _block = Decompressor.Rent(claimed);
         }
 
         _blockPosition = 0;

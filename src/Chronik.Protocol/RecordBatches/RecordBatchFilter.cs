@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Collections;
 using System.Runtime.InteropServices;
 using Chronik.Protocol.Compression;
 
@@ -14,6 +15,9 @@ public delegate bool RecordPredicate(in RecordView record);
 /// </summary>
 public sealed class RecordBatchFilter
 {
+    private const int PieceBytes = 64 << 10;
+
+    private readonly BitArray _stays = new(256);
     private readonly ArrayBufferWriter<byte> _records = new();
     private readonly ArrayBufferWriter<byte> _batch = new();
 
@@ -22,45 +26,24 @@ public sealed class RecordBatchFilter
     /// <returns>
     /// The batch's own bytes when nothing changes; empty when no record is kept. Otherwise a new batch, valid until the next call.
     /// </returns>
-    /// <exception cref="ProtocolException">The records are not valid.</exception>
+    /// <exception cref="ProtocolException">The records are not valid, or too large for this process.</exception>
     /// <exception cref="InvalidDataException">The records cannot be decompressed.</exception>
     public ReadOnlySpan<byte> Apply(RecordBatchView batch, RecordPredicate stays)
     {
-        _records.ResetWrittenCount();
-        RecordSequence records = batch.Records();
-        try
+        (int index, int left, long latest) = (0, 0, -1);
+        foreach (RecordView record in batch.BoundedRecords())
         {
-            int left = 0;
-            int runStart = 0; // The start of kept records that were not copied yet.
-            int runEnd = 0;
-            long latest = -1;
-            while (records.MoveNext())
-            {
-                RecordView record = records.Current;
-                if (stays(record))
-                {
-                    left++;
-                    latest = Math.Max(latest, record.Timestamp);
-                }
-                else
-                {
-                    _records.Write(records.Between(runStart, runEnd));
-                    runStart = records.Position;
-                }
-
-                runEnd = records.Position;
-            }
-
-            ReadOnlySpan<byte> whole = batch.Bytes[..(int)batch.Size];
-            if (left == batch.RecordCount) return batch.IsTransactional ? WithoutTransaction(whole) : whole;
-            if (left == 0) return default;
-            _records.Write(records.Between(runStart, runEnd));
-            return Build(batch, left, batch.IsLogAppendTime ? batch.MaxTimestamp : latest);
+            bool isKept = stays(record);
+            if (index == _stays.Length) _stays.Length *= 2;
+            _stays[index++] = isKept;
+            if (!isKept) continue;
+            left++;
+            latest = Math.Max(latest, record.Timestamp);
         }
-        finally
-        {
-            records.Dispose();
-        }
+
+        ReadOnlySpan<byte> whole = batch.Bytes[..(int)batch.Size];
+        if (left == batch.RecordCount) return batch.IsTransactional ? WithoutTransaction(whole) : whole;
+        return left == 0 ? default : Build(batch, left, batch.IsLogAppendTime ? batch.MaxTimestamp : latest);
     }
 
     private ReadOnlySpan<byte> WithoutTransaction(ReadOnlySpan<byte> batch)
@@ -74,13 +57,47 @@ public sealed class RecordBatchFilter
     {
         _batch.ResetWrittenCount();
         _batch.Write(batch.Bytes[..RecordBatchView.HeaderSize]);
-        if (batch.Compression == CompressionType.None) _batch.Write(_records.WrittenSpan);
-        else Codecs.Compress(batch.Compression, _records.WrittenSpan, _batch);
+        using (Stream target = Codecs.OpenWrite(batch.Compression, _batch)) CopyRecords(batch, count, target);
         Span<byte> bytes = MemoryMarshal.AsMemory(_batch.WrittenMemory).Span;
         BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchView.LengthAt..], bytes.Length - RecordBatchView.LengthOverhead);
         BinaryPrimitives.WriteInt64BigEndian(bytes[RecordBatchView.MaxTimestampAt..], maxTimestamp);
         BinaryPrimitives.WriteInt32BigEndian(bytes[RecordBatchView.RecordCountAt..], count);
         return Complete();
+    }
+
+    /// <summary>Reads the batch a second time, so that the records need not wait in memory until it is known whether any go.</summary>
+    private void CopyRecords(RecordBatchView batch, int count, Stream target)
+    {
+        // The producer may have compressed far better than this codec does.
+        int maxBytes = (int)Math.Min(int.MaxValue, RecordLimits.RecordBytes + (2 * batch.Size));
+        using RecordWalker records = new(batch, RecordBatchRules.DefaultMaxDecompressedBytes);
+        _records.ResetWrittenCount();
+        for (int index = 0; count > 0; index++)
+        {
+            int length = records.Varint();
+            if (!_stays[index])
+            {
+                records.Skip(length, records.Consumed + length);
+                continue;
+            }
+
+            count--;
+            RecordBatchBuilder.PutVarlong(_records, length);
+            for (; length > 0; length -= PieceBytes)
+            {
+                _records.Write(records.Take(Math.Min(length, PieceBytes)));
+                if (_records.WrittenCount >= PieceBytes) Flush(target, maxBytes);
+            }
+        }
+
+        Flush(target, maxBytes);
+    }
+
+    private void Flush(Stream target, int maxBytes)
+    {
+        target.Write(_records.WrittenSpan);
+        _records.ResetWrittenCount();
+        if (_batch.WrittenCount > maxBytes) ProtocolException.Throw(RecordLimits.Exceeded("a batch", _batch.WrittenCount, maxBytes));
     }
 
     private ReadOnlySpan<byte> Complete()

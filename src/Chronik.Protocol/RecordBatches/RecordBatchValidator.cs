@@ -131,22 +131,15 @@ public static class RecordBatchValidator
         ReadOnlySpan<byte> payload = batch.Payload;
         if (batch.Compression == CompressionType.None)
         {
-            RecordWalker memory = new(payload);
+            RecordWalker memory = new(batch, rules.MaxDecompressedBytes);
             return Walk(ref memory, batch, rules, ref info, out message);
         }
 
         fixed (byte* source = payload)
         {
-            using Stream stream = Codecs.OpenRead(batch.Compression, source, payload.Length);
-            RecordWalker decompressed = new(stream, rules.MaxDecompressedBytes);
-            try
-            {
-                return Walk(ref decompressed, batch, rules, ref info, out message);
-            }
-            finally
-            {
-                decompressed.Dispose();
-            }
+            using Decompressor decompressor = new(batch.Compression, source, payload.Length, rules.MaxDecompressedBytes);
+            RecordWalker decompressed = new(decompressor);
+            return Walk(ref decompressed, batch, rules, ref info, out message);
         }
     }
 
@@ -166,6 +159,12 @@ public static class RecordBatchValidator
             if (record.OffsetDelta != index)
             {
                 message = $"record {index} has the offset delta {record.OffsetDelta}";
+                return KafkaError.InvalidRecord;
+            }
+
+            if (record.BytesBesideValue > RecordLimits.RecordBytes)
+            {
+                message = RecordLimits.Exceeded($"key and headers of record {index}", record.BytesBesideValue, RecordLimits.RecordBytes);
                 return KafkaError.InvalidRecord;
             }
 

@@ -110,9 +110,12 @@ public readonly ref struct RecordBatchView
     /// <summary>The bytes after the header: the records, compressed as one block unless <see cref="Compression"/> is none.</summary>
     public ReadOnlySpan<byte> Payload => Bytes[HeaderSize..(int)Size];
 
-    /// <summary>For foreach. Compressed records are decompressed into pooled memory until the loop ends.</summary>
+    /// <summary>For foreach. Compressed records are expanded one by one, each whole.</summary>
     /// <param name="maxLength">The size limit of the decompressed records.</param>
-    public RecordSequence Records(int maxLength = RecordBatchRules.DefaultMaxDecompressedBytes) => new(this, maxLength);
+    public RecordSequence Records(int maxLength = RecordBatchRules.DefaultMaxDecompressedBytes) => new(this, maxLength, int.MaxValue);
+
+    /// <summary>How the broker reads a client's batch: it skips the values beyond <see cref="RecordLimits.RecordBytes"/>.</summary>
+    internal RecordSequence BoundedRecords() => new(this, RecordBatchRules.DefaultMaxDecompressedBytes, RecordLimits.RecordBytes);
 
     internal uint ComputeCrc() => Crc32C.Compute(Bytes[AttributesAt..(int)Size]);
 }

@@ -39,8 +39,5 @@ internal ref struct RecordScanner(ReadOnlySpan<byte> bytes)
         return taken;
     }
 
-    /// <summary>The bytes between two positions, independent of the current one.</summary>
-    public readonly ReadOnlySpan<byte> Between(int start, int end) => _bytes[start..end];
-
     public ReadOnlySpan<byte> Rest() => Take(Remaining);
 }

@@ -1,9 +1,8 @@
-using System.Buffers;
 using Chronik.Protocol.Compression;
 
 namespace Chronik.Protocol.RecordBatches;
 
-/// <summary>Reads the records of a batch without an allocation for each. Decompresses a compressed batch into pooled memory.</summary>
+/// <summary>Reads the records of a batch without an allocation for each. A compressed batch is expanded record by record.</summary>
 /// <remarks>
 /// A record is valid until the next call of <see cref="MoveNext"/>. Dispose, which foreach calls, returns the pooled memory. A batch that
 /// was validated when it arrived causes no errors; others can throw <see cref="ProtocolException"/> or <see cref="InvalidDataException"/>.
@@ -11,57 +10,66 @@ namespace Chronik.Protocol.RecordBatches;
 public ref struct RecordSequence : IDisposable
 {
     private readonly RecordBatchView _batch;
-    private RecordScanner _scanner;
-    private byte[]? _rented;
+    private readonly int _maxRecordBytes;
+    private RecordWalker _walker;
     private int _left;
 
-    internal RecordSequence(RecordBatchView batch, int maxLength)
+    /// <param name="maxRecordBytes">The value of a larger compressed record is skipped.</param>
+    internal RecordSequence(RecordBatchView batch, int maxLength, int maxRecordBytes)
     {
         _batch = batch;
+        _maxRecordBytes = batch.Compression == CompressionType.None ? int.MaxValue : maxRecordBytes;
         _left = batch.RecordCount;
-        ReadOnlySpan<byte> payload = batch.Payload;
-        if (batch.Compression != CompressionType.None)
-        {
-            _rented = Codecs.Decompress(batch.Compression, payload, maxLength, out int length);
-            payload = _rented.AsSpan(0, length);
-        }
-
-        _scanner = new RecordScanner(payload);
+        _walker = new RecordWalker(batch, maxLength);
     }
 
     public RecordView Current { get; private set; }
 
-    /// <summary>The end of the current record in the decompressed bytes.</summary>
-    internal readonly int Position => _scanner.Position;
-
     public readonly RecordSequence GetEnumerator() => this;
-
-    /// <summary>A part of the decompressed bytes.</summary>
-    internal readonly ReadOnlySpan<byte> Between(int start, int end) => _scanner.Between(start, end);
 
     /// <exception cref="ProtocolException">The record does not fit its length or the batch.</exception>
     public bool MoveNext()
     {
         if (_left <= 0) return false;
         _left--;
-        RecordScanner record = new(_scanner.Take(_scanner.Varint()));
+        int length = _walker.Varint();
+        Current = length <= _maxRecordBytes ? Read(new RecordScanner(_walker.Take(length))) : ReadWithoutValue(length);
+        return true;
+    }
+
+    public readonly void Dispose() => _walker.Dispose();
+
+    private readonly RecordView Read(RecordScanner record)
+    {
         record.Take(1);
-        long timestampDelta = record.Varlong();
+        long timestamp = TimestampOf(record.Varlong());
         int offsetDelta = record.Varint();
         int keyLength = record.Varint();
         ReadOnlySpan<byte> key = record.Take(Math.Max(0, keyLength));
         int valueLength = record.Varint();
         ReadOnlySpan<byte> value = record.Take(Math.Max(0, valueLength));
         int headers = record.Varint();
-        long timestamp = _batch.IsLogAppendTime ? _batch.MaxTimestamp : _batch.BaseTimestamp + timestampDelta;
-        Current = new RecordView(_batch.BaseOffset + offsetDelta, timestamp, keyLength, key, valueLength, value, headers, record.Rest());
-        return true;
+        return new RecordView(_batch.BaseOffset + offsetDelta, timestamp, keyLength, key, valueLength, value, headers, record.Rest());
     }
 
-    public void Dispose()
+    private RecordView ReadWithoutValue(int length)
     {
-        if (_rented is null) return;
-        ArrayPool<byte>.Shared.Return(_rented);
-        _rented = null;
+        long end = _walker.Consumed + length;
+        _walker.Skip(1, end);
+        long timestamp = TimestampOf(_walker.Varlong());
+        int offsetDelta = _walker.Varint();
+        int keyLength = _walker.Varint();
+        byte[] key = TakeBounded("a record's key", Math.Max(0, keyLength)).ToArray();
+        int valueLength = _walker.Varint();
+        _walker.Skip(Math.Max(0, valueLength), end);
+        int headerCount = _walker.Varint();
+        ReadOnlySpan<byte> headers = TakeBounded("a record's headers", (int)(end - _walker.Consumed));
+        return new RecordView(_batch.BaseOffset + offsetDelta, timestamp, keyLength, key, valueLength, [], headerCount, headers);
     }
+
+    private ReadOnlySpan<byte> TakeBounded(string subject, int bytes) => bytes <= _maxRecordBytes
+        ? _walker.Take(bytes)
+        : throw new ProtocolException(RecordLimits.Exceeded(subject, bytes, _maxRecordBytes));
+
+    private readonly long TimestampOf(long delta) => _batch.IsLogAppendTime ? _batch.MaxTimestamp : _batch.BaseTimestamp + delta;
 }

@@ -6,6 +6,7 @@ namespace Chronik.Protocol.RecordBatches;
 public readonly ref struct RecordView
 {
     private readonly ReadOnlySpan<byte> _headers;
+    private readonly ReadOnlySpan<byte> _value;
 
     internal RecordView(
         KafkaOffset offset, long timestamp, int keyLength, ReadOnlySpan<byte> key, int valueLength, ReadOnlySpan<byte> value,
@@ -16,7 +17,8 @@ public readonly ref struct RecordView
         IsKeyNull = keyLength < 0;
         Key = key;
         IsValueNull = valueLength < 0;
-        Value = value;
+        ValueBytes = Math.Max(0, valueLength);
+        _value = value;
         HeaderCount = headerCount;
         _headers = headers;
     }
@@ -35,15 +37,22 @@ public readonly ref struct RecordView
     public bool IsValueNull { get; }
 
     /// <summary>Empty when the value is null.</summary>
-    public ReadOnlySpan<byte> Value { get; }
+    public ReadOnlySpan<byte> Value => IsValueSkipped ? throw new ProtocolException(WhySkipped) : _value;
 
     public int HeaderCount { get; }
 
     /// <summary>For foreach.</summary>
     public RecordHeaders Headers => new(_headers, HeaderCount);
 
+    internal int ValueBytes { get; }
+
+    /// <summary>Only from <see cref="RecordBatchView.BoundedRecords"/>. <see cref="Value"/> then throws, so it is never wrong.</summary>
+    internal bool IsValueSkipped => _value.Length < ValueBytes;
+
+    internal string WhySkipped => RecordLimits.Exceeded("the compressed record", Bytes, RecordLimits.RecordBytes);
+
     /// <summary>About the record's size without compression.</summary>
-    internal int Bytes => Key.Length + Value.Length + _headers.Length + sizeof(long);
+    internal int Bytes => Key.Length + ValueBytes + _headers.Length + sizeof(long);
 
     /// <summary>The same record with other bytes. A key or a value that is null stays null.</summary>
     internal RecordView With(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>

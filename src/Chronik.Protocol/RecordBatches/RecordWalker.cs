@@ -1,36 +1,35 @@
-using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using Chronik.Protocol.Compression;
 
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>The fields of a record that validation needs.</summary>
-internal readonly record struct WalkedRecord(long TimestampDelta, int OffsetDelta, bool IsKeyNull);
+/// <param name="BytesBesideValue">Mostly those of the key and the headers.</param>
+internal readonly record struct WalkedRecord(long TimestampDelta, int OffsetDelta, bool IsKeyNull, int BytesBesideValue);
 
-/// <summary>Reads records from memory or from a decompressor, with a buffer of 64 KiB at most.</summary>
-internal ref struct RecordWalker
+/// <summary>
+/// Reads the bytes of a batch's records, from memory or piece by piece from a decompressor. Validation, <see cref="RecordSequence"/> and
+/// <see cref="RecordBatchFilter"/> all read through it, so no batch is ever expanded whole.
+/// </summary>
+internal ref struct RecordWalker : IDisposable
 {
-    private const int ChunkSize = 64 * 1024;
-
-    private readonly Stream? _more;
-    private readonly long _limit;
-    private byte[]? _chunk;
+    private readonly Decompressor? _more;
     private ReadOnlySpan<byte> _window;
     private int _position;
     private long _consumedBefore;
 
-    /// <summary>Reads uncompressed records.</summary>
-    public RecordWalker(ReadOnlySpan<byte> records) => _window = records;
-
-    /// <summary>Reads records while they are decompressed. Fails after <paramref name="limit"/> bytes.</summary>
-    public RecordWalker(Stream decompressed, long limit)
+    /// <param name="limit">The most bytes that compressed records may expand to.</param>
+    public RecordWalker(RecordBatchView batch, int limit)
     {
-        _more = decompressed;
-        _limit = limit;
-        _chunk = ArrayPool<byte>.Shared.Rent(ChunkSize);
+        if (batch.Compression == CompressionType.None) _window = batch.Payload;
+        else _more = new Decompressor(batch.Compression, batch.Payload, limit);
     }
 
-    private readonly long Consumed => _consumedBefore + _position;
+    public RecordWalker(Decompressor records) => _more = records;
 
+    public readonly long Consumed => _consumedBefore + _position;
+
+    /// <summary>Checks the next record, and keeps none of its bytes.</summary>
     /// <exception cref="ProtocolException">The record does not fit its length or the batch.</exception>
     public WalkedRecord Next()
     {
@@ -42,7 +41,8 @@ internal ref struct RecordWalker
         int offsetDelta = Varint();
         int keyLength = Varint();
         Skip(Length(keyLength, nullable: true), end);
-        Skip(Length(Varint(), nullable: true), end);
+        int valueLength = Length(Varint(), nullable: true);
+        Skip(valueLength, end);
         int headers = Varint();
         if (headers < 0 || headers > end - Consumed) Fail($"a record claims {headers} headers");
         for (int i = 0; i < headers; i++)
@@ -52,7 +52,7 @@ internal ref struct RecordWalker
         }
 
         if (Consumed != end) Fail("a record does not have the length that it claims");
-        return new WalkedRecord(timestampDelta, offsetDelta, keyLength < 0);
+        return new WalkedRecord(timestampDelta, offsetDelta, keyLength < 0, length - valueLength);
     }
 
     /// <summary>Checks that no bytes follow the last record.</summary>
@@ -61,28 +61,25 @@ internal ref struct RecordWalker
         if (_position < _window.Length || Fill()) Fail("bytes follow the last record");
     }
 
-    public void Dispose()
+    /// <summary>The bytes are valid until the next call of any method.</summary>
+    public ReadOnlySpan<byte> Take(int count)
     {
-        if (_chunk is null) return;
-        ArrayPool<byte>.Shared.Return(_chunk);
-        _chunk = null;
+        if (count < 0) Fail($"a record has a field of {count} bytes");
+        if (count > _window.Length - _position && !Fill(count)) Fail("the records are cut short");
+        _position += count;
+        return _window.Slice(_position - count, count);
     }
 
-    private static int Length(int length, bool nullable)
-    {
-        if (length >= 0) return length;
-        if (length < -1 || !nullable) Fail($"a record has a field of {length} bytes");
-        return 0;
-    }
+    public readonly void Dispose() => _more?.Dispose();
 
-    private int Varint()
+    public int Varint()
     {
         long value = Varlong();
         if (value is < int.MinValue or > int.MaxValue) Fail("a number in a record is longer than 32 bits");
         return (int)value;
     }
 
-    private long Varlong()
+    public long Varlong()
     {
         ulong value = 0;
         for (int shift = 0; ; shift += 7)
@@ -95,7 +92,8 @@ internal ref struct RecordWalker
         }
     }
 
-    private void Skip(int count, long end)
+    /// <param name="end">Where the record ends, by <see cref="Consumed"/>.</param>
+    public void Skip(int count, long end)
     {
         if (count > end - Consumed) Fail("a field is longer than its record");
         while (count > _window.Length - _position)
@@ -108,15 +106,20 @@ internal ref struct RecordWalker
         _position += count;
     }
 
-    private bool Fill()
+    private static int Length(int length, bool nullable)
+    {
+        if (length >= 0) return length;
+        if (length < -1 || !nullable) Fail($"a record has a field of {length} bytes");
+        return 0;
+    }
+
+    private bool Fill(int wanted = 1)
     {
         if (_more is null) return false;
-        _consumedBefore += _window.Length;
+        _consumedBefore += _position;
+        _window = _more.Next(_window[_position..], wanted);
         _position = 0;
-        int count = _more.Read(_chunk);
-        _window = _chunk.AsSpan(0, count);
-        if (_consumedBefore + count > _limit) Fail($"the records have more than {_limit} bytes when decompressed");
-        return count > 0;
+        return _window.Length >= wanted;
     }
 
     [DoesNotReturn]

@@ -13,7 +13,7 @@ internal sealed class AppendValidator(
     private readonly DeferredProducers _deferred = new();
 
     /// <summary>Null unless the topic has key.index=versions.</summary>
-    private KeyVersions? Versions => group.Config.KeyIndex == KeyIndexMode.Versions ? field ??= new(group, machine, lease) : null;
+    private KeyVersions? Versions => group.Config.KeyIndex == KeyIndexMode.Versions ? field ??= new(group, machine) : null;
 
     /// <summary>Forgets the batches from an offset on, which the Raft core has not taken.</summary>
     public void RollBack(KafkaOffset from)
@@ -21,6 +21,11 @@ internal sealed class AppendValidator(
         machine.Producers.RollBack(from);
         Versions?.RollBack(from);
     }
+
+    /// <summary>Called when the key index or the term may have advanced.</summary>
+    public void ReleaseMemory() => Versions?.Release();
+
+    public void End() => Versions?.RollBack(KafkaOffset.Zero);
 
     public void ValidateAndAssignOffset(BatchAppend request, Proposal proposal)
     {
@@ -59,15 +64,24 @@ internal sealed class AppendValidator(
         }
 
         BatchRefusal? invalid =
-            request.Invalid ?? ScheduleRules.Check(group, batch, deliveries.Scheduled) ?? Versions?.Take(request, proposal.NextOffset);
-        if (invalid is not null)
+            request.Invalid ?? ScheduleRules.Check(group, batch, deliveries.Schedule) ?? Versions?.Take(request, proposal.NextOffset);
+        if (invalid is null) AssignOffset(request, proposal, batch.RecordCount, producer);
+        else RefuseInvalid(request, proposal, producer, invalid);
+    }
+
+    /// <summary>Clients never retry POLICY_VIOLATION, and it may rest on proposed records. So it waits for their commit.</summary>
+    private void RefuseInvalid(BatchAppend request, Proposal proposal, in ProducerBatch producer, BatchRefusal refusal)
+    {
+        if (refusal.Error == KafkaError.PolicyViolation && !lease.IsValid) refusal = BatchRefusal.WithoutLease;
+        if (refusal.Error == KafkaError.NotEnoughReplicas && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
+        if (refusal.Error != KafkaError.PolicyViolation)
         {
-            if (invalid.Error == KafkaError.NotEnoughReplicas && IsUnknown(producer)) _deferred.Add(producer, group.Node.NowMs);
-            Refuse(request, invalid.Error, invalid.Message, invalid.BadRecord);
+            Refuse(request, refusal.Error, refusal.Message, refusal.BadRecord);
             return;
         }
 
-        AssignOffset(request, proposal, batch.RecordCount, producer);
+        request.Batch.Release();
+        purgatory.Add(new PendingRefusal(_core.LastIndex + proposal.Entries.Count, request, refusal));
     }
 
     private SequenceVerdict ValidateProducer(BatchAppend request, in ProducerBatch producer, out OriginalBatch original)
@@ -182,7 +196,7 @@ internal sealed class AppendValidator(
         request.Batch.Release();
         PendingAppend duplicate = new(
             _core.LastIndex + proposal.Entries.Count, request, original.BaseOffset, appendTime, proposal.TakenAt, IsDuplicate: true);
-        bool isDurable = request.Acks == RequiredAcks.Leader && duplicate.Index <= _core.DurableIndex;
+        bool isDurable = purgatory.WaitsOnlyForDisk(request) && duplicate.Index <= _core.DurableIndex;
         bool isHeld = request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.HeldInSync() >= _core.AppliedIndex);
         bool isApplied = original.BaseOffset != KafkaOffset.Unknown && original.BaseOffset < machine.AppliedNext;
         if (isDurable || (isHeld && isApplied)) purgatory.Answer(duplicate);

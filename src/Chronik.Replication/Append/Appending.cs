@@ -71,6 +71,9 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
 /// <param name="BadRecord">The index of the record that is the cause, in its batch; null if there is none.</param>
 internal sealed record BatchRefusal(KafkaError Error, string Message, int? BadRecord = null)
 {
+    /// <summary>Another leader may have newer versions, or this very batch.</summary>
+    public static readonly BatchRefusal WithoutLease = new(KafkaError.NotEnoughReplicas, "this node may no longer lead the partition");
+
     public static BatchRefusal Of(int record, string reason, KafkaError error = KafkaError.InvalidRecord) =>
         new(error, $"record {record} of the batch is refused: {reason}", record);
 }

@@ -4,16 +4,26 @@ using Chronik.Raft;
 namespace Chronik.Replication;
 
 /// <summary>Requests that wait until their entry is durable or committed; Kafka calls this a purgatory. Each is answered once.</summary>
-internal sealed class Purgatory(GroupContext group, StateMachine machine, FollowerMonitor followers)
+internal sealed class Purgatory(GroupContext group, StateMachine machine, FollowerMonitor followers, LeaderLease lease)
 {
     private readonly RaftCore _core = group.Core;
     private readonly Queue<PendingAppend> _committing = new();
     private readonly Queue<PendingAppend> _writing = new(); // acks=1: answered when durable on this replica.
     private readonly Queue<PendingDelete> _deleting = new();
+    private readonly Queue<PendingRefusal> _refusing = new();
 
-    public void Add(in PendingAppend append) => (append.Request.Acks == RequiredAcks.Leader ? _writing : _committing).Enqueue(append);
+    /// <summary>A schedule obeys only committed cancellations, so it acknowledges nothing earlier.</summary>
+    public bool WaitsOnlyForDisk(BatchAppend request) => request.Acks == RequiredAcks.Leader && group.Config.Schedule is null;
+
+    public void Add(in PendingAppend append) => (WaitsOnlyForDisk(append.Request) ? _writing : _committing).Enqueue(append);
 
     public void Add(in PendingDelete delete) => _deleting.Enqueue(delete);
+
+    public void Add(in PendingRefusal refusal)
+    {
+        _refusing.Enqueue(refusal);
+        AnswerRefusals();
+    }
 
     /// <summary>True if a DeleteRecords request waits for the entry at this index.</summary>
     public bool HasDelete(LogIndex index) => _deleting.Any(delete => delete.Index == index);
@@ -24,6 +34,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     /// </summary>
     public void AnswerCommitted()
     {
+        AnswerRefusals();
         if (_committing.Count == 0) return;
         bool inSync = followers.HasEnoughInSync;
         LogIndex through = group.Has(ReplicaFault.AnswerBeforeCommit) ? _core.DurableIndex : _core.AppliedIndex;
@@ -73,11 +84,23 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
             }
         }
 
+        while (_refusing.TryDequeue(out PendingRefusal refused)) refused.Request.Answer(Failed(error, message));
         for (int left = _deleting.Count; left > 0; left--)
         {
             PendingDelete waiting = _deleting.Dequeue();
             if (waiting.Index > behind) waiting.Answer(new DeleteRecordsResult(error, KafkaOffset.Unknown));
             else _deleting.Enqueue(waiting);
+        }
+    }
+
+    private void AnswerRefusals()
+    {
+        while (_refusing.TryPeek(out PendingRefusal waiting) && waiting.Index <= _core.AppliedIndex)
+        {
+            _refusing.Dequeue();
+            BatchRefusal refusal = lease.IsValid ? waiting.Refusal : BatchRefusal.WithoutLease;
+            group.Node.Meters.Refused(refusal.Error);
+            waiting.Request.Answer(Failed(refusal.Error, refusal.Message) with { BadRecord = refusal.BadRecord });
         }
     }
 
@@ -92,5 +115,8 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
 /// <summary>An append that is answered when <paramref name="Index"/> is durable or committed. A duplicate appended nothing.</summary>
 internal readonly record struct PendingAppend(
     LogIndex Index, BatchAppend Request, KafkaOffset BaseOffset, long AppendTimeMs, long TakenAt, bool IsDuplicate);
+
+/// <summary>A refusal that is true once <paramref name="Index"/> is committed.</summary>
+internal readonly record struct PendingRefusal(LogIndex Index, BatchAppend Request, BatchRefusal Refusal);
 
 internal readonly record struct PendingDelete(LogIndex Index, Action<DeleteRecordsResult> Answer);

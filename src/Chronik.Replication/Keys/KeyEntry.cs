@@ -22,38 +22,44 @@ internal readonly record struct IndexedRecord(long Bits)
 }
 
 /// <summary>The records of one key, oldest first. A key with one record, which is the usual kind, needs no array.</summary>
-internal struct KeyEntry(IndexedRecord first)
+internal struct KeyEntry(IndexedRecord first, long version)
 {
     private const int ArrayOverhead = 24;
 
     private long _countOrOnly = first.Bits;
     private IndexedRecord[]? _records;
 
-    /// <summary>That of the last record with a version; 0 after a tombstone.</summary>
-    public long Version { get; set; }
+    // A deleted key has no version, so its tombstone is stored here, with all bits inverted. Deleting keys then needs no memory.
+    private long _versionOrTombstone = first.IsTombstone ? 0 : Math.Max(0, version);
 
-    public readonly int Count => _records is null ? 1 : (int)_countOrOnly;
+    /// <summary>That of the last record with a version; 0 after a tombstone.</summary>
+    public readonly long Version => Math.Max(0, _versionOrTombstone);
+
+    public readonly int Count => Listed + (_versionOrTombstone < 0 ? 1 : 0);
 
     public readonly long ArrayBytes => _records is null ? 0 : ArrayOverhead + ((long)sizeof(long) * _records.Length);
 
-    public readonly IndexedRecord this[int index] => _records is null ? new IndexedRecord(_countOrOnly) : _records[index];
+    private readonly int Listed => _records is null ? 1 : (int)_countOrOnly;
 
-    public void Add(IndexedRecord record)
+    public readonly IndexedRecord this[int index] =>
+        index == Listed ? new IndexedRecord(~_versionOrTombstone) : _records?[index] ?? new IndexedRecord(_countOrOnly);
+
+    public void Add(IndexedRecord record, long version)
     {
-        int count = Count;
-        _records ??= [this[0], default];
-        if (count == _records.Length) Array.Resize(ref _records, count + Math.Max(2, count / 2));
-        _records[count] = record;
-        _countOrOnly = count + 1;
+        if (_versionOrTombstone < 0) List(this[Listed]);
+        bool deletes = record is { IsTombstone: true, HasVersion: true };
+        if (!deletes) List(record);
+        _versionOrTombstone = deletes ? ~record.Bits : record.HasVersion ? version : Version;
     }
 
     /// <summary>Forgets the first records, but not all.</summary>
     public void Skip(int records)
     {
         if (records == 0) return;
-        int left = Count - records;
-        if (left == 1) (_countOrOnly, _records) = (this[records].Bits, null);
-        else (_countOrOnly, _records) = (left, _records![records..Count]);
+        int left = Listed - records;
+        if (left <= 1) (_countOrOnly, _records) = (this[records].Bits, null);
+        else (_countOrOnly, _records) = (left, _records![records..Listed]);
+        if (left == 0) _versionOrTombstone = 0;
     }
 
     /// <summary>How many records lie before an offset.</summary>
@@ -82,4 +88,13 @@ internal struct KeyEntry(IndexedRecord first)
     /// <summary>A key whose last version lies before the log's start is new again. All replicas agree on that start.</summary>
     public readonly long VersionFrom(long logStart) =>
         Version > 0 && IndexOf(Version) is >= 0 and int index && this[index].Offset >= logStart ? Version : 0;
+
+    private void List(IndexedRecord record)
+    {
+        int count = Listed;
+        _records ??= [this[0], default];
+        if (count == _records.Length) Array.Resize(ref _records, count + Math.Max(2, count / 2));
+        _records[count] = record;
+        _countOrOnly = count + 1;
+    }
 }

@@ -18,7 +18,8 @@ internal readonly record struct KeyLookup(KafkaOffset End, long Version, Indexed
 /// <summary>
 /// The offsets and the version of each key in a partition's log. Only the replica changes it (<see cref="KeyIndexer"/>); any thread reads.
 /// </summary>
-internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
+/// <param name="evicted">Called on any thread when the index must give its memory back.</param>
+internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory, KeyHash hash, Action evicted)
 {
     /// <summary>Growing or sweeping a small table holds the replica up for milliseconds; one large table would for a second.</summary>
     public const int Tables = 64;
@@ -27,7 +28,20 @@ internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
 
     private readonly Dictionary<KeyId, KeyEntry>?[] _tables = new Dictionary<KeyId, KeyEntry>?[Tables];
     private readonly Lock _lock = new();
-    private long _bytes;
+    private KafkaOffset _addedTo; // Beyond End while the index has only a part of a batch.
+    private volatile bool _isEvicted;
+
+    public string Topic => topic;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>True from <see cref="Evict"/> until <see cref="Readmit"/>. An index with versions is never evicted.</summary>
+    public bool IsEvicted => _isEvicted;
+
+    public bool MayGrow => hasVersions ? !memory.Versions.IsFull : !_isEvicted;
+
+    /// <summary>False while writes would have to wait for this index, if its replica led.</summary>
+    public bool IsFitToLead { get; set; } = true;
 
     /// <summary>The offset of the next batch to add. Other threads get it from <see cref="Find"/>.</summary>
     public KafkaOffset End { get; private set; }
@@ -50,6 +64,7 @@ internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
         KeyId key = IdOf(query.Key.Span);
         lock (_lock)
         {
+            if (_addedTo > End) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
             if (EntryOf(key) is not { } entry) return new KeyLookup(End, 0, [], HasMore: false);
             int first = entry.CountBefore(Math.Max(logStart.Value, query.FromOffset));
             if (query.IsForLast) first = Math.Max(first, entry.Count - 1);
@@ -60,17 +75,19 @@ internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
         }
     }
 
-    /// <summary>Returns the size of the records without compression.</summary>
-    public long Add(in RecordBatchView batch, bool hasVersions)
+    /// <summary>Returns the size of the records without compression. Stops inside the batch if the index may not grow.</summary>
+    public long Add(in RecordBatchView batch)
     {
         long bytes = 0;
         lock (_lock)
         {
-            foreach (RecordView record in batch.Records())
+            foreach (RecordView record in batch.BoundedRecords())
             {
                 bytes += record.Bytes;
-                if (record.IsKeyNull || record.Offset < End) continue;
+                if (record.IsKeyNull || record.Offset < End || record.Offset < _addedTo) continue;
+                if (!MayGrow) return bytes;
                 Add(record, hasVersions ? VersionHeader.Read(record) : VersionHeader.Missing);
+                _addedTo = record.Offset + 1;
             }
 
             End = batch.NextOffset;
@@ -113,13 +130,22 @@ internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
         }
     }
 
+    public void Evict()
+    {
+        _isEvicted = true;
+        evicted();
+    }
+
+    /// <summary>The index must be empty.</summary>
+    public void Readmit() => _isEvicted = false;
+
     public void Clear()
     {
         lock (_lock)
         {
             Array.Clear(_tables);
-            End = KafkaOffset.Zero;
-            Count(-_bytes);
+            End = _addedTo = KafkaOffset.Zero;
+            Count(-Bytes);
         }
     }
 
@@ -130,19 +156,20 @@ internal sealed class KeyIndex(KeyMemory memory, KeyHash hash)
         int capacity = table.Capacity;
 
         // By itself, a table would double.
-        if (table.Count == capacity) Count((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
+        if (table.Count == capacity && !table.ContainsKey(key))
+            Count((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
         ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(table, key, out bool isKnown);
         IndexedRecord indexed = IndexedRecord.Of(record, hasVersion: version > 0);
         long bytes = entry.ArrayBytes;
-        if (isKnown) entry.Add(indexed);
-        else entry = new KeyEntry(indexed);
-        if (version > 0) entry.Version = record.IsValueNull ? 0 : version;
+        if (isKnown) entry.Add(indexed, version);
+        else entry = new KeyEntry(indexed, version);
         if (entry.ArrayBytes != bytes) Count(entry.ArrayBytes - bytes);
     }
 
     private void Count(long bytes)
     {
-        _bytes += bytes;
-        memory.Add(bytes);
+        Bytes += bytes;
+        if (hasVersions) memory.AddForVersions(topic, bytes);
+        else memory.Resize(this, Bytes);
     }
 }

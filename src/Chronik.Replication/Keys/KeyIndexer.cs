@@ -8,7 +8,7 @@ namespace Chronik.Replication;
 /// Lets the <see cref="KeyIndex"/> follow the log up to the last stable offset. It always reads the log, so a commit, a restart and a
 /// snapshot take the same way. Each step is short, and other inputs of the replica get their turn between two steps.
 /// </summary>
-internal sealed class KeyIndexer(GroupContext group, StateMachine machine, DamagedLog damage)
+internal sealed class KeyIndexer(GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox)
 {
     private const int SweptSlots = 50_000; // In one step.
 
@@ -17,8 +17,13 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     private (KafkaOffset LogStart, KafkaOffset CleanedTo, KafkaOffset TombstonesTo) _swept;
     private KafkaOffset _tombstonesTo;
     private int _unswept; // Tables.
+    private IndexEviction _eviction = new(group);
     private bool _isScheduled;
+    private bool _isStopped; // Inside a batch, so the later batches of this step must not be added.
+    private bool _wasComplete;
     private string? _damage; // Reporting it steps the replica, which must not happen inside another step.
+
+    private bool HasVersions => group.Config.KeyIndex == KeyIndexMode.Versions;
 
     private LogScanner Scanner => field ??= new(group, machine, Add);
 
@@ -26,13 +31,15 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     public void Configure()
     {
         if (group.Config.KeyIndex == KeyIndexMode.Off) End();
-        else machine.Keys ??= new KeyIndex(group.Node.KeyMemory, group.Node.NewKeyHash());
+        else machine.Keys ??= new KeyIndex(group.Name.Topic, HasVersions, group.Node.KeyMemory, group.Node.NewKeyHash(), RunSoon);
     }
 
     public void End()
     {
-        machine.Keys?.Clear();
-        machine.Keys = null;
+        if (machine.Keys is not { } index) return;
+        Report(index, problem: null);
+        index.Clear();
+        (machine.Keys, _eviction) = (null, new IndexEviction(group));
     }
 
     public void TaskDue()
@@ -40,6 +47,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         if (_damage is not null) damage.Report(_damage);
         (_damage, _isScheduled) = (null, false);
         Advance();
+        if (machine.Keys is { IsFitToLead: false }) transfer.TransferAway();
     }
 
     /// <summary>Called after each change of the log.</summary>
@@ -47,10 +55,12 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     {
         if (machine.Keys is not { } index || _isScheduled || machine.IsAhead) return;
         KafkaOffset stable = Scanner.End;
+        string? problem = _eviction.Check(index);
         SkipDeleted(index);
-        string? problem = MissingRecords() ?? (index.End < stable ? MemoryShortage() ?? Read(index) : null);
-        if (problem is not null && index.Problem is null) group.Effects.Log($"{group.Name}: the key index waits: {problem}");
-        index.Problem = problem;
+        problem ??= MissingRecords() ?? (index.End < stable ? Read(index) : null);
+        Report(index, problem);
+        if (index.End >= stable && problem is null) _eviction.IndexCompleted();
+        if (HasVersions) TellLeader(index, stable);
         Sweep(index);
         _isScheduled = problem is not null || index.End < stable || _unswept > 0;
         if (_isScheduled) group.Effects.Schedule(ReplicaTask.IndexKeys, problem is null || _unswept > 0 ? TimeSpan.Zero : Pause);
@@ -69,40 +79,62 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         ? $"the records before offset {machine.Log.LogStartOffset} are only in the object store"
         : null;
 
-    private string? MemoryShortage()
+    /// <summary>Any thread.</summary>
+    private void RunSoon() => group.Effects.Schedule(ReplicaTask.IndexKeys);
+
+    private void Report(KeyIndex index, string? problem)
     {
-        KeyMemory memory = group.Node.KeyMemory;
-        bool mustWait = group.Config.KeyIndex == KeyIndexMode.Versions ? memory.IsFull : memory.IsShort;
-        return mustWait ? memory.Shortage : null;
+        if (problem is not null && index.Problem is null) group.Effects.Log($"{group.Name}: the key index waits: {problem}");
+        if (problem is null != index.Problem is null) group.Node.KeyMemory.CountBlocked(problem is null ? -1 : 1);
+        index.Problem = problem;
     }
 
-    /// <summary>Returns why the log cannot be read, or null.</summary>
+    /// <summary>The leader transfers its leadership only to replicas whose index could judge versions soon.</summary>
+    private void TellLeader(KeyIndex index, KafkaOffset stable)
+    {
+        _wasComplete = index.Problem is null && (index.End >= stable || _wasComplete);
+        if (index.IsFitToLead == _wasComplete) return;
+        index.IsFitToLead = _wasComplete;
+        outbox.ReplyAgain();
+    }
+
+    /// <summary>Returns why the index cannot follow the log, or null.</summary>
     private string? Read(KeyIndex index)
     {
         try
         {
-            Scanner.Step(index.End);
-            return null;
+            _isStopped = !index.MayGrow;
+            if (!_isStopped) Scanner.Step(index.End);
+            return _isStopped ? _eviction.Check(index) ?? group.Node.KeyMemory.Shortage : null;
         }
         catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
         {
             if (failure.IsDamage) _damage = failure.Message;
             return failure.Message;
         }
+        catch (UnreadableRecordsException failure)
+        {
+            if (failure.IsOutOfMemory) index.Clear();
+            return failure.Message;
+        }
     }
 
     private long Add(in RecordBatchView batch, bool isVisible)
     {
+        if (_isStopped) return 0;
         KeyIndex index = machine.Keys!;
-        if (isVisible || group.Has(ReplicaFault.IndexAborted)) return index.Add(batch, group.Config.KeyIndex == KeyIndexMode.Versions);
-        index.SkipTo(batch.NextOffset);
-        return 0;
+        long bytes = 0;
+        if (isVisible || group.Has(ReplicaFault.IndexAborted)) bytes = index.Add(batch);
+        else index.SkipTo(batch.NextOffset);
+        _isStopped = index.End < batch.NextOffset;
+        return bytes;
     }
 
     private void Sweep(KeyIndex index)
     {
         PartitionLog log = machine.Log;
         (KafkaOffset, KafkaOffset, KafkaOffset) removed = (log.LogStartOffset, log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo);
+        if (removed != _swept) _eviction.LogShrank();
         if (_unswept == 0 && removed != _swept) (_swept, _unswept) = (removed, KeyIndex.Tables);
         for (int slots = 0; _unswept > 0 && slots < SweptSlots;) slots += index.Sweep(--_unswept, log.LogStartOffset, log.Cleaning);
     }

@@ -7,12 +7,20 @@ namespace Chronik.Replication;
 /// Decides on the leader whether each record is the next version of its key. The index knows the committed versions, and this class those
 /// that the leader has proposed since. Followers never judge.
 /// </summary>
-internal sealed class KeyVersions(GroupContext group, StateMachine machine, LeaderLease lease)
+internal sealed class KeyVersions(GroupContext group, StateMachine machine)
 {
+    private const int ProposedBytes = 256; // A proposed key: its places in the collections here, and its future place in the index.
+    private const int RecordBytes = 16; // A further record of a key in the index.
+    private const int KnownKeysPercent = 90;
+    private const int SpareSlots = 256;
+
     private readonly Dictionary<KeyId, Proposed> _newest = [];
     private readonly Dictionary<KeyId, Proposed> _ofBatch = [];
     private Queue<(KeyId Key, Proposed Record)> _proposed = new();
     private (Term Term, KafkaOffset From) _known; // This leadership has judged all records from this offset on.
+    private long _reservedBytes;
+
+    private KeyMemory Memory => group.Node.KeyMemory;
 
     /// <summary>Why no version can be judged at the moment; null if they can.</summary>
     /// <param name="next">The offset of the next batch.</param>
@@ -36,22 +44,24 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine, Lead
         RecordBatchView batch = new(request.Batch.Span);
         if (batch.IsControl) return null;
         if (batch.IsTransactional) return new(KafkaError.InvalidRecord, "a topic with key.index=versions takes no transactions");
-        _ofBatch.Clear();
-        int number = 0;
-        foreach (RecordView record in batch.Records())
+        BatchRefusal? refusal = Judge(batch, request, next);
+        if (refusal is null && !group.Has(ReplicaFault.IgnoreProposedVersions))
         {
-            long version = VersionHeader.Read(record);
-            if (Flaw(record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
-            KeyId key = machine.Keys!.IdOf(record.Key);
-            if (group.Node.KeyMemory.IsNearlyFull && !record.IsValueNull) return RefuseIfCertain(number, group.Node.KeyMemory.Shortage);
-            if (Conflict(key, version, request.MayRead) is { } conflict) return RefuseIfCertain(number, conflict);
-            if (version != VersionHeader.Missing) _ofBatch[key] = new Proposed(next + number, record.IsValueNull ? 0 : version);
-            number++;
+            foreach ((KeyId key, Proposed record) in _ofBatch) _proposed.Enqueue((key, _newest[key] = record));
         }
 
-        if (group.Has(ReplicaFault.IgnoreProposedVersions)) return null;
-        foreach ((KeyId key, Proposed record) in _ofBatch) _proposed.Enqueue((key, _newest[key] = record));
-        return null;
+        _ofBatch.Clear();
+        if (_ofBatch.Capacity > 2 * SpareSlots) _ofBatch.TrimExcess(SpareSlots);
+        CountMemory();
+        return refusal;
+    }
+
+    /// <summary>Gives back the memory of proposals that have reached the index, or that belong to a former leadership.</summary>
+    public void Release()
+    {
+        if (_proposed.Count == 0) return;
+        if (_known.Term == group.Core.Term) ForgetIndexed(machine.Keys!.End);
+        else if (!group.Has(ReplicaFault.KeepProposedVersions)) RollBack(KafkaOffset.Zero);
     }
 
     /// <summary>Forgets the batches from an offset on, which the Raft core has not taken.</summary>
@@ -60,6 +70,38 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine, Lead
         _proposed = new(_proposed.Where(one => one.Record.Offset < from));
         _newest.Clear();
         foreach ((KeyId key, Proposed record) in _proposed) _newest[key] = record;
+        CountMemory();
+    }
+
+    private BatchRefusal? Judge(in RecordBatchView batch, BatchAppend request, KafkaOffset next)
+    {
+        (int number, long bytes) = (0, 0);
+        foreach (RecordView record in batch.BoundedRecords())
+        {
+            long version = VersionHeader.Read(record);
+            if (Flaw(record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
+            KeyId key = machine.Keys!.IdOf(record.Key);
+            long? current = VersionOf(key);
+            bytes += _ofBatch.ContainsKey(key) ? RecordBytes : ProposedBytes;
+            bool needsMemory = !(record.IsValueNull && current > 0);
+            string? obstacle = needsMemory ? Shortage(bytes, isNewKey: current is null) : null;
+            obstacle ??= Conflict(version, current ?? 0, request.MayRead);
+            if (obstacle is not null) return BatchRefusal.Of(number, obstacle, KafkaError.PolicyViolation);
+            if (version != VersionHeader.Missing) _ofBatch[key] = new Proposed(next + number, record.IsValueNull ? 0 : version);
+            number++;
+        }
+
+        return null;
+    }
+
+    private void CountMemory()
+    {
+        long bytes = (long)ProposedBytes * _proposed.Count;
+        Memory.Versions.Reserve(bytes - _reservedBytes);
+        _reservedBytes = bytes;
+        if (_proposed.Count > 0 || _newest.Capacity <= 2 * SpareSlots) return;
+        _proposed.TrimExcess(SpareSlots);
+        _newest.TrimExcess(SpareSlots);
     }
 
     private void ForgetIndexed(KafkaOffset end)
@@ -71,6 +113,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine, Lead
         }
 
         if (end > _known.From) _known.From = end;
+        CountMemory();
     }
 
     private string? Flaw(in RecordView record, long version, RequiredAcks acks)
@@ -85,21 +128,21 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine, Lead
         return group.Config.IsCompacted ? $"a compacted topic with key.index=versions needs {Header}" : null;
     }
 
-    private string? Conflict(KeyId key, long version, bool mayRead)
+    /// <summary>Null for a key without records.</summary>
+    private long? VersionOf(KeyId key) => _ofBatch.TryGetValue(key, out Proposed proposed) || _newest.TryGetValue(key, out proposed)
+        ? proposed.Version
+        : machine.Keys!.EntryOf(key)?.VersionFrom(machine.LogStartOffset.Value);
+
+    private string? Shortage(long bytes, bool isNewKey)
     {
-        bool isProposed = _ofBatch.TryGetValue(key, out Proposed proposed) || _newest.TryGetValue(key, out proposed);
-        KeyEntry? entry = isProposed ? null : machine.Keys!.EntryOf(key);
-        if (!isProposed && entry is null && group.Node.KeyMemory.IsShort) return $"its key is new, and {group.Node.KeyMemory.Shortage}";
-        if (version == VersionHeader.Missing) return null;
-        long current = isProposed ? proposed.Version : entry?.VersionFrom(machine.LogStartOffset.Value) ?? 0;
-        if (version == current + 1) return null;
-        return $"version {version} is not the next version of its key{(mayRead ? $", which is at version {current}" : "")}";
+        int percent = isNewKey ? MemoryAccount.NewPercent : KnownKeysPercent;
+        if (Memory.Versions.Admits(group.Name.Topic, bytes, percent)) return null;
+        return $"{(isNewKey ? "its key is new, and " : "")}{Memory.Shortage}. With this batch, they would pass {percent} %";
     }
 
-    /// <summary>Without the lease, another leader may have newer versions, or this very batch.</summary>
-    private BatchRefusal RefuseIfCertain(int record, string conflict) => lease.IsValid
-        ? BatchRefusal.Of(record, conflict, KafkaError.PolicyViolation)
-        : new BatchRefusal(KafkaError.NotEnoughReplicas, "this node may no longer lead the partition");
+    private static string? Conflict(long version, long current, bool mayRead) => version == VersionHeader.Missing || version == current + 1
+        ? null
+        : $"version {version} is not the next version of its key{(mayRead ? $", which is at version {current}" : "")}";
 
     private readonly record struct Proposed(KafkaOffset Offset, long Version);
 }

@@ -26,7 +26,7 @@ internal sealed class LeadershipTransfer(
         return raft.Step(RaftInput.TransferTo(target)) ? KafkaError.None : KafkaError.NotLeaderOrFollower;
     }
 
-    /// <summary>Called while this leader cannot write its log: transfers leadership to a replica that can, if there is one.</summary>
+    /// <summary>Called while this leader cannot take writes: transfers leadership to a replica that can, if there is one.</summary>
     public void TransferAway()
     {
         if (!_core.HasCommittedInTerm || _core.IsHandingOver) return;

@@ -21,6 +21,7 @@ internal sealed class LogScanner(GroupContext group, StateMachine machine, Scann
 
     /// <summary>Reads the batch that holds an offset, and some of those after it.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
+    /// <exception cref="UnreadableRecordsException">The reader has failed.</exception>
     public void Step(KafkaOffset from)
     {
         _bytesLeft = group.Node.ScanBytes;
@@ -31,6 +32,13 @@ internal sealed class LogScanner(GroupContext group, StateMachine machine, Scann
 
     private void Read(in RecordBatchView batch)
     {
-        if (WantsMore()) _bytesLeft -= Math.Max(batch.Size, reader(batch, machine.Producers.Transactions.IsVisible(batch)));
+        try
+        {
+            if (WantsMore()) _bytesLeft -= Math.Max(batch.Size, reader(batch, machine.Producers.Transactions.IsVisible(batch)));
+        }
+        catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))
+        {
+            throw new UnreadableRecordsException(batch.BaseOffset, failure);
+        }
     }
 }

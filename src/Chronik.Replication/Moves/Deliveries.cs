@@ -11,7 +11,7 @@ internal sealed class Deliveries(GroupContext group, StateMachine machine, Leade
     /// <summary>Null unless this replica leads, and has had something to move.</summary>
     public RecordMovers? Movers { get; private set; }
 
-    public long Scheduled => Movers?.Schedule?.Waiting ?? 0;
+    public Schedule? Schedule => Movers?.Schedule;
 
     /// <summary>On the leader: the first record that is scheduled or dead, or else the end of the log.</summary>
     public KafkaOffset FirstWaiting => machine.Shares.WithDead.Select(id => machine.Shares.Groups[id].FirstDead!.Value)

@@ -19,21 +19,31 @@ internal sealed class MoveBatch(TopicPartition target, TopicConfig config, long 
         ProducerId = producerId,
         ProducerEpoch = 0,
         BaseSequence = sequence,
-        Compression = RecordBatchCompressor.CodecOf(config.CompressionType) ?? CompressionType.None,
     };
+
+    private readonly CompressionType? _demanded = RecordBatchCompressor.CodecOf(config.CompressionType);
 
     public int Count => _builder.Count;
 
     /// <summary>Why a record does not fit even alone.</summary>
     public string Limit => $"max.message.bytes of {target.Topic} is {config.MaxMessageBytes}";
 
-    public bool TryAdd(ReadOnlySpan<byte> record)
+    /// <param name="source">The producer's codec. The copy keeps it, so that it stays about as small as what a quota has counted.</param>
+    public bool TryAdd(ReadOnlySpan<byte> record, CompressionType source)
     {
         int limit = Count == 0 ? config.MaxMessageBytes : Math.Min(BytesMax, config.MaxMessageBytes);
         if (Overhead + _builder.RecordBytes + record.Length > limit) return false;
         _builder.AddEncoded(nowMs, record);
+        _builder.Compression = _demanded ?? source;
         return true;
     }
 
-    public RecordMove Build() => new(target, _builder.Build());
+    public RecordMove Build()
+    {
+        byte[] batch = _builder.Build();
+        bool hasGrown = batch.Length > RecordBatchView.HeaderSize + _builder.RecordBytes;
+        if (!hasGrown || _demanded is not null) return new RecordMove(target, batch);
+        _builder.Compression = CompressionType.None;
+        return new RecordMove(target, _builder.Build());
+    }
 }

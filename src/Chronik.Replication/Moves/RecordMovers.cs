@@ -11,6 +11,7 @@ internal sealed class RecordMovers(
     GroupContext group, StateMachine machine, Func<ShareDelivery> shares, Action<string> reportDamage, IStepper raft)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan UnreadablePause = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
 
     private readonly Dictionary<string, RecordMover> _movers = [];
@@ -61,6 +62,11 @@ internal sealed class RecordMovers(
             if (failure.IsDamage && _failure is null) found = failure.Message;
             _failure = failure.Message;
         }
+        catch (UnreadableRecordsException failure)
+        {
+            if (_failure is null) group.Effects.Log($"{group.Name}: scheduled records and dead letters wait: {failure.Message}");
+            (_failure, next) = (failure.Message, UnreadablePause);
+        }
 
         if (next is { } delay) group.Effects.Schedule(ReplicaTask.MoveRecords, delay < LongestTimer ? delay : LongestTimer);
         Count(MoveBacklog.Of(Describe(maxRecords: 0)));
@@ -80,13 +86,17 @@ internal sealed class RecordMovers(
             : new MoverStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, [])),
     ];
 
-    public void End() => Count(default);
+    public void End()
+    {
+        Schedule?.End();
+        Count(default);
+    }
 
     private TimeSpan? RunMovers()
     {
-        if (Schedule?.ReadOn() == true) RunSoon();
         foreach (string name in machine.Shares.WithDead.Concat(machine.Moves.Open.Keys)) Add(name);
         if (Schedule is not null) Add(MoveChange.Schedule);
+        if (Schedule?.ReadOn() == true) RunSoon();
         TimeSpan? next = null;
         foreach ((string name, RecordMover mover) in _movers)
         {

@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Storage;
 
@@ -12,8 +13,15 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
 {
     private readonly HashSet<long> _wanted = [.. wanted];
     private readonly Dictionary<long, Range> _copies = [];
+    private readonly Dictionary<long, string> _tooLarge = [];
     private long _budget = 4L * scanBytes;
     private long _copiedBytes;
+
+    /// <summary>The codec of the last compressed batch that was read.</summary>
+    public CompressionType Compression { get; private set; }
+
+    /// <summary>Null unless the record has no copy because this node cannot expand it.</summary>
+    public string? WhyTooLarge(long offset) => _tooLarge.GetValueOrDefault(offset);
 
     /// <summary>False if the record must wait for the next move.</summary>
     /// <param name="found">Null if the log has no such record, or no copy was made.</param>
@@ -34,17 +42,28 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
     private void ReadBatchOf(long offset) =>
         log.WalkWhile(() => _wanted.Contains(offset), new KafkaOffset(offset), log.NextOffset, maxBytes: 1, (in batch) =>
         {
-            if (batch is { RecordCount: > 0, IsControl: false }) Read(batch, offset);
+            try
+            {
+                if (batch is { RecordCount: > 0, IsControl: false }) Read(batch, offset);
+            }
+            catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))
+            {
+                throw new UnreadableRecordsException(batch.BaseOffset, failure);
+            }
+
             _wanted.Remove(offset);
         });
 
     private void Read(in RecordBatchView batch, long needed)
     {
-        foreach (RecordView record in batch.Records())
+        if (batch.Compression != CompressionType.None) Compression = batch.Compression;
+        foreach (RecordView record in batch.BoundedRecords())
         {
             _budget -= record.Bytes;
             bool hasRoom = _copiedBytes < scanBytes || record.Offset.Value == needed;
-            if (!hasRoom || !_wanted.Remove(record.Offset.Value) || copy(record) is not { } made) continue;
+            if (!hasRoom || !_wanted.Remove(record.Offset.Value)) continue;
+            if (record.IsValueSkipped) _tooLarge[record.Offset.Value] = record.WhySkipped;
+            if (record.IsValueSkipped || copy(record) is not { } made) continue;
             _copies[record.Offset.Value] = made;
             _copiedBytes += record.Bytes;
         }

@@ -10,16 +10,15 @@ internal static class ScheduleRules
     private const double DayMs = TimeSpan.MillisecondsPerDay;
     private const int Expansion = 16; // Each move of a record expands its whole batch again.
 
-    /// <param name="waiting">The records that wait in the partition.</param>
-    public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, long waiting)
+    public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, Schedule? held)
     {
         if (group.Config.Schedule is not { } schedule || batch.IsControl) return null;
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
         int added = MoveBatch.Overhead + SourceBytes + group.Name.Topic.Length;
         long room = (long)Expansion * group.Config.MaxMessageBytes;
-        (int number, bool adds) = (-1, false);
-        foreach (RecordView record in batch.Records())
+        (int number, long memory) = (-1, 0);
+        foreach (RecordView record in batch.BoundedRecords())
         {
             number++;
             room -= record.Bytes;
@@ -28,7 +27,8 @@ internal static class ScheduleRules
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
             if (headers.Flaw is { } flaw) return BatchRefusal.Of(number, flaw);
             if (headers.IsCancellation) continue;
-            adds = true;
+            if (record.IsValueSkipped) return BatchRefusal.Of(number, record.WhySkipped);
+            memory += WaitingRecords.RecordBytes + (headers.NamedId.IsEmpty ? 0 : WaitingRecords.IdBytes);
             if (headers.AtMs > latestMs)
                 return BatchRefusal.Of(number, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
             if (record.IsKeyNull && target is { IsCompacted: true })
@@ -37,9 +37,17 @@ internal static class ScheduleRules
                 return BatchRefusal.Of(number, $"its copy has {record.Bytes + added} bytes, above {MaxBytes(schedule, target)}");
         }
 
-        return adds && waiting >= schedule.MaxRecords
-            ? new BatchRefusal(KafkaError.NotEnoughReplicas, $"{waiting} records wait (schedule.max.records = {schedule.MaxRecords})")
-            : null;
+        return memory == 0 ? null : Shortage(group, held, memory);
+    }
+
+    private static BatchRefusal? Shortage(GroupContext group, Schedule? held, long bytes)
+    {
+        long max = group.Config.Schedule!.MaxRecords;
+        if (held?.Waiting >= max) return new(KafkaError.NotEnoughReplicas, $"{held.Waiting} records wait (schedule.max.records = {max})");
+        ScheduleMemory memory = group.Node.ScheduleMemory;
+        long leftOut = WaitingRecords.RecordBytes * (held?.LeftOut ?? 0);
+        if (memory.Account.Admits(group.Name.Topic, leftOut + bytes)) return null;
+        return new(KafkaError.PolicyViolation, $"{memory.Shortage}. With this batch, they would need over {MemoryAccount.NewPercent} %");
     }
 
     private static string TooDistant(double delayMs, long maxMs) => FormattableString.Invariant(

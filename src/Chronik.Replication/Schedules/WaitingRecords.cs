@@ -2,24 +2,54 @@ namespace Chronik.Replication;
 
 /// <summary>The records that wait in a schedule, in the order of their delivery. It holds times, offsets and ids, but no content.</summary>
 /// <remarks>
+/// <para>
 /// A record is behind if the cursor had passed its time when it appeared, as at the end of a long transaction. Such records go first, by
 /// offset, because only the cursor's mark can tell them from delivered ones.
+/// </para>
+/// <para>
+/// When memory is short, the records from a horizon on are only counted. They stay in the log, and the schedule reads it again when it has
+/// delivered all before the horizon.
+/// </para>
 /// </remarks>
 internal sealed class WaitingRecords
 {
-    private const int Slack = 4_096; // Unused places that are not worth a clean-up.
+    /// <summary>With the unused places of the collections, on average.</summary>
+    public const int RecordBytes = 96;
+
+    public const int IdBytes = 56;
+
+    private const long BehindMs = -1; // Sorts the records that are behind before all others.
+    private const int Slack = 256; // Unused places that are not worth a clean-up.
 
     private readonly Dictionary<long, KeyId> _idByOffset = []; // All records; default for those without an id.
     private readonly Dictionary<KeyId, long> _offsetById = [];
     private Queue<WaitingRecord> _behind = new(); // A removed record leaves the queues when it is met.
     private PriorityQueue<ValueTuple, WaitingRecord> _ahead = new();
     private long _oldest;
+    private long? _oldestLeftOut;
+    private (WaitingRecord Horizon, long ReadTo) _finished; // The records before both are delivered or cancelled.
 
     public int Count => _idByOffset.Count;
+
+    /// <summary>The records from the horizon on. Their cancellations are not subtracted.</summary>
+    public long LeftOut { get; private set; }
+
+    /// <summary>The place of the first record that is left out; null if none is.</summary>
+    public WaitingRecord? Horizon { get; private set; }
+
+    public long Bytes => ((long)RecordBytes * Count) + ((long)IdBytes * _offsetById.Count);
 
     /// <summary>Records must be added in the order of their offsets.</summary>
     public void Add(WaitingRecord record, KeyId id, bool isBehind)
     {
+        WaitingRecord place = isBehind ? PlaceBehind(record) : record;
+        if (record.Offset < _finished.ReadTo && place.CompareTo(_finished.Horizon) < 0) return;
+        if (Horizon?.CompareTo(place) <= 0)
+        {
+            CountLeftOut(record.Offset);
+            return;
+        }
+
         _idByOffset.Add(record.Offset, id);
         if (id != default) _offsetById[id] = record.Offset;
         if (isBehind) _behind.Enqueue(record);
@@ -34,22 +64,42 @@ internal sealed class WaitingRecords
     public void Remove(long offset)
     {
         if (_idByOffset.Remove(offset, out KeyId id)) _offsetById.Remove(id);
-        if (_behind.Count + _ahead.Count > (2 * Count) + Slack || _idByOffset.Capacity > (8L * Count) + Slack) Shrink();
+        if (_behind.Count + _ahead.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
     }
+
+    /// <summary>Moves the horizon, so that only the first half of the records stays in memory.</summary>
+    public void Halve()
+    {
+        List<WaitingRecord> places = new(Count);
+        places.AddRange(_behind.Select(PlaceBehind).Concat(_ahead.UnorderedItems.Select(item => item.Priority)).Where(Waits));
+        places.Sort();
+        Horizon = places[places.Count / 2];
+        foreach (WaitingRecord place in places.Skip(places.Count / 2))
+        {
+            Remove(place.Offset);
+            CountLeftOut(place.Offset);
+        }
+    }
+
+    /// <summary>
+    /// An empty set for reading the log again. It passes the finished records, or cancelled ones would fill it each time.
+    /// </summary>
+    public WaitingRecords FromHorizon(long readTo) => new() { _finished = (Horizon!.Value, readTo) };
 
     /// <summary>The lowest offset; null without records.</summary>
     public long? FindOldest()
     {
-        if (Count == 0) return null;
+        if (Count == 0) return _oldestLeftOut;
         for (int steps = 0; !_idByOffset.ContainsKey(_oldest); steps++) _oldest = steps < Count ? _oldest + 1 : _idByOffset.Keys.Min();
-        return _oldest;
+        return Math.Min(_oldest, _oldestLeftOut ?? long.MaxValue);
     }
 
     /// <summary>The offset of the first record that is behind; null if none is.</summary>
     public long? FindBehind()
     {
         while (_behind.TryPeek(out WaitingRecord first) && !Waits(first)) _behind.Dequeue();
-        return _behind.TryPeek(out WaitingRecord found) ? found.Offset : null;
+        if (_behind.TryPeek(out WaitingRecord found)) return found.Offset;
+        return Horizon is { DueMs: BehindMs } horizon ? horizon.Offset : null;
     }
 
     /// <summary>The next records, up to the first one that is due after a time. They stay here.</summary>
@@ -67,6 +117,10 @@ internal sealed class WaitingRecords
         for (int i = behind; i < next.Count; i++) _ahead.Enqueue(default, next[i]);
         return next;
     }
+
+    private static WaitingRecord PlaceBehind(WaitingRecord record) => record with { DueMs = BehindMs };
+
+    private void CountLeftOut(long offset) => (LeftOut, _oldestLeftOut) = (LeftOut + 1, Math.Min(offset, _oldestLeftOut ?? offset));
 
     private bool Waits(WaitingRecord record) => _idByOffset.ContainsKey(record.Offset);
 

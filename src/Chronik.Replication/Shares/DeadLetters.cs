@@ -65,15 +65,16 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         {
             if (!picker.TryPick(record.First.Value, out Range? copy)) return;
             string? remark = copiesRecords ? " The record is no longer on the broker." : null;
+            if (picker.WhyTooLarge(record.First.Value) is { } limit) remark = $" The record is too large to be copied: {limit}.";
             if (copy is { } whole)
             {
-                if (batch.TryAdd(letters[whole])) continue;
+                if (batch.TryAdd(letters[whole], picker.Compression)) continue;
                 if (batch.Count > 0) return; // It may fit alone.
                 remark = $" The record is too large to be copied: {batch.Limit}.";
             }
 
             letters.BeginEmpty();
-            if (!batch.TryAdd(letters[End(letters, record, remark)])) return;
+            if (!batch.TryAdd(letters[End(letters, record, remark)], picker.Compression)) return;
         }
     }
 

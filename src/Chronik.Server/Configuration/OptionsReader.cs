@@ -100,6 +100,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             {
                 PartitionInflightBytes = Size("chronik.limits.partition-inflight-bytes", MiB),
                 PartitionProducers = Int("chronik.limits.partition-producers", 1, int.MaxValue),
+                ScheduleMemory = Size(ScheduleMemory.Key, 0),
                 KeyIndexMemory = Size(KeyMemory.Key, 0),
                 ReadIndexTimeout = Duration("chronik.follower-read.read-index-timeout"),
                 ProducerExpiration = Duration("chronik.producer-expiration"),

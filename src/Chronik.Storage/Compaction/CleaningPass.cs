@@ -103,7 +103,7 @@ public sealed class CleaningPass : IDisposable
     {
         if (!batch.IsControl && batch.RecordCount > 0 && !IsAborted(batch))
         {
-            foreach (RecordView record in batch.Records())
+            foreach (RecordView record in batch.BoundedRecords())
             {
                 if (record.Offset < from || record.IsKeyNull || _keys!.TryPut(record.Key, record.Offset.Value)) continue;
                 _mappedTo = record.Offset;

@@ -100,10 +100,16 @@ internal static class IdentityFile
             text.Append($"{PromisesKey}={string.Join(';', promises)}\n");
         }
 
-        string path = Path.Combine(directory, Name);
+        Replace(disk, directory, Name, text.ToString());
+    }
+
+    /// <summary>Writes a small file atomically and durably.</summary>
+    public static void Replace(IDisk disk, string directory, string name, string text)
+    {
+        string path = Path.Combine(directory, name);
         using (IDiskFile file = disk.Open(path + ".tmp", DiskOpen.Replace))
         {
-            file.Write(Encoding.UTF8.GetBytes(text.ToString()), 0);
+            file.Write(Encoding.UTF8.GetBytes(text), 0);
             file.Sync();
         }
 

@@ -105,7 +105,7 @@ public static class TimestampSearch
         TimestampedOffset? best = null;
         try
         {
-            foreach (RecordView record in batch.Records())
+            foreach (RecordView record in batch.BoundedRecords())
             {
                 if (record.Offset >= limit) break;
                 if (record.Offset < start || record.Timestamp < (atLeast ?? (best?.TimestampMs + 1) ?? 0)) continue;

@@ -12,7 +12,6 @@ public sealed class KnownFaultTests
     /// <summary>Each fault, with the seed that found it when measured, and a pattern for its failure.</summary>
     public static TheoryData<string, ulong, string> Symptoms => new()
     {
-        { nameof(KnownFault.CompetingIndexes), 3, "^group events.* after a crash of all nodes: .*key-index-memory" },
         { nameof(KnownFault.SmallerTarget), 2, "never arrives: .*the topic has no such partition" },
         { nameof(KnownFault.LargeMove), 1, "never arrives: .*no leader answers" },
         { nameof(KnownFault.ResumeReusedId), 1, "is not repeated" },
@@ -30,9 +29,7 @@ public sealed class KnownFaultTests
             .FirstOrDefault(run => Regex.IsMatch(Runner.Run(run).Failure?.Message ?? "", symptom));
         Assert.True(found is not null, $"no seed finds {name}. If it is cured, remove it from {nameof(KnownFault)}");
 
-        // The topic with versions must fit into the same memory alone.
-        Parameters control = fault == KnownFault.CompetingIndexes ? found with { HasKeys = false } : found with { Known = KnownFault.None };
-        Outcome outcome = Runner.Run(control);
+        Outcome outcome = Runner.Run(found with { Known = KnownFault.None });
         Assert.True(outcome.Failure is null, outcome.Describe(found.Seed));
     }
 

@@ -8,7 +8,8 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class LeaseTests
 {
     /// <summary>Planted faults that only these tests find.</summary>
-    public static readonly string[] OwnPlants = [nameof(ReplicaFault.TrustOneFollower), nameof(PlantedFault.HalfLoyal)];
+    public static readonly string[] OwnPlants =
+        [nameof(ReplicaFault.TrustOneFollower), nameof(PlantedFault.HalfLoyal), nameof(ReplicaFault.IgnoreLeadersTimeout)];
 
     [Theory]
     [InlineData(0)]
@@ -65,6 +66,58 @@ public sealed class LeaseTests
         Scenario.Each(20, seed => CutOff(seed, Plant.None));
         Plant halfLoyal = Plant.Find(nameof(PlantedFault.HalfLoyal))!;
         Assert.Throws<SimulationFailure>(() => Scenario.Each(100, seed => CutOff(seed, halfLoyal)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Voters_outwait_the_lease_of_a_leader_with_a_longer_election_timeout(bool votersRestart)
+    {
+        Scenario.Each(3, seed => CutOffPatientLeader(seed, votersRestart, Plant.None));
+        Plant ignores = Plant.Find(nameof(ReplicaFault.IgnoreLeadersTimeout))!;
+        SimulationFailure failure = Assert.Throws<SimulationFailure>(() => CutOffPatientLeader(1, votersRestart, ignores));
+        Assert.Contains("has a lease", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_sleeping_leader_keeps_its_lease_among_nodes_with_a_longer_election_timeout()
+    {
+        using Scenario scenario = new(seed: 1);
+        RestartWithLongTimeout(scenario, node: 1);
+        RestartWithLongTimeout(scenario, node: 2);
+        scenario.Lead(0);
+        scenario.Until(() => scenario.Replica(0).Core.IsAsleep, "sleep");
+        for (int look = 0; look < 100; look++)
+        {
+            scenario.Sim.RunFor(20_000);
+            Assert.True(scenario.Replica(0).Replica.Lease.IsValid);
+        }
+    }
+
+    private static void RestartWithLongTimeout(Scenario scenario, int node)
+    {
+        scenario.Produce(1);
+        scenario.Nodes[node].Crash(CrashKind.Kill);
+        scenario.Nodes[node].TimeoutFactor = 8;
+        scenario.Nodes[node].Start();
+        scenario.Sim.RunFor(5_000_000);
+    }
+
+    private static void CutOffPatientLeader(ulong seed, bool votersRestart, Plant plant)
+    {
+        using Scenario scenario = new(Parameters.Calm(seed), plant);
+        RestartWithLongTimeout(scenario, node: 0);
+        scenario.Lead(0);
+        scenario.Produce(1);
+        scenario.Isolate(0);
+        foreach (Node voter in scenario.Nodes.Skip(1).Where(_ => votersRestart))
+        {
+            voter.Crash(CrashKind.Kill);
+            voter.Start();
+        }
+
+        scenario.AwaitLeader(Scenario.Partition, 0);
+        scenario.Produce(5);
     }
 
     private static void CutOff(ulong seed, Plant plant)

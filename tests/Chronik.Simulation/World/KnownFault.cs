@@ -8,9 +8,6 @@ internal enum KnownFault
 {
     None,
 
-    /// <summary>An index that can be rebuilt takes the memory that a topic with versions needs.</summary>
-    CompetingIndexes,
-
     /// <summary>A target is created again with fewer partitions, while a move to its last one is open.</summary>
     SmallerTarget,
 

@@ -5,6 +5,8 @@ namespace Chronik.Simulation.World;
 /// <summary>Faults that bring a node to one of its limits for a while.</summary>
 internal sealed class Shortages(Simulation sim, SimRandom random)
 {
+    private const string OtherTopic = "other";
+
     public void FillDisk()
     {
         NodeSpace space = Space(out long micros);
@@ -20,10 +22,24 @@ internal sealed class Shortages(Simulation sim, SimRandom random)
     public void FillIndexMemory()
     {
         if (random.Pick(sim.Nodes).Context?.KeyMemory is not KeyMemory { Used: > 0, IsShort: false } memory) return;
-        long bytes = (memory.Limit * random.Between(8, 10) / 10) - random.Next(1_000) - memory.Used;
-        memory.Add(bytes);
+        long bytes = memory.Versions.Percent(90 + (5 * (int)random.Between(0, 2))) - random.Next(1_000) - memory.Used;
+        memory.AddForVersions(OtherTopic, bytes);
         sim.Used.Add(Feature.IndexMemory);
-        sim.After(Duration(), () => memory.Add(-bytes));
+        sim.After(Duration(), () => memory.AddForVersions(OtherTopic, -bytes));
+    }
+
+    /// <summary>So many schedules that are not simulated fill the account, that each partition's share is a few records.</summary>
+    public void FillScheduleMemory()
+    {
+        if (random.Pick(sim.Nodes).Context?.ScheduleMemory is not ScheduleMemory { Account: { Used: > 0, IsFull: false } } memory) return;
+        long share = WaitingRecords.RecordBytes * random.Between(2, 8);
+        Resize(0, share);
+        sim.After(Duration(), () => Resize(share, 0));
+
+        void Resize(long before, long after)
+        {
+            for (long used = 0; used < memory.Account.Limit; used += share) memory.Resize(OtherTopic, before, after);
+        }
     }
 
     private NodeSpace Space(out long micros)

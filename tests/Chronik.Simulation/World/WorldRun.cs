@@ -21,6 +21,7 @@ internal static class WorldRun
         run => run.WithLimits(),
         run => run with { ClockStepEvery = 3_000_000 },
         run => run with { VoterSurvives = run.HasStandby },
+        run => run with { TimeoutFactorMax = 2 },
     ];
 
     public static Parameters Draw(ulong seed)
@@ -39,7 +40,6 @@ internal static class WorldRun
         Parameters schedule = run.WithFewRecords().WithSchedule().WithOperator() with { DeleteEvery = 0, RetentionEvery = 0 };
         return fault switch
         {
-            KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true, CompactEvery = 0, IdempotentEvery = 0 },
             KnownFault.RepeatedRegistration => Parameters.Calm(seed, nodes: 5) with
             {
                 Known = fault,

@@ -11,6 +11,8 @@ internal sealed class FakeNodes(NodeId self) : INodes
 
     public long ConfirmedAt(NodeId node, long since) => 0;
 
+    public int TimeoutRatio(NodeId node) => 1;
+
     public bool IsAlive(NodeId node) => true;
 
     public bool Answers(NodeId node) => true;

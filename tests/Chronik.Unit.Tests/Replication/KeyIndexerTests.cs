@@ -93,13 +93,54 @@ public sealed class KeyIndexerTests : RecordRig
     public void An_index_without_memory_says_so_and_catches_up_later()
     {
         LeadAlone();
-        Node.KeyMemory.Add(Node.KeyMemory.Limit);
+        Node.KeyMemory.AddForVersions("other", Node.KeyMemory.Limit);
         Write("a");
         Assert.Contains(KeyMemory.Key, Index.Problem);
-        Node.KeyMemory.Add(-Node.KeyMemory.Limit);
+        Node.KeyMemory.AddForVersions("other", -Node.KeyMemory.Limit);
+        _time.Advance(TimeSpan.FromSeconds(1));
         Settle();
         Assert.Null(Index.Problem);
         Assert.Equal([0], OffsetsOf("a"));
+    }
+
+    [Fact]
+    public void An_idle_index_gives_its_memory_to_topics_with_versions()
+    {
+        LeadAlone();
+        Write("a");
+        Node.KeyMemory.AddForVersions("other", Node.KeyMemory.Limit);
+        Settle();
+        Assert.Equal((0, Node.KeyMemory.Limit, 1), (Index.Bytes, Node.KeyMemory.Used, Node.KeyMemory.Blocked));
+        Assert.Null(KeyRead.From(_replica.View, Index, new KeyQuery("a"u8.ToArray(), -1, 0, 1)));
+    }
+
+    [Fact]
+    public void The_largest_topic_loses_its_index_in_the_middle_of_a_batch()
+    {
+        Limits = new PartitionLimits { KeyIndexMemory = 100_000 };
+        LeadAlone();
+        Write("a");
+        RecordBatchBuilder batch = new();
+        for (int i = 0; i < 10_000; i++) batch.Add(0, BitConverter.GetBytes(i), []);
+        KeyIndex large = new("large", hasVersions: false, Node.KeyMemory, hash: default, evicted: () => { });
+        large.Add(new RecordBatchView(batch.Build()));
+        Settle();
+        Assert.True(large.IsEvicted);
+        Assert.InRange(large.Bytes, 70_000, 90_000);
+        Assert.Equal([0], OffsetsOf("a"));
+    }
+
+    [Fact]
+    public void A_batch_that_cannot_be_read_stops_only_the_index()
+    {
+        LeadAlone();
+        byte[] batch = Record("a", "value").Build();
+        batch[RecordBatchView.HeaderSize] = 126; // The record's length.
+        RecordBatchStamp.RenewCrc(batch);
+        Send(batch);
+        Restart();
+        Assert.Equal(KafkaError.None, Produce(Record("b", "value")));
+        Assert.StartsWith("the batch at offset 0 cannot be read", Index.Problem);
     }
 
     private void Write(params string[] keys)

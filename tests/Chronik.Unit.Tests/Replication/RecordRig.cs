@@ -65,18 +65,22 @@ public abstract class RecordRig : ReplicaRig
         }
     }
 
-    private KafkaError? Produce(byte[] batch)
+    private protected Answer Send(byte[] batch, RequiredAcks acks = RequiredAcks.All)
     {
         Answer answer = new();
-        _replica.Append(new BatchAppend(_buffers.Copy(batch), RequiredAcks.All, answer, 0) { ConfirmedAt = _replica.View.HighWatermark });
+        _replica.Append(new BatchAppend(_buffers.Copy(batch), acks, answer, 0) { ConfirmedAt = _replica.View.HighWatermark });
         Settle();
-        return answer.Error;
+        return answer;
     }
 
-    private sealed class Answer : IAppendSink
+    private KafkaError? Produce(byte[] batch) => Send(batch).Error;
+
+    private protected sealed class Answer : IAppendSink
     {
         public KafkaError? Error { get; private set; }
 
-        public void Appended(int slot, in AppendResult result) => Error = result.Error;
+        public string? Message { get; private set; }
+
+        public void Appended(int slot, in AppendResult result) => (Error, Message) = (result.Error, result.Message);
     }
 }

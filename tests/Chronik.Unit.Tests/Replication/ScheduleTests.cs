@@ -21,6 +21,16 @@ public sealed class ScheduleTests : MoveRig
     }
 
     [Fact]
+    public void A_cancellation_is_acknowledged_only_after_its_commit_even_with_acks_1()
+    {
+        LeadThree();
+        Answer answer = Send(Record("key", "-", $"{ScheduleHeaders.Cancel}=x").Build(), RequiredAcks.Leader);
+        Assert.Null(answer.Error);
+        Confirm();
+        Assert.Equal(KafkaError.None, answer.Error);
+    }
+
+    [Fact]
     public void A_record_without_a_time_waits_for_the_topics_delay()
     {
         Config = Config with { Schedule = Config.Schedule! with { DelayMs = 5_000 } };

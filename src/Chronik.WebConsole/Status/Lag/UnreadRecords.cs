@@ -96,7 +96,7 @@ internal static class UnreadRecords
     {
         if (batch.IsControl || batch.RecordCount == 0) return null;
         if (batch.IsTransactional && view.Transactions.IsAborted(batch.ProducerId, batch.BaseOffset)) return null;
-        foreach (RecordView record in batch.Records())
+        foreach (RecordView record in batch.BoundedRecords())
         {
             if (record.Offset >= from) return record.Timestamp;
         }

@@ -1,0 +1,37 @@
+namespace Chronik.Replication;
+
+/// <summary>Frees an evicted index, and decides when to build it again. Each attempt reads the whole log, so attempts get rarer.</summary>
+internal sealed class IndexEviction(GroupContext group)
+{
+    private const int PauseSecondsMax = 600;
+
+    private long? _evictedAt;
+    private long _neededBytes;
+    private int _pauseSeconds;
+
+    /// <summary>Returns why the index is evicted; null if it is not, or no longer.</summary>
+    public string? Check(KeyIndex index)
+    {
+        if (!index.IsEvicted) return null;
+        (KeyMemory memory, TimeProvider time) = (group.Node.KeyMemory, group.Node.Time);
+        if (_evictedAt is not { } evictedAt)
+        {
+            (_evictedAt, _neededBytes) = (time.GetTimestamp(), index.Bytes);
+            _pauseSeconds = Math.Clamp(2 * _pauseSeconds, 1, PauseSecondsMax);
+            index.Clear();
+        }
+        else if (time.GetElapsedTime(evictedAt).TotalSeconds >= _pauseSeconds && memory.HasRoomToRebuild(index.Topic, _neededBytes))
+        {
+            _evictedAt = null;
+            index.Readmit();
+            return null;
+        }
+
+        return $"it has given its memory back, because it does not fit. Without it, {memory.Shortage}";
+    }
+
+    /// <summary>Records have left the log, so the index may fit now.</summary>
+    public void LogShrank() => _neededBytes = 0;
+
+    public void IndexCompleted() => _pauseSeconds = 0;
+}

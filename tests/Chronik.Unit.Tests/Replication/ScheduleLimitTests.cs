@@ -1,0 +1,80 @@
+using Chronik.Model;
+using Chronik.Protocol.Compression;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Replication.Tests;
+
+/// <summary>A schedule stays within its node's memory, and its copies stay as small as the producer's batches.</summary>
+public sealed class ScheduleLimitTests : MoveRig
+{
+    private static readonly PartitionLimits ForTenRecords = new() { ScheduleMemory = 10 * WaitingRecords.RecordBytes };
+
+    private long Used => Node.ScheduleMemory.Account.Used;
+
+    [Fact]
+    public void At_the_limit_new_records_are_refused_and_cancellations_pass()
+    {
+        Limits = ForTenRecords;
+        LeadAlone();
+        for (int i = 0; i < 7; i++) Write($"{i}", In(10));
+        Answer refused = Send(Record("key", "7", In(10)).Build());
+        Assert.Equal(KafkaError.PolicyViolation, refused.Error);
+        Assert.Contains($"672 of 960 bytes ({ScheduleMemory.Key})", refused.Message);
+        Write("-", $"{ScheduleHeaders.CancelOffset}=0");
+        Write("7", In(10));
+        Reopen();
+        Assert.Equal(0, Used);
+        LeadAlone();
+        Assert.Equal(7, DeliverAfter(10).Count);
+        Assert.Equal(0, Used);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(25)]
+    public void A_leader_with_too_little_memory_delivers_all_records_in_order(int cancelled)
+    {
+        LeadAlone();
+        foreach (int due in Enumerable.Range(0, 60).Select(i => i * 37 % 60)) Write($"{due}", In(due + 2), $"{ScheduleHeaders.Id}={due}");
+        for (int due = 0; due < cancelled; due++) Write("-", $"{ScheduleHeaders.Cancel}={due}");
+        Limits = ForTenRecords;
+        Restart();
+        ApplyRetention();
+        for (int due = 0; due < 60; due++)
+        {
+            Assert.Equal(due < cancelled ? [] : [$"{due}"], DeliverAfter(1));
+            Assert.InRange(Used, 0, Limits.ScheduleMemory);
+            _replica.ApplyRetention();
+            Settle();
+            if (due % 17 == 0) Restart();
+        }
+    }
+
+    [Fact]
+    public void A_transaction_that_is_larger_than_the_memory_arrives_whole()
+    {
+        LeadAlone();
+        Write("before", In(5));
+        RecordBatchBuilder batch = new();
+        for (char value = 'a'; value <= 'z'; value++) batch.Add(NowMs, null, [(byte)value]);
+        BeginTransaction(batch);
+        Limits = ForTenRecords;
+        Restart();
+        Assert.Equal(["before"], DeliverAfter(5));
+        EndTransaction(isCommit: true);
+        Assert.Equal("abcdefghijklmnopqrstuvwxyz", string.Concat(DeliverAfter(1)));
+    }
+
+    [Theory]
+    [InlineData(900, CompressionType.Gzip)]
+    [InlineData(1, CompressionType.None)]
+    public void A_copy_keeps_the_producers_codec_if_that_makes_it_smaller(int length, CompressionType codec)
+    {
+        LeadAlone();
+        RecordBatchBuilder batch = Record("key", new string('x', length));
+        batch.Compression = CompressionType.Gzip;
+        Produce(batch);
+        RecordMove move = TakeMove();
+        Assert.Equal((codec, length), (new RecordBatchView(move.Batch).Compression, Assert.Single(ValuesOf(move)).Length));
+    }
+}
