@@ -138,6 +138,22 @@ groups:
           summary: 'The account {{ $labels.account }} of {{ $labels.instance }} is nearly full'
           runbook: docs/troubleshooting.md#a-memory-account-is-full
 
+      - alert: ChronikMemoryAccountNearRefusal
+        expr: chronik_memory_used_bytes{account=~"key-index|schedules|schemas"} / chronik_memory_limit_bytes > 0.7
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The account {{ $labels.account }} of {{ $labels.instance }} will soon refuse new keys, scheduled records or schemas'
+          runbook: docs/troubleshooting.md#a-memory-account-is-full
+
+      - alert: ChronikKeyIndexBlocked
+        expr: chronik_key_indexes_blocked > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Reads by key fail on {{ $labels.instance }}, because an index does not follow its log'
+          runbook: docs/troubleshooting.md#a-memory-account-is-full
+
       - alert: ChronikBackupBehind
         expr: chronik_remote_pending_age_seconds > 1800
         for: 5m

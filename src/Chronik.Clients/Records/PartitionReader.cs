@@ -13,6 +13,8 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
     private const short Version = 11;
     private const int RangeBytes = 1 << 20;
     private const int PickBytes = 16 << 10;
+    private const int PageBytesMax = 8 << 20; // A compressed batch may hold far more than a fetch.
+    private const int CopyOverhead = 200;
 
     /// <summary>The records in pages, up to but without <paramref name="end"/>.</summary>
     public async IAsyncEnumerable<List<T>> RangeAsync(long from, long end)
@@ -24,7 +26,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
         }
     }
 
-    /// <summary>The records at some offsets. No batch is fetched twice.</summary>
+    /// <summary>The records at some offsets. A batch is fetched once for each page that it fills.</summary>
     public async Task<Dictionary<long, T>> PickAsync(IEnumerable<long> offsets)
     {
         SortedSet<long> wanted = [.. offsets];
@@ -50,15 +52,18 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
         }
 
         List<(long, T)> page = [];
-        long next = long.MaxValue;
+        (long next, long pageBytes) = (long.MaxValue, 0);
         for (BatchEnumerator batches = new(answer); batches.MoveNext();)
         {
             next = batches.Batch.LastOffset.Value + 1;
             if (batches.IsHidden) continue;
-            foreach (RecordView record in batches.Batch.Records())
+            foreach (RecordView record in batches.Batch.BoundedRecords())
             {
                 long offset = record.Offset.Value;
-                if (offset >= from && isWanted(offset)) page.Add((offset, map(partition, batches.Batch, record)));
+                if (offset < from || !isWanted(offset)) continue;
+                if (pageBytes > PageBytesMax) return (page, offset);
+                pageBytes += record.Bytes + CopyOverhead;
+                page.Add((offset, map(partition, batches.Batch, record)));
             }
         }
 

@@ -53,7 +53,7 @@ internal static class KeysApi
             version = page.Version;
             for (BatchEnumerator batches = new(page.Batches); batches.MoveNext();)
             {
-                foreach (RecordView record in batches.Batch.Records())
+                foreach (RecordView record in batches.Batch.BoundedRecords())
                 {
                     if (records.Count == limit) return new KeyAnswer(version, records, $"{page.Partition}@{record.Offset.Value}");
                     RecordView decoded = schemas is null ? record : schemas.Decode(record);

@@ -114,7 +114,7 @@ internal static class RecordsApi
         });
         for (BatchEnumerator batches = new(answer); batches.MoveNext();)
         {
-            foreach (RecordView record in batches.Batch.Records())
+            foreach (RecordView record in batches.Batch.BoundedRecords())
             {
                 if (record.Offset.Value == offset) return read(partition, batches.Batch, record, batches.IsHidden, stable);
             }

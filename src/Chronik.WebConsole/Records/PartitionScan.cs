@@ -109,7 +109,7 @@ internal sealed class PartitionScan(ScanOptions options, int partition, long low
     private bool Read(in RecordBatchView batch, bool isHidden)
     {
         if (batch.IsControl && !options.Filter.IsEmpty) return true;
-        foreach (RecordView record in batch.Records())
+        foreach (RecordView record in batch.BoundedRecords())
         {
             long offset = record.Offset.Value;
             if (offset < _at) continue;

@@ -42,7 +42,7 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
     {
         ShownRecord shown = new(partition, record.Offset.Value, record.Timestamp);
         if (batch.IsControl) return shown with { Marker = TransactionMarkers.Read(batch) is { IsCommit: true } ? "commit" : "abort" };
-        if (!isOpened) Names.Sample(record);
+        if (!isOpened && !record.IsValueSkipped) Names.Sample(record);
         List<ShownHeader> headers = [];
         foreach (RecordHeaderView header in record.Headers)
         {
@@ -55,13 +55,17 @@ internal sealed class RecordViewer(string keyFormat, string valueFormat, bool is
         return shown with
         {
             Key = record.IsKeyNull ? null : _formats.Show(record.Key, keyFormat, _textBytes, isOpened),
-            Value = record.IsValueNull ? null : _formats.Show(record.Value, valueFormat, _textBytes, isOpened),
+            Value = record.IsValueNull ? null : ValueOf(record),
             Headers = headers,
             HeaderCount = record.HeaderCount,
             Transaction = TransactionOf(batch, record, isHidden, stable),
-            Fields = Columns.Length == 0 ? null : FieldsOf(record),
+            Fields = Columns.Length == 0 || record.IsValueSkipped ? null : FieldsOf(record),
         };
     }
+
+    private ShownValue ValueOf(in RecordView record) => record.IsValueSkipped
+        ? _formats.Show([], ValueFormats.Auto, _textBytes, isOpened) with { Bytes = record.ValueBytes, IsCut = true }
+        : _formats.Show(record.Value, valueFormat, _textBytes, isOpened);
 
     private Dictionary<string, ShownValue> FieldsOf(in RecordView record)
     {
