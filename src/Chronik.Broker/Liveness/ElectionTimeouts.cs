@@ -19,6 +19,7 @@ internal sealed class ElectionTimeouts
     private readonly long _formerMs; // The longest one that the process before this one knew.
     private long _longestMs;
     private long _storedMs;
+    private bool _hasFailed;
 
     /// <param name="usual">A cluster with this timeout needs no file.</param>
     public ElectionTimeouts(TimeSpan own, TimeSpan usual, ElectionTimeoutFile file, TimeProvider time, Action<string> log)
@@ -67,7 +68,11 @@ internal sealed class ElectionTimeouts
         lock (_lock)
         {
             long ms = LongestMs;
-            if (ms != _storedMs && _file.TryWrite(ms)) Volatile.Write(ref _storedMs, ms);
+            if (ms == _storedMs) return;
+            bool isStored = _file.TryWrite(ms);
+            if (isStored) Volatile.Write(ref _storedMs, ms);
+            else if (!_hasFailed) _log($"the longest election timeout cannot be stored. Wait {ms} ms between a stop and the next start");
+            _hasFailed = !isStored;
         }
     }
 }

@@ -196,7 +196,7 @@ internal sealed class AppendValidator(
         request.Batch.Release();
         PendingAppend duplicate = new(
             _core.LastIndex + proposal.Entries.Count, request, original.BaseOffset, appendTime, proposal.TakenAt, IsDuplicate: true);
-        bool isDurable = purgatory.WaitsOnlyForDisk(request) && duplicate.Index <= _core.DurableIndex;
+        bool isDurable = request.Acks == RequiredAcks.Leader && duplicate.Index <= purgatory.WrittenIndex;
         bool isHeld = request.Acks != RequiredAcks.All || (followers.HasEnoughInSync && followers.HeldInSync() >= _core.AppliedIndex);
         bool isApplied = original.BaseOffset != KafkaOffset.Unknown && original.BaseOffset < machine.AppliedNext;
         if (isDurable || (isHeld && isApplied)) purgatory.Answer(duplicate);

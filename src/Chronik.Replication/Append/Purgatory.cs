@@ -12,10 +12,12 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     private readonly Queue<PendingDelete> _deleting = new();
     private readonly Queue<PendingRefusal> _refusing = new();
 
-    /// <summary>A schedule obeys only committed cancellations, so it acknowledges nothing earlier.</summary>
-    public bool WaitsOnlyForDisk(BatchAppend request) => request.Acks == RequiredAcks.Leader && group.Config.Schedule is null;
+    /// <summary>How far acks=1 is answered. A schedule obeys only committed cancellations, so it acknowledges nothing earlier.</summary>
+    public LogIndex WrittenIndex => IsSchedule && _core.AppliedIndex < _core.DurableIndex ? _core.AppliedIndex : _core.DurableIndex;
 
-    public void Add(in PendingAppend append) => (WaitsOnlyForDisk(append.Request) ? _writing : _committing).Enqueue(append);
+    private bool IsSchedule => group.Config.Schedule is not null;
+
+    public void Add(in PendingAppend append) => (append.Request.Acks == RequiredAcks.Leader ? _writing : _committing).Enqueue(append);
 
     public void Add(in PendingDelete delete) => _deleting.Enqueue(delete);
 
@@ -35,6 +37,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
     public void AnswerCommitted()
     {
         AnswerRefusals();
+        if (IsSchedule) AnswerDurable();
         if (_committing.Count == 0) return;
         bool inSync = followers.HasEnoughInSync;
         LogIndex through = group.Has(ReplicaFault.AnswerBeforeCommit) ? _core.DurableIndex : _core.AppliedIndex;
@@ -51,7 +54,7 @@ internal sealed class Purgatory(GroupContext group, StateMachine machine, Follow
 
     public void AnswerDurable()
     {
-        LogIndex through = group.Has(ReplicaFault.AnswerBeforeWrite) ? _core.LastIndex : _core.DurableIndex;
+        LogIndex through = group.Has(ReplicaFault.AnswerBeforeWrite) ? _core.LastIndex : WrittenIndex;
         while (_writing.TryPeek(out PendingAppend append) && append.Index <= through)
         {
             _writing.Dequeue();

@@ -13,11 +13,13 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     private const int SweptSlots = 50_000; // In one step.
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan UnreadablePause = TimeSpan.FromMinutes(1); // Each attempt may read the whole log.
 
     private (KafkaOffset LogStart, KafkaOffset CleanedTo, KafkaOffset TombstonesTo) _swept;
     private KafkaOffset _tombstonesTo;
     private int _unswept; // Tables.
     private IndexEviction _eviction = new(group);
+    private TimeSpan _pause = Pause;
     private bool _isScheduled;
     private bool _isStopped; // Inside a batch, so the later batches of this step must not be added.
     private bool _wasComplete;
@@ -63,7 +65,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         if (HasVersions) TellLeader(index, stable);
         Sweep(index);
         _isScheduled = problem is not null || index.End < stable || _unswept > 0;
-        if (_isScheduled) group.Effects.Schedule(ReplicaTask.IndexKeys, problem is null || _unswept > 0 ? TimeSpan.Zero : Pause);
+        if (_isScheduled) group.Effects.Schedule(ReplicaTask.IndexKeys, problem is null || _unswept > 0 ? TimeSpan.Zero : _pause);
     }
 
     private void SkipDeleted(KeyIndex index)
@@ -103,7 +105,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     {
         try
         {
-            _isStopped = !index.MayGrow;
+            (_isStopped, _pause) = (!index.MayGrow, Pause);
             if (!_isStopped) Scanner.Step(index.End);
             return _isStopped ? _eviction.Check(index) ?? group.Node.KeyMemory.Shortage : null;
         }
@@ -115,6 +117,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         catch (UnreadableRecordsException failure)
         {
             if (failure.IsOutOfMemory) index.Clear();
+            _pause = UnreadablePause;
             return failure.Message;
         }
     }

@@ -16,9 +16,10 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
 
     private readonly Dictionary<KeyId, Proposed> _newest = [];
     private readonly Dictionary<KeyId, Proposed> _ofBatch = [];
+    private readonly HashSet<KeyId> _counted = []; // The keys of the batch, also those without a version.
+    private readonly List<(KafkaOffset Batch, long Bytes)> _reserved = [];
     private Queue<(KeyId Key, Proposed Record)> _proposed = new();
     private (Term Term, KafkaOffset From) _known; // This leadership has judged all records from this offset on.
-    private long _reservedBytes;
 
     private KeyMemory Memory => group.Node.KeyMemory;
 
@@ -51,15 +52,15 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         }
 
         _ofBatch.Clear();
-        if (_ofBatch.Capacity > 2 * SpareSlots) _ofBatch.TrimExcess(SpareSlots);
-        CountMemory();
+        _counted.Clear();
+        Trim();
         return refusal;
     }
 
     /// <summary>Gives back the memory of proposals that have reached the index, or that belong to a former leadership.</summary>
     public void Release()
     {
-        if (_proposed.Count == 0) return;
+        if (_reserved.Count == 0) return;
         if (_known.Term == group.Core.Term) ForgetIndexed(machine.Keys!.End);
         else if (!group.Has(ReplicaFault.KeepProposedVersions)) RollBack(KafkaOffset.Zero);
     }
@@ -70,7 +71,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         _proposed = new(_proposed.Where(one => one.Record.Offset < from));
         _newest.Clear();
         foreach ((KeyId key, Proposed record) in _proposed) _newest[key] = record;
-        CountMemory();
+        while (_reserved is [.., var last] && last.Batch >= from) Unreserve(_reserved.Count - 1, 1);
     }
 
     private BatchRefusal? Judge(in RecordBatchView batch, BatchAppend request, KafkaOffset next)
@@ -82,7 +83,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
             if (Flaw(record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
             long? current = VersionOf(key);
-            bytes += _ofBatch.ContainsKey(key) ? RecordBytes : ProposedBytes;
+            bytes += _counted.Add(key) ? ProposedBytes + GrowthOf(key) : RecordBytes;
             bool needsMemory = !(record.IsValueNull && current > 0);
             string? obstacle = needsMemory ? Shortage(bytes, isNewKey: current is null) : null;
             obstacle ??= Conflict(version, current ?? 0, request.MayRead);
@@ -91,15 +92,27 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
             number++;
         }
 
+        _reserved.Add((next, bytes));
+        Memory.Versions.Reserve(bytes);
         return null;
     }
 
-    private void CountMemory()
+    /// <summary>A key's array grows by half in one step. A key that is proposed already has reserved that.</summary>
+    private long GrowthOf(KeyId key) => _newest.ContainsKey(key) ? 0 : (machine.Keys!.EntryOf(key)?.ArrayBytes ?? 0) / 2;
+
+    private void Unreserve(int first, int count)
     {
-        long bytes = (long)ProposedBytes * _proposed.Count;
-        Memory.Versions.Reserve(bytes - _reservedBytes);
-        _reservedBytes = bytes;
-        if (_proposed.Count > 0 || _newest.Capacity <= 2 * SpareSlots) return;
+        for (int i = first; i < first + count; i++) Memory.Versions.Reserve(-_reserved[i].Bytes);
+        _reserved.RemoveRange(first, count);
+        Trim();
+    }
+
+    /// <summary>No account counts the collections of an idle partition, so they must be small.</summary>
+    private void Trim()
+    {
+        if (_reserved.Count > 0 || _proposed.Count > 0 || Math.Max(_counted.Capacity, _proposed.Capacity) <= 2 * SpareSlots) return;
+        _counted.TrimExcess(SpareSlots);
+        _ofBatch.TrimExcess(SpareSlots);
         _proposed.TrimExcess(SpareSlots);
         _newest.TrimExcess(SpareSlots);
     }
@@ -113,7 +126,9 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         }
 
         if (end > _known.From) _known.From = end;
-        CountMemory();
+        int indexed = 0;
+        while (indexed < _reserved.Count && _reserved[indexed].Batch < end) indexed++;
+        Unreserve(0, indexed);
     }
 
     private string? Flaw(in RecordView record, long version, RequiredAcks acks)

@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Storage;
@@ -21,7 +22,7 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
     public CompressionType Compression { get; private set; }
 
     /// <summary>Null unless the record has no copy because this node cannot expand it.</summary>
-    public string? WhyTooLarge(long offset) => _tooLarge.GetValueOrDefault(offset);
+    public string? WhyTooLarge(long offset) => _copies.ContainsKey(offset) ? null : _tooLarge.GetValueOrDefault(offset);
 
     /// <summary>False if the record must wait for the next move.</summary>
     /// <param name="found">Null if the log has no such record, or no copy was made.</param>
@@ -45,6 +46,10 @@ internal sealed class RecordPicker(PartitionLog log, IEnumerable<long> wanted, i
             try
             {
                 if (batch is { RecordCount: > 0, IsControl: false }) Read(batch, offset);
+            }
+            catch (ProtocolException failure)
+            {
+                _tooLarge[offset] = failure.Message; // A node with more memory has accepted the batch.
             }
             catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))
             {

@@ -5,19 +5,50 @@ internal sealed class ScheduleMemory(long limit)
 {
     public const string Key = "chronik.limits.schedule-memory";
 
-    private int _holders;
+    private const int HeldPercent = 90; // The rest is for small topics.
+
+    private readonly Dictionary<Holder, long> _sizes = [];
+    private readonly Lock _lock = new();
 
     public MemoryAccount Account { get; } = new(limit);
 
     public string Shortage => $"the node's waiting records use {Account.Used} of {limit} bytes ({Key})";
 
-    /// <summary>Notes that a partition's size has changed.</summary>
-    public void Resize(string topic, long before, long after)
+    private bool IsFull => Account.Used >= Account.Percent(HeldPercent);
+
+    /// <summary>Notes the present size of a partition. Others that have too much now are woken, because they may be idle.</summary>
+    public void Resize(Holder holder, long bytes)
     {
-        Interlocked.Add(ref _holders, Math.Sign(after) - Math.Sign(before));
-        Account.Add(topic, after - before);
+        lock (_lock)
+        {
+            (long before, bool wasFull) = (_sizes.GetValueOrDefault(holder), IsFull);
+            if (bytes > 0) _sizes[holder] = bytes;
+            else _sizes.Remove(holder);
+            Account.Add(holder.Topic, bytes - before);
+            bool haveSharesShrunk = IsFull && bytes > before && (!wasFull || before == 0);
+            if (haveSharesShrunk) WakeLarge();
+        }
     }
 
     /// <summary>True if a partition of this size must give memory back. Each may keep an equal share, so that each can deliver.</summary>
-    public bool IsTooMuch(long bytes) => Account.IsFull && bytes >= limit / Math.Max(1, Volatile.Read(ref _holders));
+    public bool IsTooMuch(long bytes)
+    {
+        lock (_lock) return IsFull && bytes * _sizes.Count >= Account.Percent(HeldPercent);
+    }
+
+    private void WakeLarge()
+    {
+        long share = Account.Percent(HeldPercent) / _sizes.Count;
+        foreach ((Holder holder, long size) in _sizes)
+            if (size >= share) holder.Wake();
+    }
+
+    /// <summary>One partition's schedule.</summary>
+    /// <param name="wake">Called on any thread.</param>
+    public sealed class Holder(string topic, Action wake)
+    {
+        public string Topic => topic;
+
+        public void Wake() => wake();
+    }
 }

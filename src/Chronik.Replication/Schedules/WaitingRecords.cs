@@ -31,7 +31,7 @@ internal sealed class WaitingRecords
 
     public int Count => _idByOffset.Count;
 
-    /// <summary>The records from the horizon on. Their cancellations are not subtracted.</summary>
+    /// <summary>About the number of records from the horizon on; at least 1 while there is a horizon.</summary>
     public long LeftOut { get; private set; }
 
     /// <summary>The place of the first record that is left out; null if none is.</summary>
@@ -65,6 +65,12 @@ internal sealed class WaitingRecords
     {
         if (_idByOffset.Remove(offset, out KeyId id)) _offsetById.Remove(id);
         if (_behind.Count + _ahead.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
+    }
+
+    /// <summary>A cancellation has found no record in memory, so it probably means one that is left out.</summary>
+    public void AssumeOneCancelled()
+    {
+        if (LeftOut > 1) LeftOut--;
     }
 
     /// <summary>Moves the horizon, so that only the first half of the records stays in memory.</summary>

@@ -25,7 +25,7 @@ internal sealed class ApiException(int status, string message, KafkaError error 
         ClientException client => new(StatusOf(client.Error), client.Message, client.Error),
         RegistryException { Status: StatusCodes.Status404NotFound } => new(StatusCodes.Status404NotFound, failure.Message),
         RegistryException => new(StatusCodes.Status503ServiceUnavailable, failure.Message),
-        SchemaException => BadRequest(failure.Message),
+        SchemaException or Protocol.ProtocolException => BadRequest(failure.Message),
         BadHttpRequestException bad => new(bad.StatusCode, bad.Message),
         _ => null,
     };

@@ -6,6 +6,7 @@ namespace Chronik.Simulation.Checks;
 internal sealed class RecordHistory(bool mayBeCompacted)
 {
     private readonly List<(long Offset, ulong Key, bool IsTombstone)> _records = []; // In the order of their offsets.
+    private long _compactedWithoutCopyTo;
 
     public static void AddOffsets(in RecordBatchView batch, HashSet<long> offsets)
     {
@@ -13,7 +14,17 @@ internal sealed class RecordHistory(bool mayBeCompacted)
         foreach (RecordView record in batch.Records()) offsets.Add(record.Offset.Value);
     }
 
-    public void Inherit(RecordHistory lost, long end) => _records.AddRange(lost._records.Where(record => record.Offset < end));
+    public void CompactedWithoutCopy(long to) => _compactedWithoutCopyTo = Math.Max(_compactedWithoutCopyTo, to);
+
+    /// <summary>
+    /// Compaction does not wait while copying is off. A key whose next record the copy has not reached since may be missing.
+    /// </summary>
+    public void Inherit(RecordHistory lost, long end)
+    {
+        HashSet<ulong> replaced =
+            [.. lost._records.Where(one => one.Offset >= end && one.Offset < lost._compactedWithoutCopyTo).Select(one => one.Key)];
+        _records.AddRange(lost._records.Where(record => record.Offset < end && !replaced.Contains(record.Key)));
+    }
 
     public void KeepOnly(HashSet<long> offsets) => _records.RemoveAll(record => !offsets.Contains(record.Offset));
 

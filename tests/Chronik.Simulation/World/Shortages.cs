@@ -31,15 +31,13 @@ internal sealed class Shortages(Simulation sim, SimRandom random)
     /// <summary>So many schedules that are not simulated fill the account, that each partition's share is a few records.</summary>
     public void FillScheduleMemory()
     {
-        if (random.Pick(sim.Nodes).Context?.ScheduleMemory is not ScheduleMemory { Account: { Used: > 0, IsFull: false } } memory) return;
+        if (random.Pick(sim.Nodes).Context?.ScheduleMemory is not { Account.Used: > 0 } memory) return;
+        if (memory.Account.UsedBy(OtherTopic) > 0) return;
         long share = WaitingRecords.RecordBytes * random.Between(2, 8);
-        Resize(0, share);
-        sim.After(Duration(), () => Resize(share, 0));
-
-        void Resize(long before, long after)
-        {
-            for (long used = 0; used < memory.Account.Limit; used += share) memory.Resize(OtherTopic, before, after);
-        }
+        List<ScheduleMemory.Holder> others = [];
+        for (long used = 0; used < memory.Account.Percent(90); used += share) others.Add(new(OtherTopic, () => { }));
+        others.ForEach(other => memory.Resize(other, share));
+        sim.After(Duration(), () => others.ForEach(other => memory.Resize(other, 0)));
     }
 
     private NodeSpace Space(out long micros)

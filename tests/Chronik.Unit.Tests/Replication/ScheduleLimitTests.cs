@@ -51,6 +51,24 @@ public sealed class ScheduleLimitTests : MoveRig
     }
 
     [Fact]
+    public void An_idle_schedule_shrinks_to_its_share_and_reads_the_rest_again_later()
+    {
+        Limits = ForTenRecords;
+        LeadAlone();
+        for (int i = 0; i < 6; i++) Write($"{i}", In(900));
+        _outside.Tasks.Clear();
+        ScheduleMemory.Holder other = new("other", () => { });
+        Node.ScheduleMemory.Resize(other, 4 * WaitingRecords.RecordBytes);
+        Settle();
+        Assert.Equal((6, 3), (Status.Waiting, Status.Next.Count));
+        Write("-", $"{ScheduleHeaders.CancelOffset}=5");
+        Node.ScheduleMemory.Resize(other, 0);
+        Assert.Equal(5, Status.Waiting);
+        Pass(601);
+        Assert.Equal(5, Status.Next.Count);
+    }
+
+    [Fact]
     public void A_transaction_that_is_larger_than_the_memory_arrives_whole()
     {
         LeadAlone();

@@ -43,6 +43,19 @@ public sealed class VersionRefusalTests : RecordRig
     }
 
     [Fact]
+    public void The_history_of_one_key_never_grows_past_the_limit()
+    {
+        LeadAlone();
+        Node.KeyMemory.AddForVersions("other", 15_000);
+        RecordBatchBuilder batch = new();
+        for (int i = 0; i < 100; i++) batch.Add(NowMs, [1], [1]);
+        KafkaError? error = KafkaError.None;
+        while (error == KafkaError.None) error = Produce(batch);
+        Assert.Equal(KafkaError.PolicyViolation, error);
+        Assert.InRange(Node.KeyMemory.Used, 60_000, 90_000);
+    }
+
+    [Fact]
     public void Deleting_keys_needs_no_memory()
     {
         LeadAlone();
