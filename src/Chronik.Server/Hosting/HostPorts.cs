@@ -106,6 +106,22 @@ internal sealed class HostPorts
         }
     }
 
+    /// <summary>Binds without listening: a script that waits for the port would take an accepted connection for the start.</summary>
+    internal static Socket Probe(IPEndPoint endpoint)
+    {
+        Socket socket = new(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            socket.Bind(endpoint);
+            return socket;
+        }
+        catch (SocketException)
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
     private void ServeHttp(Listener port, ListenOptions listener, HttpConnectionLimit limit, ILogger log)
     {
         _http[port.Key] = listener;
@@ -123,9 +139,7 @@ internal sealed class HostPorts
     {
         try
         {
-            using Socket socket = new(listener.Endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            socket.Bind(listener.Endpoint);
-            socket.Listen();
+            Probe(listener.Endpoint).Dispose();
         }
         catch (SocketException e)
         {
