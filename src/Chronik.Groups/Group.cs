@@ -32,6 +32,9 @@ internal sealed class Group
 
     public long LastWrite { get; set; }
 
+    /// <summary>True after a client has deleted offsets. As in Kafka, the group then outlives its last one, until the next sweep.</summary>
+    public bool AwaitsSweep { get; set; }
+
     /// <summary>Changes the group's type. Offsets stay; members stay only if the caller gives them to the next membership.</summary>
     public T Become<T>(T next)
         where T : Membership

@@ -91,9 +91,10 @@ internal sealed class GroupDeletions(GroupTable table)
             response.Topics.Add(answered);
         }
 
+        group!.AwaitsSweep |= gone.Count > 0;
         if (gone.Count == 0) table.Reply(token, response);
         else
-            AppendTombstones(group!, gone, [], failure =>
+            AppendTombstones(group, gone, [], failure =>
                 table.Reply(token, failure == KafkaError.None ? response : new OffsetDeleteResponse { ErrorCode = (short)failure }));
     }
 

@@ -95,6 +95,7 @@ internal sealed class GroupTable(GroupLimits limits, Func<long> clock) : Coordin
 
     public void DropIfUnused(Group group)
     {
+        if (group.AwaitsSweep) return;
         if (group.IsUnused && Groups.TryGetValue(group.Id, out Group? current) && current == group) Groups.Remove(group.Id);
     }
 

@@ -236,6 +236,17 @@ public class OffsetTests
     }
 
     [Fact]
+    public void A_group_outlives_its_last_offset_until_the_next_sweep()
+    {
+        GroupRig rig = new();
+        rig.Commit(CommitOf(1));
+        OffsetDeleteRequest request = new() { GroupId = GroupRig.GroupName, Topics = [new() { Name = "orders", Partitions = [new()] }] };
+        for (int i = 0; i < 2; i++) Assert.Equal(0, rig.Get<OffsetDeleteResponse>(request, 0).ErrorCode);
+        rig.Pass(rig.Limits.OffsetsRetentionCheckMs);
+        Assert.Equal(KafkaError.GroupIdNotFound, (KafkaError)rig.Get<OffsetDeleteResponse>(request, 0).ErrorCode);
+    }
+
+    [Fact]
     public void Only_offsets_of_unsubscribed_topics_can_be_deleted()
     {
         GroupRig rig = new();
