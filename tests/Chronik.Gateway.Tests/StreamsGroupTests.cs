@@ -16,6 +16,9 @@ public sealed class StreamsGroupTests
         using KafkaClient client = await host.ConnectAsync();
         StreamsGroupHeartbeatRequest heartbeat = new() { GroupId = "g", MemberId = "m" };
         Assert.Equal((short)KafkaError.UnsupportedVersion, (await client.CallAsync(heartbeat, 0)).ErrorCode);
+        await host.Node.SubmitAsync(new ChangeLevel(FeatureLevel.RecordAware), TimeSpan.Zero);
+        heartbeat.InstanceId = "static";
+        Assert.Contains("needs chronik.level 6", (await client.CallAsync(heartbeat, 0)).ErrorMessage);
         await host.Node.SubmitAsync(new ChangeLevel(FeatureLevel.Newest), TimeSpan.Zero);
         host.Node.Coordinator = (_, request, _) => Task.FromResult<IResponseMessage?>(request switch
         {

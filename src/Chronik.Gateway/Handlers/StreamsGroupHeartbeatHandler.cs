@@ -31,6 +31,13 @@ internal sealed class StreamsGroupHeartbeatHandler(GatewayServices services)
 
     protected override async ValueTask<StreamsGroupHeartbeatResponse> HandleAsync(StreamsGroupHeartbeatRequest body, Request request)
     {
+        if (body.InstanceId is not null && Services.Node.Metadata.Level is < FeatureLevel.Recoverable and int level)
+        {
+            // An older coordinator would forget the instance, and refuse the member.
+            string needs = $"A static member of a streams group needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}";
+            return new() { ErrorCode = (short)KafkaError.InvalidRequest, ErrorMessage = needs, Status = [] };
+        }
+
         IEnumerable<string> topics = (body.Topology?.Subtopologies ?? []).SelectMany(TopicsOf);
         string? reason = topics.Select(RefusalOf).OfType<string>().FirstOrDefault();
         if (reason is not null)

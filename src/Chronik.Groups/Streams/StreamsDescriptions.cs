@@ -28,6 +28,7 @@ internal sealed class StreamsDescriptions(GroupTable table)
     {
         MemberId = member.Id,
         MemberEpoch = member.Epoch,
+        InstanceId = member.InstanceId,
         RackId = member.RackId,
         ClientId = member.ClientId,
         ClientHost = member.ClientHost,

@@ -21,6 +21,9 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
     /// <summary>The member that asked to shut the application down; null for none. Not in the log.</summary>
     public string? ShutdownRequester { get; init; }
 
+    /// <summary>True if no member runs.</summary>
+    public bool IsStopped => Members.Values.All(member => member.IsAway);
+
     public override string StateName
     {
         get
@@ -29,13 +32,24 @@ internal sealed record StreamsGroup : GroupImage<StreamsGroup, StreamsMember>
             return Plan is { Problem: null } ? "Assigning" : "NotReady";
         }
     }
+
+    public StreamsMember? MemberOfInstance(string? instanceId) =>
+        instanceId is null ? null : Members.Values.FirstOrDefault(member => member.InstanceId == instanceId);
 }
 
 /// <summary>A member of a <see cref="StreamsGroup"/>: one thread of a process.</summary>
 internal sealed record StreamsMember : ImageMember
 {
+    public const int StaticLeaveEpoch = -2;
+
     private const int Overhead = 1_024;
     private const int TaskBytes = 80;
+
+    /// <summary>Null unless the member is static.</summary>
+    public string? InstanceId { get; init; }
+
+    /// <summary>True for a static member that has left. Its tasks wait for a successor until its session ends.</summary>
+    public bool IsAway => Epoch == StaticLeaveEpoch;
 
     public int TopologyEpoch { get; init; }
 
@@ -62,7 +76,7 @@ internal sealed record StreamsMember : ImageMember
 
     public override bool IsReconciled => Revoked.Count == 0 && Assigned.Equals(Target);
 
-    public override long Bytes => Overhead + (sizeof(char) * (IdsLength + ProcessId.Length))
+    public override long Bytes => Overhead + (sizeof(char) * (IdsLength + ProcessId.Length + (InstanceId?.Length ?? 0)))
         + (sizeof(char) * (long)((Endpoint?.Host.Length ?? 0) + Tags.Sum(tag => 50 + tag.Key.Length + tag.Value.Length)))
         + (TaskBytes * (long)(Assigned.Count + Revoked.Count + Target.Count));
 }

@@ -6,8 +6,6 @@ namespace Chronik.Groups;
 /// <summary>StreamsGroupHeartbeat: checks a request, and passes it to its group.</summary>
 internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<StreamsGroupHeartbeatRequest>(table)
 {
-    private const int LeaveEpoch = -1;
-
     /// <summary>Far more than applications have. Each one costs work whenever the cluster's topics change.</summary>
     private const int SubtopologiesMax = 1_000;
 
@@ -22,8 +20,8 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
 
     private static string? Validate(StreamsGroupHeartbeatRequest request) => request switch
     {
-        { InstanceId: not null } => "Static members are not supported in streams groups.",
-        { MemberEpoch: < LeaveEpoch } => "MemberEpoch must not be below -1.",
+        { InstanceId: { } instance } when string.IsNullOrWhiteSpace(instance) => "InstanceId must not be empty.",
+        { MemberEpoch: < StreamsMember.StaticLeaveEpoch } => "MemberEpoch must not be below -2.",
         { WarmupTasks: { Count: > 0 } } => "Warm-up tasks are not supported.",
         { TaskOffsets: { Count: > 0 } } or { TaskEndOffsets: { Count: > 0 } } => "Offsets of tasks are not supported.",
         { MemberEpoch: 0, RebalanceTimeoutMs: < 0 } => "A member that joins must send RebalanceTimeoutMs.",
@@ -67,9 +65,10 @@ internal sealed class StreamsHeartbeats(GroupTable table) : ImageHeartbeats<Stre
         StreamsGroup group = (membership as StreamsMembership)?.Image ?? StreamsGroup.None;
         StreamsMember? known = group.Members.GetValueOrDefault(request.MemberId);
         if (request.MemberEpoch < 0 || (known is null && request.MemberEpoch > 0)) return 0; // It leaves, or is refused.
+        known ??= group.MemberOfInstance(request.InstanceId);
         StreamsMember next = StreamsStep.Update(known ?? new StreamsMember { Id = request.MemberId }, call.Origin, request);
-        long bytes = next.Bytes - (known?.Bytes ?? 0);
-        return group.Members.IsEmpty && request.Topology is { } topology
+        long bytes = (next with { Id = request.MemberId }).Bytes - (known?.Bytes ?? 0);
+        return request.Topology is { } topology && group.IsStopped
             ? bytes + StreamsMembership.BytesOf(TaskMessages.ReadTopology(topology)) - StreamsMembership.BytesOf(group.Topology)
             : bytes;
     }

@@ -49,7 +49,7 @@ internal sealed class StreamsMembership(Group group, GroupTable table)
     private KafkaError AdmitCommit(string memberId, int epoch, IEnumerable<TopicPartition> partitions)
     {
         if (epoch < 0 && Image.Members.IsEmpty) return KafkaError.None;
-        if (!Image.Members.TryGetValue(memberId, out StreamsMember? member)) return KafkaError.UnknownMemberId;
+        if (!Image.Members.TryGetValue(memberId, out StreamsMember? member) || member.IsAway) return KafkaError.UnknownMemberId;
         return epoch == member.Epoch || (epoch == member.PreviousEpoch && partitions.All(Keeps))
             ? KafkaError.None
             : KafkaError.StaleMemberEpoch;

@@ -95,6 +95,7 @@ internal sealed class StreamsRecords()
 
     private static StreamsGroupMemberMetadataValue DetailsOf(StreamsMember member) => new()
     {
+        InstanceId = member.InstanceId,
         RackId = member.RackId,
         ClientId = member.ClientId,
         ClientHost = member.ClientHost,
@@ -110,6 +111,7 @@ internal sealed class StreamsRecords()
         StreamsGroupMemberMetadataValue body = CoordinatorRecords.DecodeValue<StreamsGroupMemberMetadataValue>(value);
         return member with
         {
+            InstanceId = body.InstanceId,
             RackId = body.RackId,
             ClientId = body.ClientId,
             ClientHost = body.ClientHost,

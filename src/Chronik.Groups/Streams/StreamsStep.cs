@@ -15,18 +15,23 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     protected override GroupAnswer? Admit(GroupInput input)
     {
         StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
+        if (heartbeat.Topology is { } asked) ForgetFormerRun(asked);
         StreamsMember? member = Image.Members.GetValueOrDefault(heartbeat.MemberId);
+        if (member is not null && heartbeat.InstanceId is { } instance && instance != member.InstanceId)
+            return Refuse(input, KafkaError.FencedInstanceId, $"Member {member.Id} is in the group, but not as instance {instance}.");
+        if (member is null && Image.MemberOfInstance(heartbeat.InstanceId) is { } holder)
+        {
+            KafkaError error = heartbeat.MemberEpoch == 0 ? KafkaError.UnreleasedInstanceId : KafkaError.FencedInstanceId;
+            if (heartbeat.MemberEpoch != 0 || !holder.IsAway)
+                return Refuse(input, error, $"Instance {holder.InstanceId} is member {holder.Id}.");
+            member = holder;
+        }
+
         if (heartbeat.MemberEpoch != 0)
         {
             if (member is null) return RefuseUnknown(input);
-            if (heartbeat.MemberEpoch < 0)
-            {
-                Remove(member.Id);
-                if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = member.Id };
-                return new GroupAnswer(new StreamsGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
-            }
-
-            if (!IsCurrent(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
+            if (heartbeat.MemberEpoch < 0) return Leave(member, heartbeat);
+            if (member.IsAway || !IsCurrent(member, heartbeat)) return RefuseEpoch(input, member, heartbeat.MemberEpoch);
         }
 
         if (member is null && RefuseIfFull(input) is { } full) return full;
@@ -36,10 +41,39 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             Image = Image with { DelayedUntilMs = Now + config.StreamsInitialRebalanceDelayMs, ShutdownRequester = null };
         if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = heartbeat.MemberId };
         MustRebalance |= member is null || (heartbeat.MemberEpoch == 0 && heartbeat.ProcessId != member.ProcessId);
+        if (member is { IsAway: true }) member = Succeed(member, heartbeat);
         SeenMembers.Add(heartbeat.MemberId);
         Put(Update(member ?? new StreamsMember { Id = heartbeat.MemberId }, input.Call!.Origin, heartbeat));
         return null;
     }
+
+    private GroupAnswer Leave(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat)
+    {
+        if (heartbeat.MemberEpoch == StreamsMember.StaticLeaveEpoch && member.InstanceId is not null)
+            Put(member with { Epoch = StreamsMember.StaticLeaveEpoch, Revoked = TaskSets.None });
+        else Remove(member.Id);
+        if (heartbeat.ShutdownApplication) Image = Image with { ShutdownRequester = member.Id };
+        return new GroupAnswer(new StreamsGroupHeartbeatResponse { MemberId = member.Id, MemberEpoch = heartbeat.MemberEpoch });
+    }
+
+    /// <summary>A successor in another process gets its tasks anew, because that process may have them in another role.</summary>
+    private StreamsMember Succeed(StreamsMember away, StreamsGroupHeartbeatRequest join)
+    {
+        Image = Image.Without(away.Id);
+        TaskSets kept = join.ProcessId == away.ProcessId ? away.Assigned : TaskSets.None;
+        return away with { Id = join.MemberId, Epoch = 0, PreviousEpoch = 0, Endpoint = null, Assigned = kept };
+    }
+
+    /// <summary>Members that are all away must not keep a changed application out, or pass their shutdown on to the next run.</summary>
+    private void ForgetFormerRun(StreamsGroupHeartbeatRequest.GroupTopology topology)
+    {
+        if (Image.Topology is not { } known || !Image.IsStopped) return;
+        if (Image.ShutdownRequester is null && AreEqual(known, TaskMessages.ReadTopology(topology))) return;
+        foreach (string memberId in Image.Members.Keys) Remove(memberId);
+    }
+
+    private static bool AreEqual(StreamsGroupTopologyValue one, StreamsGroupTopologyValue other) =>
+        CoordinatorRecords.EncodeValue(one, 0).AsSpan().SequenceEqual(CoordinatorRecords.EncodeValue(other, 0));
 
     /// <summary>A client that missed a response still uses the epoch before. It cannot have more than it was given.</summary>
     private static bool IsCurrent(StreamsMember member, StreamsGroupHeartbeatRequest heartbeat) =>
@@ -58,11 +92,9 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
             return null;
         }
 
-        return asked.Epoch < known.Epoch || Bytes(asked).AsSpan().SequenceEqual(Bytes(known))
+        return asked.Epoch < known.Epoch || AreEqual(asked, known)
             ? null
             : "The group has another topology. Stop all its members before you change the application.";
-
-        static byte[] Bytes(StreamsGroupTopologyValue value) => CoordinatorRecords.EncodeValue(value, 0);
     }
 
     /// <summary>The member with the metadata from its heartbeat.</summary>
@@ -70,6 +102,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     {
         ClientId = origin.ClientId,
         ClientHost = origin.ClientHost,
+        InstanceId = heartbeat.InstanceId ?? member.InstanceId,
         RackId = heartbeat.RackId ?? member.RackId,
         RebalanceTimeoutMs = heartbeat.RebalanceTimeoutMs < 0 ? member.RebalanceTimeoutMs : heartbeat.RebalanceTimeoutMs,
         TopologyEpoch = heartbeat.Topology?.Epoch ?? member.TopologyEpoch,
@@ -108,6 +141,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
         foreach (GroupInput input in admitted)
         {
             if (!Image.Members.TryGetValue(input.MemberId, out StreamsMember? member) || Image.IsAtTarget(member)) continue;
+            if (member.IsAway) continue;
             reconciliation ??= new TaskReconciliation(Image.Members.Values, Limits.PlantedFault);
             StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
             Advance(member, reconciliation.Advance(member, Image.AssignmentEpoch, TaskMessages.OwnedBy(heartbeat)), heartbeat.MemberEpoch);
@@ -124,7 +158,7 @@ internal sealed class StreamsStep(StreamsGroup before, GroupTable table, GroupCo
     protected override GroupAnswer Answer(GroupInput input)
     {
         StreamsGroupHeartbeatRequest heartbeat = (StreamsGroupHeartbeatRequest)input.Request!;
-        if (!Image.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member)) return RefuseUnknown(input);
+        if (!Image.Members.TryGetValue(heartbeat.MemberId, out StreamsMember? member) || member.IsAway) return RefuseUnknown(input);
         TaskSets? owned = TaskMessages.OwnedBy(heartbeat);
         bool isChanged = Before.Members.GetValueOrDefault(member.Id)?.Assigned.Equals(member.Assigned) != true;
         bool mustAcknowledge = owned is null ? member.MustAcknowledge || isChanged : !owned.Equals(member.Assigned);

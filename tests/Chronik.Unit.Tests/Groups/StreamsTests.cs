@@ -259,7 +259,7 @@ public sealed class StreamsTests
     public void What_Kafka_does_not_support_is_refused()
     {
         StreamsGroupHeartbeatRequest join = StreamsClient.JoinOf("m", "p");
-        join.InstanceId = "i";
+        join.InstanceId = " ";
         Assert.Equal((short)KafkaError.InvalidRequest, _rig.Get<StreamsGroupHeartbeatResponse>(join, 0).ErrorCode);
         join.InstanceId = null;
         join.Topology!.Subtopologies[0].CopartitionGroups = [new() { SourceTopics = [1] }];
