@@ -203,6 +203,7 @@ internal static class ConfigCommands
     private static string? RefuseBrokerValue(string name, string value)
     {
         ConfigKey? key = BrokerConfigs.Find(name);
+        if (key is null && UnusedKafkaKeys.Has(name)) return $"{name} is a setting of Kafka that has no effect here. Leave it out.";
         if (key is null)
             return $"Unknown broker config name: {name}{Nearest.Question(name, BrokerConfigs.Keys.Select(known => known.Name))}";
         return key.IsDynamic ? ConfigValues.Refusal(key, value) : $"Cannot update these configs dynamically: {name}";

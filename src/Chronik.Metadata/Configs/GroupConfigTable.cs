@@ -10,6 +10,8 @@ internal static class GroupConfigTable
     public const string Share = "share";
     public const string Streams = "streams";
 
+    private const string NoWarmUp = "There are no warm-up tasks.";
+
     private static readonly Entry[] Entries =
     [
         .. Timings(Consumer),
@@ -39,6 +41,11 @@ internal static class GroupConfigTable
             GroupConfigs.StreamsStandbys, 0, 0, "How many further processes keep a copy of each task's state.",
             most: ("group.streams.max.standby.replicas", 2)),
         Number(GroupConfigs.StreamsDelay, 3_000, 0, "How long the first assignment waits for more members, in milliseconds."),
+        Ignored("streams.acceptable.recovery.lag", ConfigType.Long, "10000", NoWarmUp),
+        Ignored("streams.num.warmup.replicas", ConfigType.Int, "2", NoWarmUp),
+        Ignored("streams.task.offset.interval.ms", ConfigType.Int, "60000", NoWarmUp),
+        Ignored("streams.assignor.name", ConfigType.String, "sticky", "Tasks are always assigned by the sticky assignor."),
+        Ignored("streams.rack.aware.assignment.tags", ConfigType.List, "", "The assignor does not look at tags."),
     ];
 
     public static readonly ConfigKey[] Keys = [.. Entries.Select(entry => entry.Key).OrderBy(key => key.Name, StringComparer.Ordinal)];
@@ -63,6 +70,7 @@ internal static class GroupConfigTable
         Number(
             $"{kind}.assignment.interval.ms", 1_000, 0, "The shortest time between two assignments, in milliseconds.",
             ($"group.{kind}.min.assignment.interval.ms", 0), ($"group.{kind}.max.assignment.interval.ms", 15_000)),
+        Ignored($"{kind}.assignor.offload.enable", ConfigType.Boolean, "true", "The coordinator runs the assignor itself."),
     ];
 
     /// <param name="lowest">Also the lowest value of the broker's configs.</param>
@@ -87,6 +95,9 @@ internal static class GroupConfigTable
 
     private static Entry Other(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
         new(new ConfigKey { Name = name, Type = type, Default = value, Check = check, Doc = doc }, null, null);
+
+    private static Entry Ignored(string name, ConfigType type, string value, string why) =>
+        new(TopicConfigTable.IgnoredOfKafka44(name, type, value, null, why), null, null);
 
     private static Entry Backoff(string name, int value, string doc) =>
         new(Other(name, ConfigType.Int, $"{value}", Range(0), doc).Key with { Since = FeatureLevel.RecordAware }, null, null);

@@ -25,6 +25,7 @@ internal static class MissingProtections
         ["sasl.oauthbearer.jwt.validator.class"] = new(
             $"{NoClasses}, so it would check only the signature, the times, the issuer and the audience of a token",
             $"{Kafka}.oauthbearer.DefaultJwtValidator", $"{Kafka}.oauthbearer.BrokerJwtValidator"),
+        ["max.decompressed.message.bytes"] = new("this broker has no such limit for one record", "2147483639"),
         ["security.providers"] = new(SystemTls),
         ["ssl.provider"] = new(SystemTls, "SunJSSE"),
         ["ssl.engine.factory.class"] = new(SystemTls, $"{Kafka}.ssl.DefaultSslEngineFactory"),

@@ -11,6 +11,15 @@ public sealed class GroupConfigTests
     private readonly World _world = World.Operable();
 
     [Fact]
+    public void Settings_of_Kafka_without_an_effect_are_not_unknown()
+    {
+        World.Granted(_world.Change(Group, ("streams.num.warmup.replicas", Set, "1")));
+        Assert.Null(TopicConfigs.Refusal("remote.copy.lag.ms", "1000"));
+        foreach (string key in (string[])["num.network.threads", "group.streams.assignors"])
+            World.Refused(_world.Change(ConfigResource.AllBrokers, (key, Set, "6")), KafkaError.InvalidRequest, "has no effect");
+    }
+
+    [Fact]
     public void A_group_without_configs_has_Kafkas_defaults() => Assert.Equal(GroupConfig.Default, Config());
 
     [Fact]

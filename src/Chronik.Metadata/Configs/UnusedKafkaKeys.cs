@@ -1,4 +1,4 @@
-namespace Chronik.Server.Configuration;
+namespace Chronik.Metadata;
 
 /// <summary>The keys of a Kafka broker that mean nothing here. Each is listed, so that a misspelt key is still noticed.</summary>
 internal static class UnusedKafkaKeys
@@ -71,6 +71,14 @@ internal static class UnusedKafkaKeys
         unclean.leader.election.interval.ms unstable.api.versions.enable unstable.feature.versions.enable
         """;
 
+    private const string SinceKafka44 = """
+        group.consumer.assignor.offload.enable group.share.assignor.offload.enable group.streams.acceptable.recovery.lag
+        group.streams.assignor.offload.enable group.streams.assignors group.streams.max.warmup.replicas
+        group.streams.min.task.offset.interval.ms group.streams.num.warmup.replicas group.streams.rack.aware.assignment.tags
+        group.streams.task.offset.interval.ms group.streams.topology.description.plugin.class log.remote.copy.lag.bytes
+        log.remote.copy.lag.ms sasl.oauthbearer.allow.unverified.audience sasl.oauthbearer.allow.unverified.issuer
+        """;
+
     private const string OfEarlierVersions = """
         advertised.host.name advertised.port auto.include.jmx.reporter broker.id.generation.enable cluster.id control.plane.listener.name
         controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms controller.message.queue.size eligible.leader.replicas.enable
@@ -84,7 +92,7 @@ internal static class UnusedKafkaKeys
     /// <summary>Prefixes of the keys of ZooKeeper, plugins and vendors, for which there is no complete list.</summary>
     private static readonly string[] Beginnings = ["zookeeper.", "config.providers.", "rsm.config.", "rlmm.config.", "confluent."];
 
-    public static IReadOnlySet<string> Names { get; } = $"{OfKafka4} {OfEarlierVersions}"
+    public static IReadOnlySet<string> Names { get; } = $"{OfKafka4} {SinceKafka44} {OfEarlierVersions}"
         .Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).ToHashSet(StringComparer.Ordinal);
 
     public static bool Has(string name) =>
