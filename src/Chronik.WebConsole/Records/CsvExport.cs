@@ -58,7 +58,12 @@ internal sealed partial class CsvExport(string keyFormat, string valueFormat, Re
     [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+)?$")]
     private static partial Regex Number { get; }
 
-    private static string Quoted(string text) => $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    /// <summary>A spreadsheet that splits at semicolons or tabs ignores our quotes. It then begins a cell in the middle of ours.</summary>
+    [GeneratedRegex("""[;\t\r\n](?=["\s-[\t\r\n]]*[=+\-@＝＋－＠])""")]
+    private static partial Regex BeforeInnerFormula { get; }
+
+    private static string Quoted(string text) =>
+        $"\"{BeforeInnerFormula.Replace(text, "$0'").Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static byte[] Row(string[] cells) => Encoding.UTF8.GetBytes($"{string.Join(',', cells)}\r\n");
 

@@ -79,6 +79,13 @@ public sealed class ResultTests(ConsoleBroker broker)
         foreach (string text in kept) Assert.Equal($"\"{text}\"", CsvExport.Text(text));
     }
 
+    [Theory]
+    [InlineData("tea;=1+1;x", "tea;'=1+1;x")]
+    [InlineData("tea; \"@x", "tea;' \"\"@x")]
+    [InlineData("tea\r\n+x\t-y", "tea\r\n'+x\t'-y")]
+    public void No_formula_begins_where_another_separator_would_split_a_cell(string text, string written) =>
+        Assert.Equal($"\"{written}\"", CsvExport.Text(text));
+
     [Fact]
     public async Task The_review_warns_of_JSON_that_is_cut_off_or_broken()
     {
