@@ -33,6 +33,14 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    public void A_name_in_the_log_stays_text()
+    {
+        using LineLoggerProvider logs = new(_written, ChronikOptions.Load());
+        logs.CreateLogger("chronik").Say(LogLevel.Warning, "group a\e[2J\nb");
+        Assert.Contains(@"group a\x1b[2J b", Assert.Single(Lines));
+    }
+
+    [Fact]
     public void An_event_is_one_line_with_time_level_and_category()
     {
         using LineLoggerProvider logs = new(_written, ChronikOptions.Load());

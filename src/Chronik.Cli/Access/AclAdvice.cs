@@ -32,7 +32,8 @@ internal static class AclAdvice
         ILookup<(AclResourceType, string), AclRule> byResource = missing.ToLookup(rule => (rule.ResourceType, rule.ResourceName));
         bool lacksAll = selection.Targets.All(target => byResource.Contains((target.Type, target.Name)));
         bool isOneSet = selection is { Operations.Count: 0, LacksGroup: false } && selection.IsProducer != selection.IsConsumer;
-        if (lacksAll && isOneSet) return [AclArguments.Of(missing, selection.IsProducer ? "producer" : "consumer")];
+        if (lacksAll && isOneSet && byResource.Count == selection.Targets.Count)
+            return [AclArguments.Of(missing, selection.IsProducer ? "producer" : "consumer")];
         return byResource.Select(rules => AclArguments.Of([.. rules]));
     }
 }

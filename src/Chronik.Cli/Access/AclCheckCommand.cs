@@ -23,7 +23,8 @@ internal static class AclCheckCommand
             session.Show(verdict, AccessJson.Default.AclVerdict, TableOf);
             if (!session.IsJson) Explain(session, verdict);
             if (verdict.Allowed) return;
-            string advice = session.IsJson ? string.Empty : $" To allow it:{string.Concat(verdict.Advice.Select(line => $"\n  {line}"))}";
+            string lines = string.Concat(verdict.Advice.Select(line => $"\n  {Harmless.Line(line)}"));
+            string advice = session.IsJson || lines.Length == 0 ? string.Empty : $" To allow it:{lines}";
             throw new CommandException($"the ACLs refuse {principal.Name}.{advice}");
         });
         return command;
@@ -48,16 +49,26 @@ internal static class AclCheckCommand
         AclSettings settings = await AclSettings.ReadAsync(cluster);
         Client client = new(principal, selection.Host ?? AclRule.AnyName);
         AclCheck check = CheckOf(rules, settings, client);
+        MoveLinks links = await MoveLinks.ReadAsync(cluster, MoveCheck.SourcesOf(needs), MoveCheck.CreatedBy(needs));
+        MoveCheck moves = new(check, links.Targets);
+        needs = moves.Complete(needs);
         AclNeed[] refused = [.. needs.Where(need => !check.Decide(need).IsAllowed)];
-        List<string> notes = [.. check.Caveats(needs)];
+        List<string> notes = [.. check.Caveats(needs), .. moves.Notes(needs)];
+        if (links.Doubt is not null) notes.Add(links.Doubt);
         if (await UserNames.DoubtAsync(cluster, principal.Name) is { } doubt) notes.Add(doubt);
         if (selection.LacksGroup) notes.Add("a consumer in a group also needs Read on it; --group checks that");
         if (selection.Host is null && check.HostsThatDiffer(needs).ToArray() is [_, ..] hosts)
             notes.Add($"the answer is different from {string.Join(", ", hosts)}; --host names the client's address");
         if (refused.Length > 0) notes.AddRange(Unknowns(settings, check, refused));
         AclNearMisses nearMisses = new(rules, client);
-        PermissionRow[] rows = [.. needs.Select(need => RowOf(need, check.Decide(need), nearMisses.Of(need)))];
-        return new AclVerdict(principal.Text, refused.Length == 0, rows, [.. AclAdvice.For(principal, selection, refused, check)], notes);
+        PermissionRow[] rows =
+        [
+            .. needs.Select(need => moves.Obstacle(need) is { } obstacle
+                ? RowOf(need, default, []) with { Reason = obstacle }
+                : RowOf(need, check.Decide(need), nearMisses.Of(need))),
+        ];
+        string[] advice = [.. AclAdvice.For(principal, selection, refused, check)];
+        return new AclVerdict(principal.Text, rows.All(row => row.Allowed), rows, advice, notes);
     }
 
     /// <summary>Returns null if ACLs are off.</summary>
@@ -115,8 +126,9 @@ internal static class AclCheckCommand
     private static void Explain(Session session, AclVerdict verdict)
     {
         session.Terminal.Text.Flush();
-        string[] near = [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {rule.Line}")];
+        string[] near =
+            [.. verdict.Permissions.SelectMany(row => row.NearMisses).Distinct().Select(rule => $"\n  {Harmless.Line(rule.Line)}")];
         if (near.Length > 0) session.Note($"these ACLs come close:{string.Concat(near)}");
-        foreach (string note in verdict.Notes) session.Note($"note: {note}");
+        foreach (string note in verdict.Notes) session.Note($"note: {Harmless.Line(note)}");
     }
 }

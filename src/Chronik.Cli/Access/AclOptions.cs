@@ -19,7 +19,8 @@ internal sealed class AclOptions
     private readonly Option<string[]> _transactionalIds = Repeated("--transactional-id", "A transactional id, or '*' for all");
     private readonly Option<bool> _cluster = new("--cluster") { Description = "The cluster: its brokers, users, ACLs and quotas" };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "All names that begin with the given ones" };
-    private readonly Option<string> _host = new("--host") { Description = "The client's IP address", HelpName = "IP" };
+    private readonly Option<string> _host =
+        new("--host") { Description = "The client's IP address, or a network: 10.0.0.0/8", HelpName = "IP" };
 
     public AclOptions() => _operations.CompletionSources.Add(AclOperations.Names);
 
@@ -65,5 +66,5 @@ internal sealed class AclOptions
         throw Usage($"there is no operation {given}{(help.Length > 0 ? help : $"; there are {string.Join(", ", AclOperations.Names)}")}");
     }
 
-    private static string? HostOf(string? given) => given is null or AclRule.AnyName ? given : HostOption.Read("--host", given);
+    private static string? HostOf(string? given) => given is null or AclRule.AnyName ? given : HostOption.ReadForAcl(given);
 }

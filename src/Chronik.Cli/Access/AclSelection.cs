@@ -53,7 +53,8 @@ internal sealed record AclSelection(
 
     /// <summary>Whether a rule applies to one of these resources, also by its prefix or by *.</summary>
     public bool IsCoveredBy(AclRule rule) =>
-        (HasHostOf(rule) || rule.Host == AclRule.AnyName) && (Targets.Count == 0 || Targets.Any(target => Covering(target).Matches(rule)));
+        (Host is null || HostAddress.Covers(rule.Host, Host))
+        && (Targets.Count == 0 || Targets.Any(target => Covering(target).Matches(rule)));
 
     private static AclFilter Covering(AclTarget target) =>
         new(target.Type, target.Name, target.Pattern == AclPatternType.Literal ? AclPatternType.Match : target.Pattern);

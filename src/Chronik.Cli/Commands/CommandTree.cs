@@ -113,6 +113,8 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
     public Argument<T> Group<T>(string name) => Completed<T>(name, async cluster =>
         (await GroupListing.ListAsync(cluster)).Select(group => group.Group));
 
+    private static bool IsOneWord(string name) => name.All(one => char.IsLetterOrDigit(one) || "._-=:+/@".Contains(one));
+
     private Argument<T> Completed<T>(string name, Func<KafkaCluster, Task<IEnumerable<string>>> list)
     {
         Argument<T> argument = new(name) { HelpName = name };
@@ -123,7 +125,9 @@ internal sealed class Runner(CommonOptions common, Terminal terminal)
             {
                 using SocketDialer dialer = common.DialerOf(context.ParseResult, TextWriter.Null);
                 using KafkaCluster cluster = new(dialer, CompletionTimeout, limit.Token);
-                return list(cluster).GetAwaiter().GetResult().ToList();
+
+                // Shells insert a completion as it is, so a name that needs quotes could run as a command.
+                return list(cluster).GetAwaiter().GetResult().Where(IsOneWord).ToList();
             }
             catch (Exception e) when (e is ClientException or ConnectionLostException or OperationCanceledException)
             {

@@ -11,30 +11,26 @@ internal sealed class DeadLetterCommands(Runner run)
     private readonly Option<string?> _from = new("--from") { Description = $"Only from here on: {Position.Forms}", HelpName = "POSITION" };
     private readonly Option<bool> _all = new("--all") { Description = "All letters up to the present end" };
     private readonly Option<bool> _dry = new("--dry-run") { Description = "Say what would be sent, but send nothing" };
+    private readonly Option<string[]> _trust = new("--trust")
+    {
+        Description = "Send letters to this topic also if the cluster cannot confirm them; may be repeated",
+        HelpName = "TOPIC",
+    };
 
     public Command Create()
     {
         Command list = new("list", "Lists the letters in a topic: origin, group, deliveries and cause") { _topic, _place.Partition, _from };
         Command resend = new("resend", $"Sends the records of letters back to their partitions. {LetterResend.Consequences}")
         {
-            _topic, _place.Partition, _place.Offset, _all, _from, _dry, run.Yes,
+            _topic, _place.Partition, _place.Offset, _all, _from, _trust, _dry, run.Yes,
         };
         run.Set(list, ListAsync);
         run.Set(resend, ResendAsync);
         return new("dead-letter", "Lists the records that share groups gave up on, and sends them back") { list, resend };
     }
 
-    private static async Task<LetterResend> SendAsync(Session session, LetterRange range, bool isDry)
-    {
-        try
-        {
-            return await LetterResend.RunAsync(session.Cluster, range, isDry);
-        }
-        catch (ClientException e) when (e.Subject is null) // Such a message quotes headers of letters.
-        {
-            throw new CommandException(RecordPrinter.Harmless(e.Message), CommandException.ExitCodeOf(e));
-        }
-    }
+    private Task<LetterResend> SendAsync(Session session, LetterRange range, bool isDry) =>
+        LetterResend.RunAsync(session.Cluster, range, isDry, session.Get(_trust) ?? []);
 
     private Task<LetterRange> RangeAsync(Session session) => LetterRange.FromAsync(
         session.Cluster, session.Get(_topic), Position.Parse(session.Get(_from) ?? "start", DateTimeOffset.Now),
@@ -80,6 +76,6 @@ internal sealed class DeadLetterCommands(Runner run)
 
         session.Say($"{(session.Get(_dry) ? "Would send" : "Sent")} {result.Summary}.\n{LetterResend.Consequences}");
         await session.Terminal.Text.FlushAsync(session.Stop);
-        CommandException.ThrowIfAny([.. result.Refusals.Select(RecordPrinter.Harmless)]);
+        CommandException.ThrowIfAny(result.Refusals);
     }
 }

@@ -42,7 +42,7 @@ internal static class GroupCommands
             foreach (string name in session.Get(names)) groups.Add(await GroupDescription.OfAsync(session.Cluster, name));
             foreach (GroupDetails group in groups)
                 foreach (string problem in await Backlogs.LetterProblemsAsync(session.Cluster, group))
-                    session.Note($"{group.Group}: {problem}");
+                    session.Note(Harmless.Line($"{group.Group}: {problem}"));
             if (session.IsJson)
             {
                 session.Show(groups, Json.Default.IReadOnlyListGroupDetails, _ => new Table());
@@ -54,7 +54,7 @@ internal static class GroupCommands
                 if (session.Terminal.IsOutputRead)
                 {
                     string lag = group.Partitions.Any(one => one.Lag is null) ? "unknown" : $"{group.Partitions.Sum(one => one.Lag)}";
-                    session.Say($"{group.Group}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
+                    session.Say($"{Harmless.Line(group.Group)}   {group.State}, members: {group.Members.Count}, lag: {lag}\n");
                 }
 
                 Table table = new("TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "CLIENT");
@@ -94,7 +94,7 @@ internal static class GroupCommands
                 try
                 {
                     await GroupDeletion.DeleteAsync(session.Cluster, name);
-                    session.Say($"{name} is deleted");
+                    session.Say($"{Harmless.Line(name)} is deleted");
                 }
                 catch (ClientException e)
                 {

@@ -36,7 +36,7 @@ internal static class ScheduleCommands
             if (session.IsJson) return;
             if (waiting.Total > waiting.Rows.Count)
                 session.Note($"these are {waiting.Rows.Count} of {Words.Count(waiting.Total, "waiting record")}. --count lists more");
-            foreach (string problem in waiting.Problems) session.Note(problem);
+            foreach (string problem in waiting.Problems) session.Note(Harmless.Line(problem));
         });
         return command;
     }

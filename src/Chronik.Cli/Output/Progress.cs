@@ -19,13 +19,13 @@ internal sealed class Progress(Terminal terminal, bool isWanted) : IDisposable
         Records += records;
         if (!_isShown || Stopwatch.GetElapsedTime(_told) < Interval) return;
         _shown = Words.Count(Records, "record");
-        terminal.Errors.Write($"\r{_shown}");
+        terminal.Overwrite(_shown);
         _told = Stopwatch.GetTimestamp();
     }
 
     public void Dispose()
     {
         // Erases with spaces, because a Windows console may print escape sequences as text.
-        if (_shown.Length > 0) terminal.Errors.Write($"\r{new string(' ', _shown.Length)}\r");
+        if (_shown.Length > 0) terminal.Overwrite($"{new string(' ', _shown.Length)}\r");
     }
 }

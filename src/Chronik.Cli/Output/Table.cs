@@ -1,3 +1,5 @@
+using Chronik.Clients;
+
 namespace Chronik.Cli;
 
 /// <summary>Prints aligned columns with headings in a terminal. For programs, prints tabs and no headings.</summary>
@@ -7,7 +9,7 @@ internal sealed class Table(params string[] headings)
 
     private readonly List<string[]> _rows = [];
 
-    public void Add(params string[] row) => _rows.Add(row);
+    public void Add(params string[] row) => _rows.Add(Array.ConvertAll(row, Harmless.Line));
 
     public void Write(Terminal terminal)
     {

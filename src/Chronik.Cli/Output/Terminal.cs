@@ -7,13 +7,16 @@ internal sealed class Terminal : IDisposable
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
 
+    private readonly StreamWriter _text;
+    private readonly TextWriter _errors;
+
     public Terminal(Stream input, Stream output, TextWriter errors)
     {
         Input = input;
         Output = output;
-        Errors = errors;
-        Errors.NewLine = "\n";
-        Text = new StreamWriter(output, Utf8, leaveOpen: true) { NewLine = "\n" };
+        _errors = errors;
+        Errors = new HarmlessWriter(errors) { NewLine = "\n" };
+        _text = new StreamWriter(output, Utf8, leaveOpen: true) { NewLine = "\n" };
     }
 
     public Stream Input { get; }
@@ -21,8 +24,8 @@ internal sealed class Terminal : IDisposable
     /// <summary>For records, which may contain any bytes.</summary>
     public Stream Output { get; }
 
-    /// <summary>Writes text to the same output.</summary>
-    public TextWriter Text { get; }
+    /// <summary>Writes text to the same output. Programs get it unchanged, because it may be JSON or a schema.</summary>
+    public TextWriter Text => field ??= IsOutputRead ? new HarmlessWriter(_text) { NewLine = "\n" } : _text;
 
     public TextWriter Errors { get; }
 
@@ -64,6 +67,9 @@ internal sealed class Terminal : IDisposable
         };
     }
 
+    /// <summary>Writes over the last line of the errors.</summary>
+    public void Overwrite(string text) => _errors.Write($"\r{text}");
+
     /// <summary>Returns the line that the user types; empty at the end of the input.</summary>
     public string Ask(string question)
     {
@@ -85,7 +91,7 @@ internal sealed class Terminal : IDisposable
     {
         try
         {
-            Text.Dispose();
+            _text.Dispose();
         }
         catch (IOException)
         {

@@ -32,6 +32,6 @@ internal sealed class RecordOutput(
     {
         if (_hasExplained || filter.Explain(hasReadAll) is not { } hint) return;
         _hasExplained = true;
-        errors.WriteLine($"chronik: {RecordPrinter.Harmless(hint.Text)}");
+        errors.WriteLine($"chronik: {hint.Text}");
     }
 }

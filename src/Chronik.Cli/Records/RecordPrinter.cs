@@ -36,13 +36,8 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
     private readonly ValueFormats _formats = new();
     private readonly LayoutPart[] _layout = [.. format.Layout ?? []];
 
-    /// <summary>Replaces the characters that a terminal would obey by escapes. Tabs and ends of lines stay.</summary>
-    public static string Harmless(string text) => text.Any(IsCommand)
-        ? string.Concat(text.Select(one => IsCommand(one) ? $"\\x{(int)one:x2}" : $"{one}"))
-        : text;
-
     /// <summary>A producer's text as one cell of a table.</summary>
-    public static string Cell(string? text) => Harmless(text ?? "-").ReplaceLineEndings(" ").Replace('\t', ' ');
+    public static string Cell(string? text) => (text ?? "-").ReplaceLineEndings(" ").Replace('\t', ' ');
 
     /// <param name="decoded">The record with JSON in place of data that has a schema. Programs get that only with a format.</param>
     public void Print(string topic, int partition, in RecordView record, in RecordView decoded)
@@ -61,8 +56,6 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
         output.Flush();
         _text.ResetWrittenCount();
     }
-
-    private static bool IsCommand(char one) => char.IsControl(one) && one is not ('\t' or '\n' or '\r');
 
     private void PrintJson(string topic, int partition, in RecordView record)
     {
@@ -111,7 +104,7 @@ internal sealed class RecordPrinter(Stream output, RecordFormat format)
 
     private void Put(ReadOnlySpan<byte> bytes, string? chosen)
     {
-        if (format.IsForPeople) Put(Harmless(chosen is null ? Readable(bytes) : Show(bytes, chosen).Text));
+        if (format.IsForPeople) Put(Harmless.Lines(chosen is null ? Readable(bytes) : Show(bytes, chosen).Text));
         else if (chosen is null) _text.Write(bytes);
         else Put(Show(bytes, chosen).Text);
     }

@@ -26,7 +26,7 @@ internal sealed class SchemaCommands(Runner run)
     private static void Print(Session session, JsonElement answer, params IEnumerable<string> lines)
     {
         foreach (string line in session.IsJson ? [answer.GetRawText()] : lines)
-            session.Terminal.Text.WriteLine(session.Terminal.IsOutputRead ? RecordPrinter.Harmless(line) : line);
+            session.Terminal.Text.WriteLine(line);
     }
 
     private Command List()
@@ -36,7 +36,7 @@ internal sealed class SchemaCommands(Runner run)
         {
             JsonElement answer = await registry.GetAsync(session.Get(subject) is { } name ? $"{PathOf(name)}/versions" : "subjects");
             if (answer.GetArrayLength() == 0 && Nothing.Say(session, "There is no schema. `chronik schema register` adds one.")) return;
-            Print(session, answer, answer.EnumerateArray().Select(one => one.ToString()));
+            Print(session, answer, answer.EnumerateArray().Select(one => Harmless.Line(one.ToString())));
         });
     }
 
@@ -81,7 +81,7 @@ internal sealed class SchemaCommands(Runner run)
             JsonElement answer = await registry.SendAsync(HttpMethod.Post, path, await file.ReadAsync(session));
             bool isCompatible = answer.FlagField("is_compatible") == true;
             IEnumerable<string> problems = answer.TryGetProperty("messages", out JsonElement messages)
-                ? messages.EnumerateArray().Select(one => one.ToString())
+                ? messages.EnumerateArray().Select(one => Harmless.Line(one.ToString()))
                 : [];
             Print(session, answer, isCompatible ? [$"the schema is compatible with {session.Get(_subject)}"] : problems);
             await session.Terminal.Text.FlushAsync(session.Stop);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Chronik.Metadata;
 
 namespace Chronik.Clients;
 
@@ -11,4 +12,10 @@ internal static class HostAddress
         IPAddress.TryParse(text, out IPAddress? address) && (address.AddressFamily == AddressFamily.InterNetworkV6 || $"{address}" == text)
             ? address.GetAddressBytes()
             : null;
+
+    /// <summary>Only ACLs take networks. Brokers understand every spelling of one.</summary>
+    public static bool IsNetwork(string text) => AclNetwork.IsValid(text);
+
+    /// <inheritdoc cref="AclNetwork.Covers"/>
+    public static bool Covers(string ruleHost, string host) => AclNetwork.Covers(ruleHost, host);
 }

@@ -22,7 +22,7 @@ internal static class Refusal
         (KafkaError)error == KafkaError.UnknownTopicOrPartition ? KafkaError.NotLeaderOrFollower : (KafkaError)error;
 
     public static ClientException Of(string subject, KafkaError error, string? message = null) =>
-        new($"{subject}: {Explain(error, message)}") { Error = error, Subject = subject };
+        new(Harmless.Line($"{subject}: {Explain(error, message)}")) { Error = error, Subject = subject };
 
     private static string Explain(KafkaError error, string? message) => error switch
     {

@@ -1,3 +1,4 @@
+using Chronik.Model;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
@@ -5,7 +6,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Clients;
 
 /// <summary>Writes the records of dead letters to their original partitions again, with the permissions of the caller.</summary>
-/// <remarks>A letter whose record cannot be found is skipped. A failure to write ends the run.</remarks>
+/// <remarks>A letter whose record cannot be found, or that may be forged, is skipped. A failure to write ends the run.</remarks>
 internal sealed class LetterResend
 {
     public const string Consequences =
@@ -15,6 +16,7 @@ internal sealed class LetterResend
     private const int CausesMax = 10;
 
     private readonly KafkaCluster _cluster;
+    private readonly LetterProof _proof;
     private readonly bool _isDry;
     private readonly Dictionary<string, MetadataResponse.MetadataResponseTopic> _topics = [];
     private readonly Dictionary<string, Producer> _producers = [];
@@ -23,7 +25,7 @@ internal sealed class LetterResend
     private long _sent;
     private long _skipped;
 
-    private LetterResend(KafkaCluster cluster, bool isDry) => (_cluster, _isDry) = (cluster, isDry);
+    private LetterResend(KafkaCluster cluster, LetterProof proof, bool isDry) => (_cluster, _proof, _isDry) = (cluster, proof, isDry);
 
     public IReadOnlyCollection<string> Targets => _targets;
 
@@ -35,10 +37,11 @@ internal sealed class LetterResend
         _skipped > CausesMax ? [.. _causes, $"In all, {Words.Count(_skipped, "letter")} cannot be sent back."] : _causes;
 
     /// <param name="isDry">True to find the records, but write nothing.</param>
+    /// <param name="trusted">The origins whose letters need no <see cref="LetterProof"/>.</param>
     /// <exception cref="ClientException">No letter can be sent back, or a broker refuses.</exception>
-    public static async Task<LetterResend> RunAsync(KafkaCluster cluster, LetterRange range, bool isDry)
+    public static async Task<LetterResend> RunAsync(KafkaCluster cluster, LetterRange range, bool isDry, params string[] trusted)
     {
-        LetterResend run = new(cluster, isDry);
+        LetterResend run = new(cluster, new LetterProof(cluster, range.Topic, trusted), isDry);
         try
         {
             await foreach (List<Item> page in range.ReadAsync(cluster, Read))
@@ -72,6 +75,7 @@ internal sealed class LetterResend
 
     private async Task<List<NewRecord>> FindRecordsAsync(LetterOrigin origin, Item[] items)
     {
+        bool needsProof = await _proof.IsNeededAsync(origin);
         Dictionary<long, NewRecord> originals;
         try
         {
@@ -79,20 +83,25 @@ internal sealed class LetterResend
             _topics[origin.Topic].Choose([origin.Partition]);
             PartitionReader<NewRecord> reader =
                 new(_cluster, origin.Topic, origin.Partition, (_, in _, in record) => record.CopyWithout(DeadLetterHeaders.Prefix));
-            originals = await reader.PickAsync(items.Where(one => !one.Letter.HasCopy).Select(one => one.Letter.Origin!.Offset));
+            originals = await reader.PickAsync(
+                items.Where(one => needsProof || !one.Letter.HasCopy).Select(one => one.Letter.Origin!.Offset));
         }
         catch (ClientException e) when (!e.IsTemporary)
         {
-            Skip(items, e.Message);
+            bool lacksRead = needsProof && e.Error == KafkaError.TopicAuthorizationFailed && _topics.ContainsKey(origin.Topic);
+            Skip(items, lacksRead ? $"checking it needs Read on {origin.Topic}. {_proof.WayOut(origin)}" : e.Message);
             return [];
         }
 
         List<NewRecord> records = [];
         foreach (Item item in items)
         {
-            if (item.Letter.HasCopy) records.Add(item.Content);
-            else if (originals.TryGetValue(item.Letter.Origin!.Offset, out NewRecord original)) records.Add(original);
-            else Skip([item], $"it has no copy of the record, and {item.Letter.Origin} is deleted.");
+            NewRecord? original = originals.TryGetValue(item.Letter.Origin!.Offset, out NewRecord found) ? found : null;
+            if ((item.Letter.HasCopy ? item.Content : original) is not { } record)
+                Skip([item], $"it has no copy of the record, and {item.Letter.Origin} is deleted.");
+            else if (needsProof && await _proof.DoubtAsync(item.Letter, item.Content, original) is { } doubt)
+                Skip([item], $"{doubt} {_proof.WayOut(origin)}");
+            else records.Add(record);
         }
 
         return records;
@@ -112,7 +121,8 @@ internal sealed class LetterResend
     private void Skip(IEnumerable<Item> items, string cause)
     {
         foreach ((DeadLetter letter, _) in items)
-            if (++_skipped <= CausesMax) _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {cause}");
+            if (++_skipped <= CausesMax)
+                _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {Harmless.Line(cause)}");
     }
 
     private sealed record Item(DeadLetter Letter, NewRecord Content);

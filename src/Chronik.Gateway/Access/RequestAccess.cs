@@ -17,6 +17,8 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
 
     public short Version => version;
 
+    public Client Client => client;
+
     /// <summary>The metadata at the time of the request.</summary>
     public MetadataImage Metadata => metadata;
 
@@ -90,6 +92,19 @@ internal sealed class RequestAccess<TResponse>(AccessControl control, MetadataIm
         {
             foreach ((T item, KafkaError error) in denied) add(answer, item, error);
         });
+    }
+
+    /// <summary>Takes the items out of a request for which a check returns a refusal, and adds them to the answer.</summary>
+    public void Filter<T>(List<T> items, Func<T, ItemResult?> check, Action<TResponse, T, ItemResult> add)
+    {
+        IsDecided = true;
+        int refused = items.RemoveAll(item =>
+        {
+            if (check(item) is not { } refusal) return false;
+            Change(answer => add(answer, item, refusal));
+            return true;
+        });
+        IsEmpty |= refused > 0 && items.Count == 0;
     }
 
     /// <summary>Takes the items out of a list that the client may not use.</summary>

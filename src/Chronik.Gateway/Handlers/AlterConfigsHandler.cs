@@ -13,8 +13,8 @@ internal sealed class AlterConfigsHandler(GatewayServices services)
 {
     protected override void Authorize(AlterConfigsRequest body, RequestAccess<AlterConfigsResponse> access) =>
         access.FilterChanges(
-            body.Resources, resource => (resource.ResourceType, resource.ResourceName),
-            (answer, resource, error) => answer.Responses.Add(Describe(resource, error, null)));
+            body.Resources, Read,
+            (answer, resource, refusal) => answer.Responses.Add(Describe(resource, refusal.Error, refusal.Message)));
 
     protected override async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest body, Request request)
     {

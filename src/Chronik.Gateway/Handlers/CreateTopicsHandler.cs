@@ -23,7 +23,9 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
                 Refuse);
         }
 
-        access.Filter(body.Topics, AclOperation.Write, ScheduleTargetOf, Refuse);
+        CreationAccess creation = new(Services.Access, access.Metadata, access.Client);
+        access.Filter(body.Topics, topic => creation.Refusal(Read(topic)), (answer, topic, refusal) =>
+            answer.Topics.Add(Describe(topic.Name, new TopicResult(refusal.Error, refusal.Message, topic.Name, TopicId.None))));
         access.Change(answer =>
         {
             foreach (CreateTopicsResponse.CreatableTopicResult topic in answer.Topics.Where(topic => topic.ErrorCode == 0))
@@ -51,12 +53,6 @@ internal sealed class CreateTopicsHandler(GatewayServices services)
 
     private static void Refuse(CreateTopicsResponse answer, CreateTopicsRequest.CreatableTopic topic, KafkaError error) =>
         answer.Topics.Add(Describe(topic.Name, new TopicResult(error, null, topic.Name, TopicId.None)));
-
-    /// <inheritdoc cref="ScheduleAccess"/>
-    private static AclResource? ScheduleTargetOf(CreateTopicsRequest.CreatableTopic topic) =>
-        topic.Configs.Find(config => config.Name == ScheduleConfigs.Target)?.Value?.Trim() is { Length: > 0 } target
-            ? AclResource.Topic(target)
-            : null;
 
     private static void HideConfigs(CreateTopicsResponse.CreatableTopicResult topic)
     {

@@ -13,8 +13,8 @@ internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
 {
     protected override void Authorize(IncrementalAlterConfigsRequest body, RequestAccess<IncrementalAlterConfigsResponse> access) =>
         access.FilterChanges(
-            body.Resources, resource => (resource.ResourceType, resource.ResourceName),
-            (answer, resource, error) => answer.Responses.Add(Describe(resource, error, null)));
+            body.Resources, NewValuesOf,
+            (answer, resource, refusal) => answer.Responses.Add(Describe(resource, refusal.Error, refusal.Message)));
 
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest body, Request request)
     {
@@ -27,6 +27,11 @@ internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
 
     protected override IncrementalAlterConfigsResponse Failure(IncrementalAlterConfigsRequest body, Request request, KafkaError error) =>
         new() { Responses = [.. body.Resources.Select(resource => Describe(resource, error, null))] };
+
+    private static ConfigReplacement NewValuesOf(IncrementalAlterConfigsRequest.AlterConfigsResource resource) => new(
+        new ConfigResource((ConfigResourceKind)resource.ResourceType, resource.ResourceName),
+        resource.Configs.ConvertAll(config =>
+            KeyValuePair.Create(config.Name, (ConfigOperation)config.ConfigOperation == ConfigOperation.Delete ? null : config.Value)));
 
     private static ConfigAlteration Read(IncrementalAlterConfigsRequest.AlterConfigsResource resource) =>
         new(

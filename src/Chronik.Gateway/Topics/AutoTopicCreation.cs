@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
+using Chronik.Gateway.Access;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -18,10 +19,14 @@ internal sealed class AutoTopicCreation(GatewayServices services)
     {
         Dictionary<string, ItemResult> refused = new(StringComparer.Ordinal);
         List<NewTopic> allowed = [];
+        CreationAccess creation = new(services.Access, services.Node.Metadata, request.Connection.Client);
         foreach (NewTopic topic in missing)
         {
-            if (MayCreate(request, topic.Name)) allowed.Add(topic);
-            else refused[topic.Name] = new(KafkaError.TopicAuthorizationFailed, $"the client may not create topic {topic.Name}");
+            ItemResult? refusal = MayCreate(request, topic.Name)
+                ? creation.Refusal(topic)
+                : new(KafkaError.TopicAuthorizationFailed, $"the client may not create topic {topic.Name}");
+            if (refusal is null) allowed.Add(topic);
+            else if (refusal.Error != KafkaError.TopicAlreadyExists) refused[topic.Name] = refusal;
         }
 
         if (allowed.Count == 0) return refused;

@@ -8,8 +8,7 @@ internal static class DeadLetterConfigs
     public const string Topic = "errors.deadletterqueue.topic.name";
     public const string Consent = "errors.deadletterqueue.group.enable";
     public const string Prefix = "errors.deadletterqueue.topic.name.prefix";
-
-    private const string Copies = "errors.deadletterqueue.copy.record.enable";
+    public const string Copies = "errors.deadletterqueue.copy.record.enable";
 
     public static readonly ConfigKey TopicKey = Key(Consent, ConfigType.Boolean, "false", "Whether share groups may put letters here.");
 

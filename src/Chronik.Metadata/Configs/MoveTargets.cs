@@ -9,6 +9,13 @@ internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettin
 
     public static MoveTargets Of(Draft draft) => new(draft.Image, draft.Context.Self, draft.Context.Settings);
 
+    /// <summary>The schedules and the groups with dead letters, by the name of their target.</summary>
+    public static ILookup<string?, ConfigResource> SourcesByTarget(MetadataImage image) => image.Topics.Values
+        .Select(topic => (Target: ScheduleConfigs.TargetOf(topic.Configs), Kind: ConfigResourceKind.Topic, topic.Name))
+        .Concat(image.GroupConfigs.Keys.Select(
+            id => (Target: DeadLetterConfigs.Parse(image, id)?.Topic, Kind: ConfigResourceKind.Group, Name: id)))
+        .Where(one => one.Target is not null).ToLookup(one => one.Target, one => new ConfigResource(one.Kind, one.Name));
+
     public static string? RefuseToStopSchedule(TopicChange change)
     {
         if (NewFlaw(change, topic => Flaw(topic.Configs)) is not { } flaw) return null;

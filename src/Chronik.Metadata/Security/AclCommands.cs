@@ -15,7 +15,7 @@ internal static class AclCommands
             tooLow ??= new Refusal(KafkaError.PolicyViolation, "Unable to perform excessively large batch operation.");
         foreach (AclRule rule in create.Rules)
         {
-            string? reason = Refuse(rule);
+            string? reason = Refuse(rule) ?? RefuseNetwork(draft, rule);
             if (tooLow is null && reason is null && !draft.Image.Security.Acls.Contains(rule)) draft.Add(new AclAdded(rule));
             yield return tooLow?.ToResult() ?? new ItemResult(reason is null ? KafkaError.None : KafkaError.InvalidRequest, reason);
         }
@@ -45,6 +45,15 @@ internal static class AclCommands
             deleted += rules.Count;
             yield return new AclsDeleted(KafkaError.None, null, rules);
         }
+    }
+
+    /// <summary>A rule that some broker would store, but never apply, only looks like a protection.</summary>
+    private static string? RefuseNetwork(Draft draft, AclRule rule)
+    {
+        if (!AclNetwork.IsMeant(rule.Host)) return null;
+        return AclNetwork.IsValid(rule.Host)
+            ? draft.Requires(FeatureLevel.Recoverable, "An ACL for a network")?.Message
+            : $"The host {rule.Host} is no network. Write one as 10.0.0.0/8 or 2001:db8::/32.";
     }
 
     private static string? Refuse(AclRule rule)

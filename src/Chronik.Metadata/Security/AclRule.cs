@@ -79,7 +79,7 @@ public enum AclPermission : byte
 /// <param name="ResourceName">Their name, or how it begins; <see cref="AnyName"/> for all of them.</param>
 /// <param name="PatternType">How the name is compared: literal or prefixed.</param>
 /// <param name="Principal">The principal as <c>User:alice</c>; <see cref="AnyUser"/> for everybody.</param>
-/// <param name="Host">The client's address as text; <see cref="AnyName"/> for every address.</param>
+/// <param name="Host">The client's address as text, or its network; <see cref="AnyName"/> for every address.</param>
 /// <param name="Operation">The operation, or <see cref="AclOperation.All"/>.</param>
 /// <param name="Permission">Whether it allows or denies.</param>
 public sealed record AclRule(

@@ -113,7 +113,7 @@ public sealed class Authorizer(IEnumerable<Principal> superUsers, bool allowsUnp
         _ => [],
     };
 
-    private static bool IsFrom(AclRule rule, Client client) => rule.Host == AclRule.AnyName || rule.Host == client.Host;
+    private static bool IsFrom(AclRule rule, Client client) => AclNetwork.Covers(rule.Host, client.Host);
 
     private static bool IsForAll(AclRule rule) => rule is { PatternType: AclPatternType.Literal, ResourceName: AclRule.AnyName };
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Clients;
 using Chronik.Server.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
@@ -49,7 +50,7 @@ internal sealed class LineLoggerProvider(TextWriter target, ChronikOptions optio
         string line = string.Create(
             CultureInfo.InvariantCulture,
             $"{DateTime.UtcNow:O} {entry.LogLevel} {entry.Category}: {entry.Formatter(entry.State, entry.Exception)}{cause}");
-        _target.WriteLine(line.ReplaceLineEndings(" "));
+        _target.WriteLine(Harmless.Line(line.ReplaceLineEndings(" ")));
     }
 
     private sealed class Logger(LineLoggerProvider provider, string category, LogLevel level) : ILogger

@@ -32,7 +32,7 @@ export function AddAcl({ users, user, label, name, kind }) {
           <${Field} label="Permission">
             <select name="permission"><option value="allow">Allow</option><option value="deny">Deny</option></select>
           <//>
-          <${TextField} label="Only from IP" name="host" isOptional />
+          <${TextField} label="Only from IP or network" name="host" isOptional />
         </div>
       <//>`}
     <//>`;

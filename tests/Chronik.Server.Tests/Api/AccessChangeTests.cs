@@ -107,6 +107,17 @@ public sealed class AccessChangeTests(ConsoleBroker shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_check_knows_networks_and_the_target_of_a_schedule()
+    {
+        await _admin.CallAsync("POST", "topics", new { name = "now" });
+        Dictionary<string, string> settings = new() { ["schedule.target"] = "now" };
+        await _admin.CallAsync("POST", "topics", new { name = "later", settings });
+        await _admin.CallAsync("POST", "rights", new { user = "tim", role = "producer", topic = "later", host = "2001:db8::/32" });
+        JsonElement answer = await _admin.GetAsync("rights/check?user=tim&role=producer&topic=later&host=2001:db8::7");
+        Assert.StartsWith("No, tim lacks Write on topic now", answer.Text("summary"));
+    }
+
+    [Fact]
     public async Task Settings_change_for_all_brokers_or_one_and_secrets_stay_hidden()
     {
         const string Key = "log.roll.ms";

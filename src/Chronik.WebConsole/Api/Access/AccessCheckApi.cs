@@ -8,7 +8,7 @@ namespace Chronik.WebConsole;
 /// <summary>Says whether a user may do something, and by which rule.</summary>
 internal static class AccessCheckApi
 {
-    public static Task<AccessAnswer> CheckAsync(ApiCall call)
+    public static async Task<AccessAnswer> CheckAsync(ApiCall call)
     {
         // The answer shows rules, and whether the user is a super user.
         call.Require(AclOperation.Describe, AclResource.Cluster);
@@ -22,17 +22,30 @@ internal static class AccessCheckApi
         Client client = new(Principal.OfUser(user), needed[0].Host);
         AclCheck check = new(AccessFacts.AuthorizerOf(call), call.Metadata.Security.Acls, client);
         AclNeed[] needs = [.. needed.Select(AclNeed.Of)];
-        DecisionRow[] rows = [.. needs.Select(need => RowOf(need, check.Decide(need)))];
-        AclRule[] refused = [.. needed.Where((_, i) => !rows[i].IsAllowed)];
+        MoveLinks links = await MoveLinks.ReadAsync(call.Cluster, MoveCheck.SourcesOf(needs), MoveCheck.CreatedBy(needs));
+        MoveCheck moves = new(check, links.Targets);
+        needs = moves.Complete(needs);
+        DecisionRow[] rows =
+        [
+            .. needs.Select(need => moves.Obstacle(need) is { } obstacle
+                ? RowOf(need, default) with { Reason = $"The name is in use: {obstacle}." }
+                : RowOf(need, check.Decide(need))),
+        ];
+        AclRule[] refused =
+        [
+            .. needs.Where((_, i) => !rows[i].IsAllowed)
+                .Select(need => needed[0] with { Operation = need.Operation, ResourceType = need.Type, ResourceName = need.Name }),
+        ];
         string?[] warnings =
         [
             AccessFacts.UncheckedWarning(call), AccessFacts.UnknownUserWarning(call, user), HostWarning(check, needs),
             .. check.Caveats(needs).Select(caveat => $"{caveat}."),
+            .. moves.Notes(needs).Append(links.Doubt).OfType<string>().Select(note => $"Note: {note}."),
         ];
-        return Task.FromResult(new AccessAnswer(
+        return new AccessAnswer(
             refused.Length == 0, refused.Length == 0 ? $"Yes, {user} may." : $"No, {user} lacks {AclWords.Describe(refused)}.",
             [.. warnings.OfType<string>()], rows,
-            call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role))));
+            call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role)));
     }
 
     private static DecisionRow RowOf(AclNeed need, AclDecision decision)

@@ -16,6 +16,13 @@ internal static class AccessInput
         return name.Any(char.IsControl) ? throw ApiException.BadRequest($"{field} has a control character, such as a line break") : name;
     }
 
+    public static string AclHost(string text)
+    {
+        if (HostAddress.Parse(text) is { } address) return Client.HostOf(address);
+        if (HostAddress.IsNetwork(text)) return text;
+        throw ApiException.BadRequest($"{text} is no IP address or network. Name one such as 10.0.0.7 or 10.0.0.0/8, not a host name.");
+    }
+
     /// <summary>An IP address as brokers write it. They compare texts, so any other form would never match.</summary>
     public static string Address(string text)
     {

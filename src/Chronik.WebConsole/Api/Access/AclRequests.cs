@@ -16,7 +16,7 @@ internal static class AclRequests
     public static AclRule[] RulesOf(AclRequest request)
     {
         string principal = AclSets.PrincipalOf(AccessInput.Name("user", AclSets.NameOf(request.User)));
-        string host = request.Host is null or AclRule.AnyName ? AclRule.AnyName : AccessInput.Address(request.Host);
+        string host = request.Host is null or AclRule.AnyName ? AclRule.AnyName : AccessInput.AclHost(request.Host);
         AclPermission permission = request.Deny ? AclPermission.Deny : AclPermission.Allow;
         RequireComplete(request);
         return

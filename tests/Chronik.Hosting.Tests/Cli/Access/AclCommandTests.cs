@@ -9,6 +9,22 @@ namespace Chronik.Cli.Tests;
 public sealed class AclCommandTests(SecuredFixture broker)
 {
     [Fact]
+    public async Task An_ACL_for_a_network_counts_in_the_broker_and_in_the_check()
+    {
+        const string What = "roamer --producer --topic fenced";
+        Login roamer = await broker.CreateUserAsync("roamer");
+        await broker.OutputAsync("topic create fenced");
+        await broker.OutputAsync($"acl allow {What} --host 127.0.0.0/8");
+        await broker.OutputAsync("produce fenced", "a\n", roamer);
+        await broker.OutputAsync($"acl deny {What} --host 127.0.0.0/24");
+        Assert.Equal(1, (await broker.RunAsync("produce fenced", "a\n", roamer)).Code);
+        await broker.FailsAsync($"acl check {What} --host 127.0.0.1", 1, "--host 127.0.0.0/24");
+        await broker.FailsAsync($"acl check {What}", 1, "different from 127.0.0.0/24, 127.0.0.0/8");
+        await broker.OutputAsync($"acl check {What} --host 127.0.1.1");
+        Assert.Contains("127.0.0.0/8", await broker.OutputAsync("acl list --topic fenced --host 127.0.1.1"));
+    }
+
+    [Fact]
     public async Task The_advice_of_a_check_gives_access_and_the_broker_agrees()
     {
         const string Check = "acl check shop --producer --topic orders";
@@ -166,7 +182,7 @@ public sealed class AclCommandTests(SecuredFixture broker)
     [InlineData("deny u --producer --topic t*", "Write --topic t --prefix")]
     [InlineData("deny u --producer --topic * --prefix", "only without --prefix")]
     [InlineData("deny u --producer --topic a,b", "repeat --topic")]
-    [InlineData("deny u --producer --topic t --host 10.0.0.0/8", "must be one IP address")]
+    [InlineData("deny u --producer --topic t --host 10.0.0.0/33", "must be one IP address")]
     [InlineData("delete u --prefix", "--prefix needs")]
     public Task Rules_that_could_not_take_effect_are_refused(string command, string text) => broker.FailsAsync($"acl {command}", 2, text);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Chronik.Clients;
 using Chronik.Testing;
 
 namespace Chronik.Cli.Tests;
@@ -63,6 +64,24 @@ public sealed class SecuredFixture : IAsyncLifetime
     {
         Answer answer = await RunAsync(command, input, login);
         Assert.True(answer.Code == code && answer.Errors.Contains(text, StringComparison.Ordinal), $"{command}: {answer}");
+    }
+
+    /// <summary>For requests that no command sends.</summary>
+    internal async Task UseAsync(Login login, Func<KafkaCluster, Task> use)
+    {
+        string config = Path.Combine(_folder, Path.GetRandomFileName());
+        await File.WriteAllTextAsync(config, login.Properties);
+        using SocketDialer dialer = new(_broker!.BootstrapServers, ClientSecurity.Read(config));
+        using KafkaCluster cluster = new(dialer, Eventually.Timeout, CancellationToken.None);
+        await use(cluster);
+    }
+
+    /// <summary>A user who may do everything with the topics and groups NAME.*, and with the topic dlq.NAME.</summary>
+    internal async Task<Login> CreateTeamAsync(string name)
+    {
+        Login login = await CreateUserAsync(name);
+        await OutputAsync($"acl allow {name} --operation All --prefix --topic {name}. --topic dlq.{name} --group {name}.");
+        return login;
     }
 
     internal async Task<Login> CreateUserAsync(string name)

@@ -1,0 +1,100 @@
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Clients;
+
+/// <summary>
+/// Compares a letter with what the cluster knows. Any producer of a topic for letters can write their headers, and whoever sends letters
+/// back often may write to more topics than that producer.
+/// </summary>
+/// <param name="topic">The topic with the letters.</param>
+/// <param name="trusted">The origins for which the caller wants no proof.</param>
+internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyCollection<string> trusted)
+{
+    private const int GroupsMax = 100; // Each forged letter can name another one.
+
+    private readonly Dictionary<string, (IReadOnlyList<LagRow> Reads, string? Doubt)> _groups = [];
+    private readonly Dictionary<string, string?> _strangers = []; // By origin.
+    private IReadOnlyList<AclRule> _rules = []; // Empty if the caller may not see them.
+    private bool? _hasAcls;
+
+    /// <summary>Without ACLs, every producer can write to the origin anyway.</summary>
+    public async Task<bool> IsNeededAsync(LetterOrigin origin) => !trusted.Contains(origin.Topic) && (_hasAcls ??= await HasAclsAsync());
+
+    /// <summary>Why the letter may be forged, or be about an earlier topic of that name; null if all agrees.</summary>
+    /// <param name="original">The record at the letter's origin; null if there is none.</param>
+    public async Task<string?> DoubtAsync(DeadLetter letter, NewRecord content, NewRecord? original)
+    {
+        LetterOrigin origin = letter.Origin!;
+        if (original is not { } record) return $"there is no record {origin} to compare it with.";
+        if (letter.HasCopy && !AreEqual(content, record)) return $"its copy differs from the record {origin}.";
+        if (letter.Group is not { Length: > 0 and <= 1_000 } group) return "its headers name no group.";
+        if (!_groups.ContainsKey(group))
+        {
+            if (_groups.Count == GroupsMax) _groups.Clear();
+            _groups[group] = await ReadGroupAsync(group);
+        }
+
+        (IReadOnlyList<LagRow> reads, string? doubt) = _groups[group];
+        if (!reads.Any(row => row.Topic == origin.Topic && row.Partition == origin.Partition && row.Committed is not null))
+            return doubt ?? $"the group {group} does not read {origin.Topic}-{origin.Partition}.";
+        if (!_strangers.TryGetValue(origin.Topic, out string? stranger)) _strangers[origin.Topic] = stranger = StrangerTo(origin.Topic);
+        return stranger is null ? null : $"{stranger} may write to {topic}, but may neither read nor write {origin.Topic}.";
+    }
+
+    public string WayOut(LetterOrigin origin) =>
+        $"If you trust all producers of {topic}, use `chronik dead-letter resend` with --trust {origin.Topic}.";
+
+    private static bool AreEqual(NewRecord one, NewRecord other) =>
+        AreEqual(one.Key, other.Key) && AreEqual(one.Value, other.Value) && HeadersOf(one).SequenceEqual(HeadersOf(other));
+
+    private static bool AreEqual(ReadOnlyMemory<byte>? one, ReadOnlyMemory<byte>? other) =>
+        one.HasValue == other.HasValue && one.GetValueOrDefault().Span.SequenceEqual(other.GetValueOrDefault().Span);
+
+    private static IEnumerable<(string, string?)> HeadersOf(NewRecord record) =>
+        record.Headers.Select(header => (header.Key, header.Value is null ? null : Convert.ToBase64String(header.Value)));
+
+    /// <summary>A producer of letters who could repeat a record of the origin that no member of its own can have rejected.</summary>
+    private string? StrangerTo(string origin)
+    {
+        return RulesFor(topic, AclOperation.Write).Where(rule => rule.Permission == AclPermission.Allow).Select(rule => rule.Principal)
+            .FirstOrDefault(user => !May(user, AclOperation.Read) && !May(user, AclOperation.Write));
+
+        bool May(string user, AclOperation operation) => RulesFor(origin, operation)
+            .Where(rule => rule.Principal == user || rule.Principal == AclRule.AnyUser)
+            .Select(rule => rule.Permission).Distinct().SequenceEqual([AclPermission.Allow]);
+    }
+
+    private IEnumerable<AclRule> RulesFor(string name, AclOperation operation) => _rules
+        .Where(new AclFilter(AclResourceType.Topic, name, AclPatternType.Match).Matches)
+        .Where(rule => rule.Operation == operation || rule.Operation == AclOperation.All);
+
+    private async Task<(IReadOnlyList<LagRow>, string?)> ReadGroupAsync(string group)
+    {
+        try
+        {
+            IReadOnlyList<SettingRow> settings = await new SettingsOwner(ConfigResourceKind.Group, group).ReadAsync(cluster);
+            if (!settings.Any(one => one.Name == DeadLetterConfigs.Topic && one.Value == topic))
+                return ([], $"the group {group} does not put its letters into {topic}.");
+            return ((await GroupDescription.OfAsync(cluster, group)).Partitions, null);
+        }
+        catch (ClientException e) when (!e.IsTemporary)
+        {
+            bool isHidden = e.Error == KafkaError.GroupAuthorizationFailed;
+            return ([], isHidden ? $"checking it needs Describe and DescribeConfigs on the group {group}." : e.Message);
+        }
+    }
+
+    private async Task<bool> HasAclsAsync()
+    {
+        try
+        {
+            _rules = await AclChanges.ListAsync(cluster, new AclFilter(AclResourceType.Topic));
+            return true;
+        }
+        catch (ClientException e) when (!e.IsTemporary)
+        {
+            return e.Error != KafkaError.SecurityDisabled;
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>Finds out to which topics schedules and share groups send their records, for a check of permissions.</summary>
+/// <param name="Targets">By schedule or group.</param>
+/// <param name="Doubt">Null unless the caller may not see some of the settings.</param>
+internal sealed record MoveLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Doubt)
+{
+    private const short DescribeVersion = 3;
+    private const short ListVersion = 1;
+    private const int ResourcesAtOnce = 500;
+
+    /// <param name="sources">The topics and groups to look at.</param>
+    /// <param name="created">Topics to be created. If one is missing, any topic or group may name it.</param>
+    /// <exception cref="ClientException">No broker answers.</exception>
+    public static async Task<MoveLinks> ReadAsync(KafkaCluster cluster, ConfigResource[] sources, string[] created)
+    {
+        Dictionary<ConfigResource, string> targets = [];
+        if (!await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.RecordAware)) return new(targets, null);
+        (ConfigResource[] all, bool isHidden) = created.Length > 0 ? await ListAsync(cluster) : ([], false);
+        string[] missing = [.. created.Where(name => !all.Contains(new ConfigResource(ConfigResourceKind.Topic, name)))];
+        foreach (ConfigResource[] some in sources.Union(missing.Length > 0 ? all : []).Chunk(ResourcesAtOnce))
+        {
+            DescribeConfigsRequest request = new() { Resources = [.. some.Select(QuestionOf)] };
+            foreach (DescribeConfigsResponse.DescribeConfigsResult result in (await cluster.AskAnyAsync(request, DescribeVersion)).Results)
+            {
+                isHidden |= (KafkaError)result.ErrorCode is KafkaError.TopicAuthorizationFailed or KafkaError.GroupAuthorizationFailed;
+                ConfigResource source = new((ConfigResourceKind)result.ResourceType, result.ResourceName);
+                if (result.Configs is [{ Value: { Length: > 0 } target }] && (sources.Contains(source) || missing.Contains(target)))
+                    targets[source] = target;
+            }
+        }
+
+        return new(targets, isHidden ? "you lack DescribeConfigs to see whether schedules or dead letters demand more permissions" : null);
+    }
+
+    private static DescribeConfigsRequest.DescribeConfigsResource QuestionOf(ConfigResource source) => new()
+    {
+        ResourceType = (sbyte)source.Kind,
+        ResourceName = source.Name,
+        ConfigurationKeys = [source.Kind == ConfigResourceKind.Topic ? ScheduleConfigs.Target : DeadLetterConfigs.Topic],
+    };
+
+    private static async Task<(ConfigResource[], bool IsHidden)> ListAsync(KafkaCluster cluster)
+    {
+        ListConfigResourcesRequest request = new() { ResourceTypes = [(sbyte)ConfigResourceKind.Topic, (sbyte)ConfigResourceKind.Group] };
+        ListConfigResourcesResponse answer = await cluster.AskAnyAsync(request, ListVersion);
+        return (
+            [.. answer.ConfigResources.Select(one => new ConfigResource((ConfigResourceKind)one.ResourceType, one.ResourceName))],
+            answer.ErrorCode != 0);
+    }
+}

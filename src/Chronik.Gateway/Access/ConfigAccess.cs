@@ -1,0 +1,48 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol;
+
+namespace Chronik.Gateway.Access;
+
+/// <summary>A change of configs needs AlterConfigs, and Write on any topic to which it makes the broker write.</summary>
+internal static class ConfigAccess
+{
+    /// <summary>Takes the resources out of a request whose configs the client may not change.</summary>
+    /// <param name="of">The resource, and the values that it gets. A removed config has the value null.</param>
+    public static void FilterChanges<TResponse, T>(
+        this RequestAccess<TResponse> access, List<T> items, Func<T, ConfigReplacement> of, Action<TResponse, T, ItemResult> add)
+        where TResponse : class, IResponseMessage => access.Filter(items, item =>
+        {
+            ConfigReplacement change = of(item);
+            if (AclResource.OfConfigs((sbyte)change.Resource.Kind, change.Resource.Name) is not { } resource) return null;
+            if (!access.Allows(AclOperation.AlterConfigs, resource)) return new ItemResult(resource.Error, null);
+            (string key, string? target) = resource.Type switch
+            {
+                AclResourceType.Topic => (ScheduleConfigs.Target, ScheduleAccess.TargetOf(TopicOf(access.Metadata, resource))?.Name),
+                AclResourceType.Group => (DeadLetterConfigs.Topic, LetterTopicOf(access.Metadata, change)),
+                _ => ("", null),
+            };
+            return string.IsNullOrEmpty(target) || access.Allows(AclOperation.Write, AclResource.Topic(target))
+                ? null
+                : LacksWrite(key, target);
+        }, add);
+
+    /// <summary>The refusal is the same whether the target exists or not.</summary>
+    public static ItemResult LacksWrite(string key, string target) =>
+        new(KafkaError.TopicAuthorizationFailed, $"this also needs Write on the topic {target}, because {key} names it");
+
+    private static TopicImage? TopicOf(MetadataImage image, AclResource topic) => image.Topics.GetValueOrDefault(topic.Name);
+
+    /// <summary>The topic that gets letters or copies through this change. Ending them needs no permission there.</summary>
+    private static string? LetterTopicOf(MetadataImage image, ConfigReplacement change)
+    {
+        bool copies = false;
+        foreach ((string key, string? value) in change.Configs)
+        {
+            if (key == DeadLetterConfigs.Topic) return value?.Trim(); // The controller refuses a repeated key.
+            copies |= key == DeadLetterConfigs.Copies && bool.TryParse(value, out bool isOn) && isOn;
+        }
+
+        return copies ? DeadLetterConfigs.Parse(image, change.Resource.Name)?.Topic : null;
+    }
+}

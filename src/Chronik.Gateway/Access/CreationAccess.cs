@@ -1,0 +1,29 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Security;
+
+namespace Chronik.Gateway.Access;
+
+/// <summary>What the new topics of one request need besides Create, if the broker will move records from or to them.</summary>
+internal sealed class CreationAccess(AccessControl control, MetadataImage image, Client client)
+{
+    private ILookup<string?, ConfigResource> Sources => field ??= MoveTargets.SourcesByTarget(image);
+
+    /// <summary>Null if the client may create the topic.</summary>
+    public ItemResult? Refusal(NewTopic topic)
+    {
+        if (!control.IsUsed) return null;
+        if (topic.Configs.FirstOrDefault(config => config.Key == ScheduleConfigs.Target).Value?.Trim() is { Length: > 0 } target
+            && !control.Allows(client, AclOperation.Write, AclResourceType.Topic, target))
+            return ConfigAccess.LacksWrite(ScheduleConfigs.Target, target);
+
+        if (new TargetNames(image.Security.Acls, Allows).Refusal(client, topic.Name, Sources[topic.Name]) is not { } reason) return null;
+
+        // The controller must not get the topic even if it exists here: it may be deleted there by now.
+        return image.Topics.ContainsKey(topic.Name)
+            ? new(KafkaError.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.")
+            : new(KafkaError.TopicAuthorizationFailed, reason);
+    }
+
+    private bool Allows(Client user, AclNeed need) => control.Allows(user, need.Operation, need.Type, need.Name, isAudited: false);
+}

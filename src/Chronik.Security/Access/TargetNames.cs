@@ -1,0 +1,46 @@
+using Chronik.Metadata;
+
+namespace Chronik.Security;
+
+/// <summary>
+/// Decides whether a topic may be created while a schedule or a group still names it. Their records would enter the new topic, which may
+/// belong to another team. See docs/decisions/move-permissions.md.
+/// </summary>
+/// <param name="allows">Whether a client has a permission.</param>
+internal sealed class TargetNames(AclTable acls, Func<Client, AclNeed, bool> allows)
+{
+    /// <summary>Why the client may not create the topic; null if it may.</summary>
+    /// <param name="sources">The schedules and groups that name the topic.</param>
+    public string? Refusal(Client creator, string topic, IEnumerable<ConfigResource> sources) =>
+        sources.Select(source => Refusal(creator, topic, source)).FirstOrDefault(reason => reason is not null);
+
+    private string? Refusal(Client creator, string topic, ConfigResource source)
+    {
+        bool isGroup = source.Kind == ConfigResourceKind.Group;
+        AclNeed control = isGroup
+            ? new(AclOperation.AlterConfigs, AclResourceType.Group, source.Name)
+            : new(AclOperation.Write, AclResourceType.Topic, source.Name);
+        AclNeed write = new(AclOperation.Write, AclResourceType.Topic, topic);
+        Client[] owners = [.. OwnersOf(control, creator)];
+        if (owners.Any(owner => allows(owner, write))) return null;
+        if (owners.Length == 0 && allows(creator, control with { Operation = AclOperation.Read })) return null;
+
+        string kind = isGroup ? "group" : "schedule";
+        string name = allows(creator, control with { Operation = AclOperation.Describe }) ? $"the {kind} {source.Name}" : $"a {kind}";
+        string grant = owners.Length == 0
+            ? $"the topic's creator needs Read on that {kind}"
+            : $"a user with {control.Operation} on that {kind} needs Write on {topic}";
+        string removal = isGroup ? $"change the group's {DeadLetterConfigs.Topic}" : "delete the schedule";
+        return $"{name} still sends its records to {topic}. To let them in, {grant}. To keep them out, {removal} first";
+    }
+
+    /// <summary>A rule for all names belongs to an operator or a tool, and says nothing about teams.</summary>
+    private IEnumerable<Client> OwnersOf(AclNeed control, Client creator) =>
+        from rule in acls.Select(new AclFilter(control.Type, control.Name, AclPatternType.Match))
+        where rule.Permission == AclPermission.Allow && rule.ResourceName != AclRule.AnyName
+        where rule.Operation == control.Operation || rule.Operation == AclOperation.All
+        let owner = rule.Principal == AclRule.AnyUser ? creator : new Client(Principal.Parse(rule.Principal), rule.Host)
+        where allows(owner, control)
+        from host in acls.Of(owner.Principal.Text, AclResourceType.Topic).Select(own => own.Host).Append(owner.Host).Distinct()
+        select owner with { Host = host };
+}
