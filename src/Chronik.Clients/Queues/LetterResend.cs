@@ -13,6 +13,7 @@ internal sealed class LetterResend
         "Every group reads such a record again, not only the one that failed. The letter stays, so sending it twice writes two records.";
 
     private const int LettersAtOnce = 64; // Their records are in memory together.
+    private const int BytesAtOnce = 8 << 20;
     private const int CausesMax = 10;
 
     private readonly KafkaCluster _cluster;
@@ -58,31 +59,44 @@ internal sealed class LetterResend
         if (run._sent > 0) return run;
         throw new ClientException(run._skipped > 0 ? string.Join('\n', run.Refusals) : $"{range.Topic} has no such dead letter.");
 
-        static Item Read(int partition, in RecordBatchView batch, in RecordView record) =>
-            new(DeadLetter.Read(partition, record), record.CopyWithout(DeadLetterHeaders.Prefix));
+        static Item Read(int partition, in RecordBatchView batch, in RecordView record) => record.WhyTooLarge() is { } limit
+            ? new(DeadLetter.Read(partition, record), default) { Obstacle = $"{limit}." }
+            : new(DeadLetter.Read(partition, record), record.CopyWithout(DeadLetterHeaders.Prefix));
     }
 
     private async Task SendAsync(Item[] items)
     {
         foreach (IGrouping<LetterOrigin?, Item> same in items.GroupBy(one => one.Letter.Origin is { } at ? at with { Offset = 0 } : null))
         {
-            if (same.Key is { } origin) await WriteAsync(origin, await FindRecordsAsync(origin, [.. same]));
+            if (same.Key is { } origin) await SendAsync(origin, [.. same]);
             else Skip(same, "its headers name no origin.");
         }
 
         foreach (Producer producer in _producers.Values) await producer.FlushAsync();
     }
 
-    private async Task<List<NewRecord>> FindRecordsAsync(LetterOrigin origin, Item[] items)
+    private async Task SendAsync(LetterOrigin origin, Item[] items)
     {
+        if (await FindRecordsAsync(origin, items) is { } records)
+        {
+            await WriteAsync(origin, records);
+            return;
+        }
+
+        foreach (Item[] half in items.Chunk((items.Length + 1) / 2)) await SendAsync(half);
+    }
+
+    /// <summary>Null if the original records of several letters do not fit into memory together.</summary>
+    private async Task<List<NewRecord>?> FindRecordsAsync(LetterOrigin origin, Item[] items)
+    {
+        long bytes = 0;
         bool needsProof = await _proof.IsNeededAsync(origin);
         Dictionary<long, NewRecord> originals;
         try
         {
             if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await _cluster.TopicAsync(origin.Topic);
             _topics[origin.Topic].Choose([origin.Partition]);
-            PartitionReader<NewRecord> reader =
-                new(_cluster, origin.Topic, origin.Partition, (_, in _, in record) => record.CopyWithout(DeadLetterHeaders.Prefix));
+            PartitionReader<NewRecord> reader = new(_cluster, origin.Topic, origin.Partition, (_, in _, in record) => Copy(record));
             originals = await reader.PickAsync(
                 items.Where(one => needsProof || !one.Letter.HasCopy).Select(one => one.Letter.Origin!.Offset));
         }
@@ -93,11 +107,13 @@ internal sealed class LetterResend
             return [];
         }
 
+        if (AreTooLarge()) return null;
         List<NewRecord> records = [];
         foreach (Item item in items)
         {
             NewRecord? original = originals.TryGetValue(item.Letter.Origin!.Offset, out NewRecord found) ? found : null;
-            if ((item.Letter.HasCopy ? item.Content : original) is not { } record)
+            if (item.Obstacle is { } obstacle) Skip([item], obstacle);
+            else if ((item.Letter.HasCopy ? item.Content : original) is not { } record)
                 Skip([item], $"it has no copy of the record, and {item.Letter.Origin} is deleted.");
             else if (needsProof && await _proof.DoubtAsync(item.Letter, item.Content, original) is { } doubt)
                 Skip([item], $"{doubt} {_proof.WayOut(origin)}");
@@ -105,6 +121,16 @@ internal sealed class LetterResend
         }
 
         return records;
+
+        bool AreTooLarge() => bytes > BytesAtOnce && items.Length > 1;
+
+        NewRecord Copy(in RecordView record)
+        {
+            bytes += record.CopyBytes();
+            if (AreTooLarge()) return default;
+            if (record.WhyTooLarge() is { } limit) throw new ClientException($"{limit}.");
+            return record.CopyWithout(DeadLetterHeaders.Prefix);
+        }
     }
 
     private async Task WriteAsync(LetterOrigin origin, List<NewRecord> records)
@@ -125,5 +151,9 @@ internal sealed class LetterResend
                 _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {Harmless.Line(cause)}");
     }
 
-    private sealed record Item(DeadLetter Letter, NewRecord Content);
+    private sealed record Item(DeadLetter Letter, NewRecord Content)
+    {
+        /// <summary>Why the letter has no content here; null if it has.</summary>
+        public string? Obstacle { get; init; }
+    }
 }

@@ -14,7 +14,6 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
     private const int RangeBytes = 1 << 20;
     private const int PickBytes = 16 << 10;
     private const int PageBytesMax = 8 << 20; // A compressed batch may hold far more than a fetch.
-    private const int CopyOverhead = 200;
 
     /// <summary>The records in pages, up to but without <paramref name="end"/>.</summary>
     public async IAsyncEnumerable<List<T>> RangeAsync(long from, long end)
@@ -62,7 +61,7 @@ internal sealed class PartitionReader<T>(KafkaCluster cluster, string topic, int
                 long offset = record.Offset.Value;
                 if (offset < from || !isWanted(offset)) continue;
                 if (pageBytes > PageBytesMax) return (page, offset);
-                pageBytes += record.Bytes + CopyOverhead;
+                pageBytes += record.CopyBytes();
                 page.Add((offset, map(partition, batches.Batch, record)));
             }
         }

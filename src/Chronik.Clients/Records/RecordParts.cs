@@ -6,12 +6,22 @@ namespace Chronik.Clients;
 /// <summary>Copies parts of a fetched record.</summary>
 internal static class RecordParts
 {
-    /// <summary>The text of the last header with this name; null if there is none.</summary>
+    private const int HeaderTextBytes = 4 << 10; // Lists keep these texts, and a compressed header can have megabytes.
+    private const int HeadersMax = 100_000; // The copy of a header needs far more memory than its bytes.
+
+    /// <summary>Why <see cref="CopyWithout"/> must not be called; null if it may.</summary>
+    public static string? WhyTooLarge(this in RecordView record) => record.IsValueSkipped ? record.WhySkipped
+        : record.HeaderCount > HeadersMax ? $"the record has {record.HeaderCount} headers, and at most {HeadersMax} are copied" : null;
+
+    /// <summary>About the memory of a copy, with its objects.</summary>
+    public static long CopyBytes(this in RecordView record) => record.Bytes + (100L * (record.HeaderCount + 2));
+
+    /// <summary>The text of the last header with this name, cut at 4 KiB; null if there is none.</summary>
     public static string? HeaderText(this in RecordView record, string name)
     {
         string? text = null;
         foreach (RecordHeaderView header in record.Headers)
-            if (Ascii.Equals(header.Key, name)) text = Encoding.UTF8.GetString(header.Value);
+            if (Ascii.Equals(header.Key, name)) text = Encoding.UTF8.GetString(header.Value[..Math.Min(header.Value.Length, HeaderTextBytes)]);
         return text;
     }
 
