@@ -114,7 +114,7 @@ internal sealed class NodeParts : IDisposable
         _schemaLog = new SchemaLog(Node, Partitions, leaders);
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
-            () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time));
+            () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time, options.Settings.SchemaMemory));
         Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
         Published.Changed += Readiness.Check;
         peers.Leaders.Changed += Readiness.Settle;

@@ -13,6 +13,18 @@ internal static class SchemasTopic
     /// <summary>JSON's escapes can make the record of a schema several times as large as its text.</summary>
     private const int MaxMessageBytes = 8 << 20;
 
+    public const string NeedsFsync = $"{Needs} {TopicConfigs.Durability}=fsync.";
+
+    private const string Needs = $"The schema registry needs the topic {Name} with";
+
+    /// <summary>A new topic gets these unless it has others, because the brokers' defaults may not suit the registry.</summary>
+    public static readonly IReadOnlyList<(string Key, string Value)> Implied =
+    [
+        (TopicConfigs.CleanupPolicy, "compact"), (TopicConfigs.MaxMessageBytes, $"{MaxMessageBytes}"), (TopicConfigs.Durability, "fsync"),
+    ];
+
+    public static bool IsOfRegistry(string topic, BrokerSettings settings) => topic == Name && settings.HasRegistry;
+
     /// <summary>The topic gets as many replicas as __consumer_offsets.</summary>
     public static NewTopic Describe(MetadataImage image, NodeId node, BrokerSettings settings, int expected)
     {
@@ -34,7 +46,7 @@ internal static class SchemasTopic
 
     /// <summary>True if the registry needs a topic, so that commands must not harm it.</summary>
     public static bool IsGuarded(Draft draft, TopicImage topic) =>
-        topic.Name == Name && draft.Context.Settings.HasRegistry && Flaw(topic.Partitions.Length, topic.Configs) is null;
+        IsOfRegistry(topic.Name, draft.Context.Settings) && Flaw(topic.Partitions.Length, topic.Configs) is null;
 
     /// <summary>True if too few brokers of the topic are left to elect a leader.</summary>
     public static bool HasLostMajority(MetadataImage image, TopicImage topic) =>
@@ -42,15 +54,25 @@ internal static class SchemasTopic
         && topic is { Name: Name, Partitions: [{ Origin: var replicas }] }
         && 2 * replicas.Count(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true }) <= replicas.Length;
 
-    public static string? RefuseChange(TopicChange change) =>
-        IsGuarded(change.Draft, change.Before) ? Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs) : null;
+    public static string? RefuseNew(TopicChange change)
+    {
+        if (!IsOfRegistry(change.Name, change.Draft.Context.Settings)) return null;
+        bool hasVersions = KeyIndexConfigs.ModeOf(change.Configs) == KeyIndexMode.Versions;
+        return hasVersions ? $"{Needs} another key.index than versions." : Flaw(change.AddedPartitions, change.Configs);
+    }
+
+    public static string? RefuseChange(TopicChange change)
+    {
+        if (!IsGuarded(change.Draft, change.Before)) return null;
+        return Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs)
+            ?? (change.Value(TopicConfigs.Durability) == "relaxed" ? NeedsFsync : null);
+    }
 
     /// <summary>Why such a topic could lose schemas, or their order; null if it is safe.</summary>
     public static string? Flaw(int partitions, IReadOnlyDictionary<string, string> configs)
     {
-        const string Needs = $"The schema registry needs the topic {Name} with";
         if (partitions != 1) return $"{Needs} 1 partition, not {partitions}.";
         if (configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) != "compact") return $"{Needs} {TopicConfigs.CleanupPolicy}=compact.";
-        return configs.GetValueOrDefault(TopicConfigs.Durability) == "relaxed" ? $"{Needs} {TopicConfigs.Durability}=fsync." : null;
+        return configs.GetValueOrDefault(TopicConfigs.Durability) == "relaxed" ? NeedsFsync : null;
     }
 }

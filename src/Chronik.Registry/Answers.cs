@@ -27,6 +27,7 @@ internal static class Answers
     {
         SetHeaders(context);
         context.Response.ContentLength = Encoding.UTF8.GetByteCount(text);
+        context.Features.Get<RegistryQuota>()?.Sent(context.Response.ContentLength.Value);
         return context.Response.WriteAsync(text, context.RequestAborted);
     }
 
@@ -45,6 +46,7 @@ internal static class Answers
             }
 
             writer.WriteEndArray();
+            context.Features.Get<RegistryQuota>()?.Sent(writer.BytesCommitted + writer.BytesPending);
         }
     }
 

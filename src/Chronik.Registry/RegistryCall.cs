@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Chronik.Broker.Schemas;
@@ -10,8 +11,13 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Chronik.Registry;
 
 /// <summary>One request, and its ways to the registry's state.</summary>
-internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLimits limits, AuditLog audit)
+internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog audit)
 {
+    /// <summary>How long a decision may at first hold up the changes of other users.</summary>
+    private static readonly TimeSpan FirstPatience = TimeSpan.FromMilliseconds(250);
+
+    private readonly RegistryQuota _quota = http.Features.GetRequiredFeature<RegistryQuota>();
+
     public RegistryUrl Url { get; } = http.Features.GetRequiredFeature<RegistryUrl>();
 
     public Permissions Permissions { get; } = new(HttpCaller.Of(http));
@@ -23,7 +29,8 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
 
     private string? Format => Url.Query("format") is { Length: > 0 } format ? format : null;
 
-    private bool Parses => HttpMethods.IsPost(http.Request.Method) || Format is not null;
+    private bool Parses =>
+        HttpMethods.IsPost(http.Request.Method) || Format is not null || Url.Flag("invalidOnly") || Url.Query("key") is not null;
 
     /// <summary>The subject in the path, or the one that it is an alias of. The caller needs the permission on both.</summary>
     public string Subject(RegistryImage image, AclOperation operation = AclOperation.Read)
@@ -35,7 +42,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
         return subject;
     }
 
-    public Task<JsonElement> BodyAsync() => RequestLimits.ReadBodyAsync(http);
+    public Task<JsonElement> BodyAsync() => RequestLimits.ReadBodyAsync(http, _quota);
 
     public async Task<JsonNode?> ReadAsync(Func<RegistryImage, JsonNode> read) =>
         await RunAsync(read, await CurrentAsync().ConfigureAwait(false)).ConfigureAwait(false);
@@ -62,11 +69,28 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
     /// <param name="describe">The line for the audit log.</param>
     public async Task<T> ChangeAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, Func<T, string> describe)
     {
-        // A disconnect does not cancel the change, so that the audit log records it.
-        RegistryChange<T>? last = null;
-        T answer = await node.ChangeAsync(image => last = decide(image), CancellationToken.None).ConfigureAwait(false);
-        if (last!.Records.Count > 0) audit.Changed(HttpCaller.Of(http).Client, describe(answer));
-        return answer;
+        for (TimeSpan patience = FirstPatience; ; patience *= 2)
+        {
+            try
+            {
+                RegistryChange<T> change = await CommitAsync(decide, patience).ConfigureAwait(false);
+                if (change.Records.Count > 0) audit.Changed(HttpCaller.Of(http).Client, describe(change.Answer));
+                return change.Answer;
+            }
+            catch (SlowDecisionException)
+            {
+                // The request remembers its comparisons. So it makes them in its user's own turns, and the next decision is quick.
+                RegistryImage image = await CurrentAsync().ConfigureAwait(false);
+                await WorkAsync(() => decide(image)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>The caller needs the permission for all that the schema refers to.</summary>
+    public ParsedSchema Parse(RegistryImage image, StoredSchema schema)
+    {
+        foreach (string subject in image.ReferencedSubjects(schema)) Permissions.Demand(AclOperation.Read, subject);
+        return Cache.Parse(image, schema);
     }
 
     public JsonObject Describe(RegistryImage image, StoredSchema schema, bool namesVersion = true, bool isFormatted = true)
@@ -74,7 +98,7 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
         JsonObject json = namesVersion ? new() { ["subject"] = schema.Subject, ["version"] = schema.Version, ["id"] = schema.Id } : [];
         SchemaContent content = schema.Content;
         if (isFormatted && Format is { } format)
-            content = content with { Text = Cache.Parse(image, schema).InFormat(format) ?? schema.Text };
+            content = content with { Text = Parse(image, schema).InFormat(format) ?? schema.Text };
         if (string.Equals(Url.Query("referenceFormat"), "qualified", StringComparison.OrdinalIgnoreCase))
             content = content with { References = [.. schema.References.Select(Qualified)] };
         content.WriteTo(json);
@@ -86,5 +110,58 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, RequestLi
     private Task<RegistryImage> CurrentAsync() => node.ReadAsync(image => image, http.RequestAborted);
 
     private Task<JsonNode?> RunAsync(Func<RegistryImage, JsonNode?> work, RegistryImage image) =>
-        Parses ? limits.ParseAsync(() => work(image), http.RequestAborted) : Task.FromResult(work(image));
+        Parses ? WorkAsync(() => work(image)) : Task.FromResult(work(image));
+
+    /// <summary>Only the wait for the first turn has a time limit. The work ends when its client disconnects.</summary>
+    private async Task<T> WorkAsync<T>(Func<T> work)
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        limit.CancelAfter(RequestLimits.Timeout);
+        try
+        {
+            return await node.Work.RunAsync(_quota.User, Begin, _quota.Worked, limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
+        {
+            throw RequestLimits.Busy();
+        }
+
+        T Begin()
+        {
+            limit.CancelAfter(Timeout.Infinite);
+            return work();
+        }
+    }
+
+    /// <exception cref="SlowDecisionException">Nothing was written.</exception>
+    private async Task<RegistryChange<T>> CommitAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, TimeSpan patience)
+    {
+        RegistryChange<T>? last = null;
+        long fromReserve = 0;
+
+        // A disconnect does not cancel the change, so that the audit log records it.
+        await node.ChangeAsync(_quota.User, Decide, CancellationToken.None).ConfigureAwait(false);
+        node.Memory.Count(_quota.User, fromReserve);
+        return last!;
+
+        RegistryChange<T> Decide(RegistryImage image)
+        {
+            Stopwatch watch = Stopwatch.StartNew();
+            try
+            {
+                last = Checkpoint.Run(() => decide(image), () =>
+                {
+                    if (watch.Elapsed > patience) throw new SlowDecisionException();
+                });
+                if (!HttpMethods.IsDelete(http.Request.Method)) fromReserve = node.Memory.Admit(image, last.Records, _quota.User);
+                return last;
+            }
+            finally
+            {
+                _quota.Worked(watch.Elapsed);
+            }
+        }
+    }
+
+    private sealed class SlowDecisionException : Exception;
 }

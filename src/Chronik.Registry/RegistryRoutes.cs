@@ -8,7 +8,8 @@ namespace Chronik.Registry;
 
 /// <summary>Confluent's REST API for schemas. It owns every path of its port.</summary>
 /// <param name="schemas">Null while the node starts.</param>
-internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<string> clusterId, AuditLog audit) : RouteFamily
+internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManager?> quotas, Func<string> clusterId, AuditLog audit)
+    : RouteFamily
 {
     private static readonly RouteAccess Access = new(HttpAudience.KafkaClients) { IsRegistry = true };
 
@@ -68,7 +69,10 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<string> cl
     {
         try
         {
-            using IDisposable? turn = await _limits.TurnForBodyAsync(context).ConfigureAwait(false);
+            RegistryQuota quota = new(context, quotas());
+            context.Features.Set(quota);
+            using IDisposable? turn = await _limits.TurnForBodyAsync(context, quota.User).ConfigureAwait(false);
+            await quota.PauseAsync().ConfigureAwait(false);
             await next(context).ConfigureAwait(false);
         }
         catch (RegistryException error)
@@ -115,7 +119,7 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<string> cl
         new(method, pattern, Access, async context =>
         {
             NodeSchemas node = schemas() ?? throw new RegistryException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason);
-            JsonNode? json = await answer(new RegistryCall(context, node, _limits, audit)).ConfigureAwait(false);
+            JsonNode? json = await answer(new RegistryCall(context, node, audit)).ConfigureAwait(false);
             if (json is null) context.Response.StatusCode = StatusCodes.Status204NoContent;
             else if (isTextOnly) await Answers.WriteTextAsync(context, (string)json["schema"]!).ConfigureAwait(false);
             else await Answers.WriteAsync(context, json).ConfigureAwait(false);

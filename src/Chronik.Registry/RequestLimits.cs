@@ -3,7 +3,7 @@ using Chronik.Schemas;
 
 namespace Chronik.Registry;
 
-/// <summary>Bounds the memory and the processors that requests take from the broker. Requests beyond a limit wait for their turn.</summary>
+/// <summary>Bounds the memory that the bodies of requests take from the broker. Requests beyond a limit wait for their turn.</summary>
 internal sealed class RequestLimits
 {
     /// <summary>Leaves room for the escapes in the largest schema.</summary>
@@ -11,12 +11,17 @@ internal sealed class RequestLimits
 
     private const int SmallBodyBytes = 32 << 10;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    private readonly SemaphoreSlim _largeBodies = new(4);
-    private readonly SemaphoreSlim _parsers = new(2);
+    private readonly FairTurns _largeBodies = new(4, forOneUser: 2);
 
-    public static async Task<JsonElement> ReadBodyAsync(HttpContext context)
+    public static bool IsLarge(HttpContext context) =>
+        context.Request is { Method: "POST" or "PUT", ContentLength: null or > SmallBodyBytes };
+
+    public static RegistryException Busy() =>
+        new(RegistryErrors.Timeout, $"The registry was busy for {Timeout.TotalSeconds} s. Try again.");
+
+    public static async Task<JsonElement> ReadBodyAsync(HttpContext context, RegistryQuota quota)
     {
         if (context.Request.ContentLength > BodyBytes) throw TooLarge();
         using CancellationTokenSource limit = new(Timeout);
@@ -26,6 +31,7 @@ internal sealed class RequestLimits
         {
             while (await context.Request.Body.ReadAsync(chunk, limit.Token).ConfigureAwait(false) is int count and > 0)
             {
+                quota.Received(count);
                 if (body.Length + count > BodyBytes) throw TooLarge();
                 body.Write(chunk, 0, count);
             }
@@ -41,28 +47,27 @@ internal sealed class RequestLimits
     }
 
     /// <summary>Null for a small body, so that slow senders of large ones do not hold up producers.</summary>
-    public async Task<IDisposable?> TurnForBodyAsync(HttpContext context)
+    public async Task<IDisposable?> TurnForBodyAsync(HttpContext context, string user)
     {
-        bool isSmall = context.Request.Method is not ("POST" or "PUT") || context.Request.ContentLength <= SmallBodyBytes;
-        return isSmall ? null : await WaitAsync(_largeBodies, context.RequestAborted).ConfigureAwait(false);
+        if (!IsLarge(context)) return null;
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        limit.CancelAfter(Timeout);
+        try
+        {
+            await _largeBodies.EnterAsync(user, limit.Token).ConfigureAwait(false);
+            return new Turn(_largeBodies, user);
+        }
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            throw Busy();
+        }
     }
-
-    public async Task<T> ParseAsync<T>(Func<T> work, CancellationToken stop)
-    {
-        using IDisposable turn = await WaitAsync(_parsers, stop).ConfigureAwait(false);
-        return work();
-    }
-
-    private static async Task<IDisposable> WaitAsync(SemaphoreSlim turns, CancellationToken stop) =>
-        await turns.WaitAsync(Timeout, stop).ConfigureAwait(false)
-            ? new Turn(turns)
-            : throw new RegistryException(RegistryErrors.Timeout, $"The registry was busy for {Timeout.TotalSeconds} s. Try again.");
 
     private static RegistryException TooLarge() =>
         new(RegistryErrors.SchemaTooLarge, $"The request is too large: the limit is {BodyBytes} bytes.");
 
-    private sealed class Turn(SemaphoreSlim turns) : IDisposable
+    private sealed class Turn(FairTurns turns, string user) : IDisposable
     {
-        public void Dispose() => turns.Release();
+        public void Dispose() => turns.Leave(user);
     }
 }

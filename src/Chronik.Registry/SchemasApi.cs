@@ -16,7 +16,9 @@ internal static class SchemasApi
             .DistinctBy(one => one.Subject).Where(call.Permissions.MayRead)
             .SelectMany(first => image.Versions(first.Subject).Where(isShown).Take(count).OrderBy(one => one.Version));
         if (call.Url.Query("ruleType") is { Length: > 0 } type) schemas = schemas.Where(one => HasRule(one, type));
-        return call.Url.Page(schemas, one => call.Describe(image, one, isFormatted: false), ListMax);
+        if (!call.Url.Flag("invalidOnly")) return call.Url.Page(schemas, one => call.Describe(image, one, isFormatted: false), ListMax);
+        schemas = schemas.Where(one => image.ReferencedSubjects(one).All(call.Permissions.MayRead));
+        return call.Url.Page(schemas.Select(one => DescribeIfInvalid(call, image, one)).OfType<JsonObject>(), one => one, ListMax);
     });
 
     public static Task<JsonNode?> GetAsync(RegistryCall call) => call.FindAsync(image =>
@@ -33,6 +35,19 @@ internal static class SchemasApi
 
     public static Task<JsonNode?> IdsAsync(RegistryCall call) => call.FindAsync(image => call.Url.Page(
         Uses(call, image).DistinctBy(one => (one.Context, one.Id)), one => new JsonObject { ["context"] = one.Context, ["id"] = one.Id }));
+
+    private static JsonObject? DescribeIfInvalid(RegistryCall call, RegistryImage image, StoredSchema schema)
+    {
+        try
+        {
+            call.Parse(image, schema);
+            return null;
+        }
+        catch (SchemaException error)
+        {
+            return new() { ["subject"] = schema.Subject, ["version"] = schema.Version, ["id"] = schema.Id, ["problem"] = error.Message };
+        }
+    }
 
     private static IEnumerable<StoredSchema> Uses(RegistryCall call, RegistryImage image) =>
         image.Uses(IdOf(call.Url), Find(call, image).Schema.Context).Where(call.Permissions.MayRead);

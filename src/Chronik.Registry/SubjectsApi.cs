@@ -65,7 +65,7 @@ internal static class SubjectsApi
 
         RegistryChange<StoredSchema> Decide(RegistryImage image)
         {
-            string subject = SubjectFor(call, image, request, AclOperation.Write);
+            string subject = call.Subject(image, AclOperation.Write);
             RegistryChange<StoredSchema> change = Registration.Register(image, call.Cache, subject, request);
             answer = call.TakesNewFields ? call.Describe(image, change.Answer) : new JsonObject { ["id"] = change.Answer.Id };
             return change;
@@ -77,7 +77,7 @@ internal static class SubjectsApi
         SchemaRequest request = await RequestAsync(call, AclOperation.Read).ConfigureAwait(false);
         return await call.FindAsync(image =>
         {
-            string subject = SubjectFor(call, image, request, AclOperation.Read);
+            string subject = call.Subject(image, AclOperation.Read);
             return call.Describe(image, Registration.LookUp(image, call.Cache, subject, request, call.Url.IncludesDeleted));
         }).ConfigureAwait(false);
     }
@@ -87,7 +87,7 @@ internal static class SubjectsApi
         SchemaRequest request = await RequestAsync(call, AclOperation.Read).ConfigureAwait(false);
         return await call.ReadAsync(image =>
         {
-            string subject = SubjectFor(call, image, request, AclOperation.Read);
+            string subject = call.Subject(image, AclOperation.Read);
             string[] problems = Compatibility.Check(image, call.Cache, subject, request, call.Url.Version);
             JsonObject answer = new() { ["is_compatible"] = problems.Length == 0 };
             if (call.Url.Flag("verbose")) answer["messages"] = new JsonArray([.. problems]);
@@ -122,16 +122,7 @@ internal static class SubjectsApi
     private static async Task<SchemaRequest> RequestAsync(RegistryCall call, AclOperation operation)
     {
         call.Permissions.Demand(operation, call.Url.Subject);
-        return SchemaRequest.Read(await call.BodyAsync().ConfigureAwait(false), call.Url.Flag("normalize"));
-    }
-
-    /// <summary>Answers and errors can quote a referenced schema, so the caller must be allowed to read it.</summary>
-    private static string SubjectFor(RegistryCall call, RegistryImage image, SchemaRequest request, AclOperation operation)
-    {
-        string subject = call.Subject(image, operation);
-        string context = SubjectName.Parse(subject).Context;
-        foreach (SchemaReference reference in request.Content.References)
-            call.Permissions.Demand(AclOperation.Read, SubjectName.Qualify(reference.Subject, context));
-        return subject;
+        SchemaRequest request = SchemaRequest.Read(await call.BodyAsync().ConfigureAwait(false), call.Url.Flag("normalize"));
+        return request with { DemandRead = subject => call.Permissions.Demand(AclOperation.Read, subject) };
     }
 }

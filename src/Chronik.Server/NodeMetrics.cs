@@ -71,6 +71,7 @@ internal sealed class NodeMetrics : IDisposable
             new("requests", () => gateway.RequestBytesInUse, () => gateway.RequestBytesLimit),
             new("answers", () => gateway.AnswerBytesInUse, () => gateway.Limits.MaxAnswerMemory),
             new("wal-queue", () => storage.Wal.QueueBytes, () => options.Storage.WalQueueBytes),
+            new("schemas", () => node.Schemas.IsValueCreated ? node.Schemas.Value.Bytes : 0, () => options.Broker.SchemaMemory),
             new("groups", () => options.Groups.Memory.Bytes, () => options.Groups.Memory.MaxBytes),
             new("key-index", () => node.KeyMemory.Used, () => node.KeyMemory.Limit),
         ]);
@@ -140,7 +141,7 @@ internal sealed class NodeMetrics : IDisposable
     {
         _meter.CreateObservableGauge(
             "chronik.memory.used", () => accounts.Select(account => account.Measure(account.Used())), "By",
-            "Memory in use, in bytes, by account: requests, answers, wal-queue, groups, key-index.");
+            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, key-index.");
         _meter.CreateObservableGauge(
             "chronik.memory.limit", () => accounts.Select(account => account.Measure(account.Limit())), "By",
             "Most memory that each account may use, in bytes.");

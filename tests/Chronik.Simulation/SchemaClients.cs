@@ -10,7 +10,7 @@ namespace Chronik.Simulation;
 /// <summary>Clients that register, delete and read schemas at the production registry of any node.</summary>
 internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkload
 {
-    private readonly HashSet<NodeSchemas> _changing = []; // A second change would wait for a semaphore, which wakes the thread pool.
+    private readonly HashSet<NodeSchemas> _changing = []; // A second change would wait for its turn, which wakes the thread pool.
     private readonly Dictionary<int, string> _given = sim.Former?.Clients<SchemaClients>()._given ?? [];
     private readonly List<StoredSchema> _answered = [];
     private readonly HashSet<string> _deleting = [];
@@ -102,7 +102,8 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkloa
         string subject = $"s{++_subjects}";
         string schema = $$"""{"type":"fixed","name":"Code","size":{{_subjects}}}""";
         SchemaRequest request = SchemaRequest.Read(JsonSerializer.SerializeToElement(new { schema }), normalizes: false);
-        StoredSchema stored = await registry.ChangeAsync(image => Registration.Register(image, registry.Cache, subject, request), default);
+        StoredSchema stored =
+            await registry.ChangeAsync("", image => Registration.Register(image, registry.Cache, subject, request), default);
         if (!_given.TryAdd(stored.Id, subject))
             throw new SimulationFailure($"id {stored.Id} is given to {_given[stored.Id]} and {subject}");
         _answered.Add(stored);
@@ -115,8 +116,7 @@ internal sealed class SchemaClients(Simulation sim, SimRandom random) : IWorkloa
         if (known.Length == 0) return;
         StoredSchema victim = random.Chance(0.5) ? known[^1] : random.Pick(known);
         if (victim.IsDeleted) _deleting.Add(victim.Subject);
-        bool isFinal = victim.IsDeleted && (_given.ContainsKey(victim.Id) || sim.Parameters.Known == KnownFault.RepeatedRegistration);
-        await registry.ChangeAsync(image => Deletion.DeleteSubject(image, victim.Subject, isPermanent: victim.IsDeleted), default);
-        if (isFinal) _deleted.Add(victim.Subject);
+        await registry.ChangeAsync("", image => Deletion.DeleteSubject(image, victim.Subject, isPermanent: victim.IsDeleted), default);
+        if (victim.IsDeleted) _deleted.Add(victim.Subject);
     }
 }

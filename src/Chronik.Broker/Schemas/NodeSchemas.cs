@@ -10,15 +10,24 @@ namespace Chronik.Broker.Schemas;
 /// Otherwise the node reads on, and decides again. docs/decisions/registry.md says why.
 /// </remarks>
 /// <param name="createTopic">Creates _schemas. It ignores failures.</param>
-internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<Task> createTopic, TimeProvider time)
+/// <param name="memory">Bytes for schemas and settings. Parsed schemas get half as much again.</param>
+internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<Task> createTopic, TimeProvider time, long memory)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RecentAge = TimeSpan.FromSeconds(1);
 
-    private readonly SemaphoreSlim _changing = new(1);
+    private readonly FairTurns _changing = new(1, 1);
 
-    public SchemaCache Cache { get; } = new(SchemaParser.Parse);
+    public SchemaCache Cache { get; } = new(SchemaParser.Parse, memory / 2);
+
+    public SchemaMemory Memory { get; } = new(memory);
+
+    /// <summary>A schema can make work slow. Such work must leave processors to Raft.</summary>
+    public SchemaWork Work { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
+
+    /// <summary>The memory of the schemas and settings that this node has read.</summary>
+    public long Bytes => follower.State?.Image.Bytes ?? 0;
 
     /// <summary>Answers from an image with every change that any node has answered before this call.</summary>
     public Task<T> ReadAsync<T>(Func<RegistryImage, T> read, CancellationToken stop) =>
@@ -46,10 +55,10 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
 
     /// <summary>Answers when the change is committed.</summary>
     /// <param name="decide">Is called again if another change came first.</param>
-    public Task<T> ChangeAsync<T>(Func<RegistryImage, RegistryChange<T>> decide, CancellationToken stop) =>
+    public Task<T> ChangeAsync<T>(string user, Func<RegistryImage, RegistryChange<T>> decide, CancellationToken stop) =>
         WithinTimeoutAsync(async attempts =>
         {
-            await _changing.WaitAsync(attempts.Stop);
+            await _changing.EnterAsync(user, attempts.Stop);
             try
             {
                 while (true)
@@ -62,7 +71,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             }
             finally
             {
-                _changing.Release();
+                _changing.Leave(user);
             }
         }, stop);
 
@@ -83,6 +92,7 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
         {
             SchemasAppended result = await log.AppendAsync(append).WaitAsync(attempts.Stop);
             if (result.Error == KafkaError.None) return true;
+            if (result.Error == KafkaError.InvalidConfig) throw new RegistryException(RegistryErrors.StoreError, result.Message!);
             if (result.Error == KafkaError.MessageTooLarge)
                 throw new RegistryException(RegistryErrors.SchemaTooLarge, $"The topic {topic.Name} refuses: {result.Message}.");
 
@@ -90,9 +100,19 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
             mayBeWritten |= result.Error != KafkaError.OffsetOutOfRange;
             ReadSchemas read = new(append.Topic, append.Offset);
             SchemaPage page = await log.ReadAsync(read).WaitAsync(attempts.Stop);
-            if (page.End > append.Offset) return mayBeWritten && append.IsIn(page);
+            if (page.End > append.Offset) return mayBeWritten && WasWritten(append, page);
             await attempts.PauseAsync(result.Message ?? $"{result.Error}");
         }
+    }
+
+    private static bool WasWritten(AppendSchemas append, SchemaPage page)
+    {
+        if (append.IsIn(page)) return true;
+        if (page.Records.Count == page.Next - append.Offset) return false;
+
+        // Compaction may have removed the records after a later change. Writing them again would undo that change.
+        throw new RegistryException(
+            RegistryErrors.Timeout, $"An answer of the topic {TopicNames.Schemas} was lost, so the change may or may not have been made.");
     }
 
     private async Task<RegistryState> CurrentAsync(Attempts attempts)

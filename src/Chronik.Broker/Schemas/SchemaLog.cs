@@ -1,5 +1,6 @@
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Storage;
@@ -39,6 +40,9 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Le
     public async Task<SchemasAppended> AppendHereAsync(AppendSchemas append)
     {
         if (partitions.Find(PartitionOf(append.Topic)) is not { } partition) return new(KafkaError.NotLeaderOrFollower, NoLeader);
+
+        // Only the leader knows the durability in effect, which may be its broker's default.
+        if (partition.View.Config.Durability == Durability.Relaxed) return new(KafkaError.InvalidConfig, SchemasTopic.NeedsFsync);
         byte[] bytes = append.Build(node.NowMs);
         int limit = partition.View.Config.MaxMessageBytes;
         if (bytes.Length > limit)

@@ -8,6 +8,7 @@ namespace Chronik.Cli;
 internal sealed class RecordOutput(
     RecordPrinter printer, SchemaDecoder schemas, ExplainedFilter filter, Progress progress, long most, TextWriter errors)
 {
+    private readonly HashSet<string> _notes = [];
     private bool _hasExplained;
 
     /// <summary>Topics may be read at the same time. Each holds this lock while it prints.</summary>
@@ -18,7 +19,9 @@ internal sealed class RecordOutput(
 
     public void Take(string topic, int partition, in RecordView record)
     {
+        schemas.Topic = topic;
         RecordView decoded = schemas.Decode(record);
+        if (schemas.Note is { } note && _notes.Add(note)) errors.WriteLine($"chronik: {note}");
         if (!filter.Matches(decoded)) return;
         printer.Print(topic, partition, record, decoded);
         progress.Add(1);

@@ -64,7 +64,7 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
     public async Task<NamedSchema> ParseAsync(string path, int depth = 0)
     {
         if (depth > SchemaLimits.Depth) throw new CommandException($"a chain of references is longer than {SchemaLimits.Depth}");
-        JsonElement answer = await GetAsync(path);
+        JsonElement answer = await GetAsync($"{path}{(path.Contains('?') ? '&' : '?')}referenceFormat=qualified");
         SchemaContent content = SchemaContent.Read(answer);
         List<ResolvedReference> references = [];
         foreach ((string name, string subject, int version) in content.References)
@@ -76,7 +76,8 @@ internal sealed class RegistryClient(string address, Session session) : IDisposa
 
         try
         {
-            return new NamedSchema(answer.NumberField("id") ?? 0, SchemaParser.Parse(content.Type, content.Text, references));
+            ParsedSchema parsed = SchemaParser.Parse(content.Type, content.Text, references);
+            return new NamedSchema(answer.NumberField("id") ?? 0, parsed, answer.TextField("subject"));
         }
         catch (SchemaException e)
         {

@@ -9,21 +9,41 @@ internal sealed class SchemaLookup(Session session, RegistryOption option) : IDi
     /// <summary>Other binary records may each look like another id, and must not cost a request each.</summary>
     private const int MissesMax = 100;
 
+    private readonly Dictionary<(SchemaId, string), NamedSchema?> _known = [];
     private RegistryClient? _registry;
     private int _misses;
     private bool _hasGivenUp;
 
     /// <summary>Blocks, because a record cannot be held across an await.</summary>
-    public NamedSchema? Find(SchemaId id) => _hasGivenUp || id == default ? null : Task.Run(() => FindAsync(id)).GetAwaiter().GetResult();
+    public NamedSchema? Find(SchemaId id, string subject)
+    {
+        if (_known.TryGetValue((id, subject), out NamedSchema? known) || _hasGivenUp || id == default) return known;
+        return _known[(id, subject)] = Task.Run(() => FindAsync(id, subject)).GetAwaiter().GetResult();
+    }
 
     public void Dispose() => _registry?.Dispose();
 
-    private async Task<NamedSchema?> FindAsync(SchemaId id)
+    /// <summary>Each context counts its own ids, so the topic's subject tells which schema an id means.</summary>
+    private static async Task<NamedSchema> AskAsync(RegistryClient registry, SchemaId id, string subject)
+    {
+        if (id.Guid is not null) return await registry.ParseAsync($"schemas/guids/{id}");
+        try
+        {
+            NamedSchema schema = await registry.ParseAsync($"schemas/ids/{id}?subject={Uri.EscapeDataString(subject)}");
+            return schema with { IsOfSubject = schema.Subject is not null };
+        }
+        catch (RegistryRefusal refusal) when (refusal.Code == RegistryErrors.SchemaNotFound)
+        {
+            return await registry.ParseAsync($"schemas/ids/{id}"); // Other registries may answer only with the subject's own ids.
+        }
+    }
+
+    private async Task<NamedSchema?> FindAsync(SchemaId id, string subject)
     {
         try
         {
             _registry ??= await option.FindAsync(session);
-            if (_registry is not null) return await _registry.ParseAsync(id.Guid is null ? $"schemas/ids/{id}" : $"schemas/guids/{id}");
+            if (_registry is not null) return await AskAsync(_registry, id, subject);
             _hasGivenUp = true;
         }
         catch (RegistryRefusal refusal) when (refusal.Code is RegistryErrors.SchemaNotFound or RegistryErrors.Forbidden)

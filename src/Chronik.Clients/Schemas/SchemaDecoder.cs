@@ -8,23 +8,35 @@ namespace Chronik.Clients;
 
 /// <summary>A schema that records name.</summary>
 /// <param name="Subject">One of its subjects; null if that is not known.</param>
-internal sealed record NamedSchema(int Id, ParsedSchema Parsed, string? Subject = null, int Version = 0);
+internal sealed record NamedSchema(int Id, ParsedSchema Parsed, string? Subject = null, int Version = 0)
+{
+    /// <summary>True if it is a version of the subject for which it was looked up.</summary>
+    public bool IsOfSubject { get; init; }
+}
 
 /// <summary>The schema of a key or a value.</summary>
 /// <param name="Type">AVRO, JSON or PROTOBUF.</param>
 /// <param name="Problem">Why the bytes do not fit it; null if they are shown decoded.</param>
-internal sealed record ShownSchema(int Id, string Type, string? Subject, int Version, string? Problem);
+/// <param name="Note">What else the decoded bytes may mean; null if they have one meaning.</param>
+internal sealed record ShownSchema(int Id, string Type, string? Subject, int Version, string? Problem, string? Note);
 
 /// <summary>Turns keys and values that name a schema into JSON, so that filters and views need not know schemas. One thread.</summary>
-/// <param name="find">Returns null for an unknown schema. Such bytes stay as they are.</param>
+/// <param name="find">Gets an id and the topic's subject. Returns null for an unknown schema, whose bytes stay as they are.</param>
 /// <param name="keyFormat">One of <see cref="ValueFormats.All"/>, or auto. Only auto and json decode.</param>
-internal sealed class SchemaDecoder(Func<SchemaId, NamedSchema?> find, string? keyFormat, string? valueFormat)
+internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, string? keyFormat, string? valueFormat)
 {
-    private const int KnownMax = 1_000;
+    /// <summary>Parsed schemas may be large, and nothing counts those that a decoder keeps.</summary>
+    private const int KnownMax = 8;
 
-    private readonly Dictionary<SchemaId, NamedSchema?> _known = [];
+    private readonly Dictionary<(SchemaId, string, bool), NamedSchema?> _known = [];
     private readonly Part? _key = Decodes(keyFormat) ? new Part() : null;
     private readonly Part? _value = Decodes(valueFormat) ? new Part() : null;
+
+    /// <summary>The topic of the next records.</summary>
+    public string Topic { get; set; } = "";
+
+    /// <summary>What else the last record may mean; null if it has one meaning.</summary>
+    public string? Note => _value?.Note ?? _key?.Note;
 
     /// <summary>The result is valid until the next call.</summary>
     public RecordView Decode(scoped in RecordView record) =>
@@ -35,7 +47,7 @@ internal sealed class SchemaDecoder(Func<SchemaId, NamedSchema?> find, string? k
     {
         if (shown is null || (isKey ? _key : _value) is not { Schema: { } schema } part) return shown;
         string type = $"{schema.Parsed.Type}".ToUpperInvariant();
-        return shown with { Bytes = part.Bytes, Schema = new ShownSchema(schema.Id, type, schema.Subject, schema.Version, part.Problem) };
+        return shown with { Bytes = part.Bytes, Schema = new(schema.Id, type, schema.Subject, schema.Version, part.Problem, part.Note) };
     }
 
     private static bool Decodes(string? format) => format is ValueFormats.Auto or ValueFormats.Json;
@@ -44,8 +56,9 @@ internal sealed class SchemaDecoder(Func<SchemaId, NamedSchema?> find, string? k
     {
         ReadOnlySpan<byte> bytes = isKey ? record.Key : record.Value;
         if (part is null) return bytes;
-        part.Schema = null;
-        if (!RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix) || Find(prefix.Id) is not { } schema) return bytes;
+        (part.Schema, part.Note) = (null, null);
+        if (!RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix)) return bytes;
+        if (Find(prefix.Id, isKey) is not { } schema || (prefix.MayBeNumber && !schema.IsOfSubject)) return bytes;
         (part.Schema, part.Bytes, part.Problem) = (schema, bytes.Length, null);
         try
         {
@@ -58,11 +71,11 @@ internal sealed class SchemaDecoder(Func<SchemaId, NamedSchema?> find, string? k
         }
     }
 
-    private NamedSchema? Find(SchemaId id)
+    private NamedSchema? Find(SchemaId id, bool isKey)
     {
-        if (_known.TryGetValue(id, out NamedSchema? known)) return known;
+        if (_known.TryGetValue((id, Topic, isKey), out NamedSchema? known)) return known;
         if (_known.Count == KnownMax) _known.Clear();
-        return _known[id] = find(id);
+        return _known[(id, Topic, isKey)] = find(id, RecordSchemas.SubjectOf(Topic, isKey));
     }
 
     /// <summary>The buffers for keys or for values, and what the last one was.</summary>
@@ -81,14 +94,17 @@ internal sealed class SchemaDecoder(Func<SchemaId, NamedSchema?> find, string? k
 
         public string? Problem { get; set; }
 
+        public string? Note { get; set; }
+
         public ReadOnlySpan<byte> Decode(ParsedSchema schema, scoped SchemaPrefix prefix)
         {
-            if (!prefix.TryOpen(schema.Type, _message, out int length, out ReadOnlySpan<byte> data))
+            if (!prefix.TryOpen(schema, _message, out int length, out ReadOnlySpan<byte> data))
                 throw new SchemaException("the indexes of the Protobuf message are damaged");
             _json.ResetWrittenCount();
             _writer.Reset();
             schema.Decode(data, _message.AsSpan(0, length), _writer);
             _writer.Flush();
+            Note = schema.Doubt(data, _message.AsSpan(0, length));
             return _json.WrittenSpan is [(byte)'"', ..] ? Unquote() : _json.WrittenSpan;
         }
 

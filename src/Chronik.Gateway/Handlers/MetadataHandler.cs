@@ -51,12 +51,13 @@ internal sealed class MetadataHandler(GatewayServices services) : ApiHandler<Met
     private bool AutoCreates(MetadataImage image) =>
         BrokerConfigs.BooleanValue(image, Services.Node.Id, Services.Node.Settings, "auto.create.topics.enable");
 
-    private static List<string> Missing(MetadataRequest body, MetadataImage image)
+    private List<string> Missing(MetadataRequest body, MetadataImage image)
     {
         List<string> missing = new();
         foreach (MetadataRequest.MetadataRequestTopic topic in body.Topics!)
         {
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.Topics.ContainsKey(name)) continue;
+            if (SchemasTopic.IsOfRegistry(name, Services.Node.Settings)) continue; // The registry creates it, with enough replicas.
             bool mayBeCreated = TopicNames.Refusal(name) is null && !TopicNames.IsInternal(name);
             if (mayBeCreated && !missing.Contains(name)) missing.Add(name);
         }

@@ -64,6 +64,12 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
         connection.Services.Metrics.Throttled("quota");
     }
 
+    /// <summary>Counts work that another thread has done for a request. The next answer names the pause. Any thread.</summary>
+    public void CountWork(Request request, TimeSpan time)
+    {
+        if (_quotas.IsUsed) Count(request, QuotaKeys.RequestPercentage, 100 * time.TotalSeconds);
+    }
+
     /// <summary>Lowers the number of bytes that a fetch may get to what its quota allows.</summary>
     public int LimitFetch(Request request, int maxBytes) =>
         !_quotas.IsUsed || IsExempt(request) ? maxBytes : _quotas.LimitFetch(User, request.ClientId, maxBytes);
@@ -101,7 +107,7 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
     /// The broker's own process has no quota. What another broker forwards was counted there. A client can pretend to be a broker only
     /// where brokers forward and ACLs are not checked.
     /// </summary>
-    private bool IsExempt(Request request)
+    public bool IsExempt(Request request)
     {
         GatewayServices services = connection.Services;
         if (connection.Principal == InProcess.Principal) return true;

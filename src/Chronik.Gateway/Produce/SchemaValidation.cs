@@ -8,6 +8,7 @@ using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Schemas;
+using Chronik.Security;
 
 namespace Chronik.Gateway.Produce;
 
@@ -24,11 +25,6 @@ internal readonly record struct SchemaVerdict(BatchRefusal? Refusal, string? Del
 /// <summary>Checks the batches of one request for topics that demand schemas, before the request starts.</summary>
 internal sealed class SchemaValidation(GatewayServices services, ProduceRequest body, Request request)
 {
-    private static readonly TimeSpan BatchTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>A schema can make its check slow. Such checks must leave processors to Raft.</summary>
-    private static readonly SemaphoreSlim Decoders = new(Math.Max(1, Environment.ProcessorCount / 2));
-
     private readonly Dictionary<int, Task<SchemaVerdict>> _verdicts = [];
     private readonly CancellationTokenSource _ended = new();
 
@@ -112,25 +108,21 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
         if (checks.HasFlag(SchemaChecks.Keys)) parts.Add(new SubjectCheck(image, parser, topic.Name, isKey: true));
         if (checks.HasFlag(SchemaChecks.Values)) parts.Add(new SubjectCheck(image, parser, topic.Name, isKey: false));
         if (parser is null) return Check(parts, batch);
-        await Decoders.WaitAsync(_ended.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        try
-        {
-            return Check(parts, batch);
-        }
-        finally
-        {
-            Decoders.Release();
-        }
+        ConnectionQuota quota = request.Connection.Quota;
+        Principal user = request.Connection.Principal;
+
+        // Where the connection does not tell who has sent a batch, the topics take turns.
+        string turns = user == Principal.Anonymous || quota.IsExempt(request) ? $"records for {topic.Name}" : $"records of {user}";
+        return await services.Schemas!.Value.Work
+            .RunAsync(turns, () => Check(parts, batch), time => quota.CountWork(request, time), _ended.Token).ConfigureAwait(false);
     }
 
     private static (SchemaVerdict Verdict, bool LacksSchema) Check(List<SubjectCheck> parts, BufferSlice batch)
     {
-        long dueMs = Environment.TickCount64 + (long)BatchTimeout.TotalMilliseconds;
         int index = 0;
         foreach (RecordView record in new RecordBatchView(batch.Span).Records())
         {
-            if (Environment.TickCount64 > dueMs)
-                return (Invalid($"the check of its batch takes more than {BatchTimeout.TotalSeconds} s. Send smaller batches"), false);
+            Checkpoint.Pass();
             foreach (SubjectCheck part in parts)
                 if (part.Refusal(record) is { } refusal) return (Invalid(refusal), part.LacksSchema);
             index++;

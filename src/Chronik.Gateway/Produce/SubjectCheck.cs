@@ -8,6 +8,9 @@ namespace Chronik.Gateway.Produce;
 /// <param name="parser">Null if only ids are checked.</param>
 internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, string topic, bool isKey)
 {
+    /// <summary>A batch may name every version of its subject. Only the cache may keep that many parsed.</summary>
+    private const int KnownMax = 4;
+
     private readonly string _subject = RecordSchemas.SubjectOf(topic, isKey);
     private readonly Dictionary<SchemaId, ParsedSchema?> _known = [];
     private readonly int[] _message = parser is null ? [] : new int[SchemaLimits.Depth];
@@ -29,11 +32,12 @@ internal sealed class SubjectCheck(RegistryImage image, SchemaCache? parser, str
             StoredSchema? stored = image.FindLive(_subject, prefix.Id);
             LacksSchema = stored is null;
             if (stored is null) return $"its {Part} names schema {prefix.Id}, which is not a version of the subject {_subject}";
+            if (parser is not null && _known.Count == KnownMax) _known.Clear();
             _known[prefix.Id] = schema = parser?.Parse(image, stored);
         }
 
         if (schema is null) return null;
-        string? problem = prefix.TryOpen(schema.Type, _message, out int length, out ReadOnlySpan<byte> data)
+        string? problem = prefix.TryOpen(schema, _message, out int length, out ReadOnlySpan<byte> data)
             ? schema.Validate(data, _message.AsSpan(0, length))
             : "the indexes of its Protobuf message are damaged";
         return problem is null ? null : $"its {Part} does not fit schema {prefix.Id}: {problem}";

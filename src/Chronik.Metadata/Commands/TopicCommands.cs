@@ -73,7 +73,14 @@ internal static class TopicCommands
             configs.TryAdd(TopicConfigs.CleanupPolicy, ConfigCommands.DefaultOf(draft, TopicConfigs.CleanupPolicy));
         if (ScheduleConfigs.TargetOf(configs) is not null)
             foreach ((string key, string value) in ScheduleConfigs.Implied) configs.TryAdd(key, value);
-        refusal = TopicRules.Judge(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()));
+        if (kind == TopicChangeKind.Create && SchemasTopic.IsOfRegistry(topic.Name, draft.Context.Settings))
+        {
+            foreach ((string key, string value) in SchemasTopic.Implied) configs.TryAdd(key, value);
+            if (topic is { PartitionCount: -1, Assignments.Count: 0 }) topic = topic with { PartitionCount = 1 };
+        }
+
+        int asked = Math.Max(topic.PartitionCount, topic.Assignments.Count);
+        refusal = TopicRules.Judge(new TopicChange(draft, kind, topic.Name, configs.ToImmutable()) { AddedPartitions = asked });
         if (refusal is not null) return Refused(topic.Name, refusal.Error, refusal.Message);
 
         ImmutableArray<PartitionImage> partitions = [];

@@ -10,11 +10,14 @@ internal static class SchemaConfigs
     public const string Depth = "chronik.schema.validation";
 
     private const string Payload = "payload";
+    private const string ByTopic = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
 
     public static IEnumerable<ConfigKey> Keys =>
     [
         Switch(KeyValidation, "key"),
         Switch(ValueValidation, "value"),
+        Strategy("key"),
+        Strategy("value"),
         new()
         {
             Name = Depth,
@@ -38,6 +41,16 @@ internal static class SchemaConfigs
     public static string? Conflict(IReadOnlyDictionary<string, string> configs) => ChecksOf(configs) == SchemaChecks.Payload
         ? $"{Depth}={Payload} would check nothing: also set {ValueValidation}=true or {KeyValidation}=true, or set it to id."
         : null;
+
+    private static ConfigKey Strategy(string part) => new()
+    {
+        Name = $"confluent.{part}.subject.name.strategy",
+        Type = ConfigType.String,
+        Default = ByTopic,
+        Check = ConfigValues.OneOf(ByTopic),
+        Since = FeatureLevel.Recoverable,
+        Doc = $"How schema validation finds the subject of a {part}. Only the default is supported.",
+    };
 
     private static ConfigKey Switch(string name, string part) => new()
     {

@@ -16,6 +16,7 @@ internal enum TopicChangeKind
 /// <param name="Configs">The topic's own configs after the change. Each value is valid by itself.</param>
 internal sealed record TopicChange(Draft Draft, TopicChangeKind Kind, string Name, ImmutableSortedDictionary<string, string> Configs)
 {
+    /// <summary>For a new topic, the partitions that it asks for; 0 for the brokers' default.</summary>
     public int AddedPartitions { get; init; }
 
     /// <summary>Only for a topic that exists.</summary>

@@ -51,6 +51,8 @@ internal static class TopicRules
             RemoteConfigs.RefuseDisabling),
         new(Configure, "Only a new topic can get key.index=versions. It keeps that setting and its cleanup.policy.",
             change => KeyIndexConfigs.RefuseChange(change.Before.Configs, change.Configs)),
+        new(Create, "The registry's topic _schemas has one partition, cleanup.policy=compact, durability=fsync, and no key.index=versions.",
+            SchemasTopic.RefuseNew),
         new(Configure, "The registry's topic _schemas keeps cleanup.policy=compact, and cannot get durability=relaxed.",
             SchemasTopic.RefuseChange),
         new(SetConfigs, "A topic that a schedule names cannot get schedule.target, schema validation or key.index=versions.",

@@ -7,6 +7,7 @@ internal sealed class AvroComparer(Comparison comparison)
     private readonly Dictionary<AvroUnion, ILookup<string, AvroType>> _branchesByName = [];
     private readonly List<Incompatibility> _problems = [];
     private readonly List<string> _path = [];
+    private readonly AvroDefaults _defaults = new();
     private int _steps;
 
     /// <summary>Above 0 while one of several branches is tried. Its problems are not reported, since another one may fit.</summary>
@@ -107,9 +108,10 @@ internal sealed class AvroComparer(Comparison comparison)
         return sources switch
         {
             [string source] => CanReadAt(step, field.Type, writer.Fields[source].Type),
-            [] => field.Default is not null || Report(
+            [] => _defaults.IsUsable(field) || Report(
                 "READER_FIELD_MISSING_DEFAULT_VALUE",
-                $"The field has no default in {comparison.Reader}, and is missing in {comparison.Writer}.",
+                $"The field has no {(field.Default is null ? "default" : "default of its type")} in {comparison.Reader}, "
+                + $"and is missing in {comparison.Writer}.",
                 comparison.IsReaderNew
                     ? "Give it a default or, if it was renamed, its old name as an alias."
                     : "Keep the field: only fields with a default can be removed.",
@@ -147,6 +149,7 @@ internal sealed class AvroComparer(Comparison comparison)
 
     private void Spend(int steps)
     {
+        Checkpoint.Pass();
         _steps += steps;
         if (_steps > SchemaLimits.ComparisonSteps)
             throw new SchemaException($"The comparison of the schemas exceeds the limit of {SchemaLimits.ComparisonSteps:N0} steps.");

@@ -9,7 +9,7 @@ internal sealed record AvroDecimal(int Precision, int Scale)
 {
     /// <summary>The time to print a number grows faster than its length.</summary>
     public const int BytesMax = 512;
-    private const int PrecisionMax = 1_000;
+    public const int PrecisionMax = 1_000;
 
     public static AvroDecimal? Find(IReadOnlyDictionary<string, JsonElement> properties)
     {

@@ -10,8 +10,10 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
     // Nulls and empty records take no bytes, so without a limit a few bytes could stand for billions of them.
     private const int EmptyValuesFree = 1_000;
     private const int EmptyValuesPerByte = 16;
+    private const int ValuesPerCheckpoint = 4096;
 
     private readonly long _jsonStart = json is null ? 0 : json.BytesCommitted + json.BytesPending;
+    private int _values;
     private AvroReader _reader = new(data);
     private long _emptyValuesLeft = EmptyValuesFree + ((long)EmptyValuesPerByte * data.Length);
 
@@ -36,6 +38,7 @@ internal ref struct AvroDecoder(ReadOnlySpan<byte> data, Utf8JsonWriter? json)
         if (depth > SchemaLimits.Depth) _reader.Fail(AvroText.TooDeep("The data"));
         Output(0);
         if (_reader.HasFailed) return;
+        if (++_values % ValuesPerCheckpoint == 0) Checkpoint.Pass();
         int before = _reader.Remaining;
         switch (type)
         {

@@ -4,7 +4,7 @@ using Members = System.Collections.Generic.OrderedDictionary<string, System.Text
 namespace Chronik.Schemas;
 
 /// <summary>Turns the JSON of one schema into types. Each step removes the properties that it knows; the rest are kept.</summary>
-/// <remarks>Defaults are checked only when they are used, since other registries have stored many that do not fit their type.</remarks>
+/// <remarks>Defaults are not checked here, since other registries have stored many that do not fit their type.</remarks>
 internal sealed class AvroParser(IReadOnlyDictionary<string, AvroType> referenced)
 {
     /// <summary>Nested types repeat their namespace, so its length multiplies.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 
@@ -9,6 +10,11 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
 {
     private readonly StringBuilder _text = new();
     private readonly HashSet<string> _printed = [];
+
+    private bool UnifiesNumbers { get; init; }
+
+    /// <summary>A text that does not depend on references, on the order of properties, or on the spelling of numbers.</summary>
+    public static string Meaning(AvroType type) => new AvroPrinter(_ => true, isSorted: true) { UnifiesNumbers = true }.Print(type);
 
     /// <summary>A text that two definitions of one name share if they mean the same.</summary>
     public static string Outline(AvroType type) => new AvroPrinter(each => each == type, isSorted: true, hasDocs: false).Print(type);
@@ -99,8 +105,14 @@ internal sealed class AvroPrinter(Func<AvroType, bool> mayDefine, bool isSorted 
         if (value.ValueKind == JsonValueKind.Object) List('{', Sort(AvroText.Properties(value), each => each.Key), Write, '}');
         else if (value.ValueKind == JsonValueKind.Array) List('[', value.EnumerateArray(), Write, ']');
         else if (value.ValueKind == JsonValueKind.String) Quote(value.GetString()!);
-        else _text.Append(value.GetRawText());
+        else _text.Append(UnifiesNumbers && value.ValueKind == JsonValueKind.Number ? Unified(value) : value.GetRawText());
     }
+
+    /// <summary>Libraries read a number as a long if they can, and otherwise as a double.</summary>
+    private static string Unified(JsonElement number) => JsonSchemaNumber.Parse(
+        !number.TryGetInt64(out _) && number.TryGetDouble(out double real) && double.IsFinite(real)
+            ? real.ToString(CultureInfo.InvariantCulture)
+            : number.GetRawText()).ToString();
 
     private void Write(KeyValuePair<string, JsonElement> property)
     {

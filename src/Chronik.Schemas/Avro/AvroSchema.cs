@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using System.Text.Json;
 
 namespace Chronik.Schemas;
@@ -25,6 +27,11 @@ internal sealed class AvroSchema : ParsedSchema
 
     public override string Normalized => field ??= Print(isSorted: true);
 
+    public override int LookUpHash => Meaning.GetHashCode(StringComparison.Ordinal);
+
+    /// <summary>A hash, because the text with all references may be far larger than the schema.</summary>
+    private string Meaning => field ??= Convert.ToHexString(SHA256.HashData(MemoryMarshal.AsBytes(PrintMeaning().AsSpan())));
+
     /// <exception cref="SchemaException">The schema is invalid, or exceeds a limit.</exception>
     public static AvroSchema Parse(string text, IReadOnlyList<ResolvedReference> references)
     {
@@ -38,6 +45,16 @@ internal sealed class AvroSchema : ParsedSchema
     /// <exception cref="SchemaException">With its references inlined, the schema exceeds a limit.</exception>
     public override string? InFormat(string format) =>
         format.Equals("resolved", StringComparison.OrdinalIgnoreCase) ? new AvroPrinter(_ => true).Print(_root) : null;
+
+    public override bool IsSpellingOf(ParsedSchema stored) => stored is AvroSchema other && other.Meaning == Meaning;
+
+    public override IEnumerable<string> Flaws()
+    {
+        AvroDefaults defaults = new();
+        return _defined.OfType<AvroRecord>().SelectMany(record => record.Fields.Values
+            .Where(field => field.Default is not null && !defaults.IsUsable(field))
+            .Select(field => $"{record.Name}.{field.Name}: The default, {AvroText.Show(field.Default!.Value)}, is no {field.Type}."));
+    }
 
     public override IReadOnlyList<Incompatibility> ProblemsReading(ParsedSchema writer, Comparison comparison) => writer is AvroSchema other
         ? AvroComparer.Compare(_root, other._root, comparison)
@@ -79,6 +96,18 @@ internal sealed class AvroSchema : ParsedSchema
         }
 
         return types;
+    }
+
+    private string PrintMeaning()
+    {
+        try
+        {
+            return AvroPrinter.Meaning(_root);
+        }
+        catch (SchemaException)
+        {
+            return Normalized; // No client can send this schema with its references written out.
+        }
     }
 
     private string Print(bool isSorted) => new AvroPrinter(_defined.ToHashSet().Contains, isSorted).Print(_root);

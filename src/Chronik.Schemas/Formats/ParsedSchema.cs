@@ -31,6 +31,16 @@ internal abstract class ParsedSchema
     /// <summary>The names of the fields that are not nested.</summary>
     public abstract IEnumerable<string> TopLevelFields { get; }
 
+    /// <summary>Equal for schemas that a look-up may take for each other. It differs between processes.</summary>
+    public virtual int LookUpHash => Normalized.GetHashCode(StringComparison.Ordinal);
+
+    /// <summary>True if this is a stored schema as some library sends it, although their canonical texts differ.</summary>
+    public virtual bool IsSpellingOf(ParsedSchema stored) => false;
+
+    /// <summary>Sentences about mistakes that a new schema must not have. Stored schemas may have them.</summary>
+    /// <exception cref="SchemaException">The check exceeds a limit.</exception>
+    public virtual IEnumerable<string> Flaws() => [];
+
     /// <summary>The schema in a format of the REST API, such as serialized; null if this type has no such format.</summary>
     public virtual string? InFormat(string format) => null;
 
@@ -40,6 +50,11 @@ internal abstract class ParsedSchema
 
     /// <summary>The path of a message with this full or simple name; null if there is none.</summary>
     public virtual int[]? FindMessage(string name) => null;
+
+    public virtual bool HasMessage(ReadOnlySpan<int> message) => true;
+
+    /// <summary>A sentence if valid data may mean something else than <see cref="Decode"/> shows; otherwise null.</summary>
+    public virtual string? Doubt(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => null;
 
     /// <summary>Where and why data does not fit this schema; null if it fits.</summary>
     public abstract string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message);

@@ -9,6 +9,9 @@ internal static class SchemaLimits
     /// <summary>Items of a schema, see <see cref="ItemsOf"/>.</summary>
     public const int SchemaItems = 64_000;
 
+    /// <summary>Items of metadata, and of a rule set. Each later version of a subject inherits and merges them.</summary>
+    public const int ContractItems = 10_000;
+
     /// <summary>Levels of nesting in a schema, in data, and in a chain of references.</summary>
     public const int Depth = 100;
 

@@ -37,7 +37,8 @@ internal sealed class JsonSchema : ParsedSchema
         try
         {
             using JsonDocument value = JsonSchemaText.ReadData(data, allowsDuplicates: false);
-            return new JsonSchemaValidator(JsonSchemaBudget.ForData(data.Length)).Check(Document.Root, value.RootElement)?.ToString();
+            JsonSchemaBudget budget = JsonSchemaBudget.ForData(data.Length, Document.Subschemas);
+            return new JsonSchemaValidator(budget).Check(Document.Root, value.RootElement)?.ToString();
         }
         catch (SchemaException refusal)
         {

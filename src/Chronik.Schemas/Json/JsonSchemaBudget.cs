@@ -8,23 +8,28 @@ internal sealed class JsonSchemaBudget(string work, long steps)
     private const int StepsPerValue = 20_000;
     private const int StepsPerByte = 32;
     private const int CharactersPerStep = 16;
-    private const int MaxBacktrackingMatches = 1_000;
-    private const int MaxSlowMatches = 10;
+    private const int MaxSteps = 600_000_000;
+    private const int StepsPerCheckpoint = 256;
 
     private long _steps;
+    private long _nextCheckpoint = StepsPerCheckpoint;
     private int _depth;
-    private int _backtrackingMatches;
-    private int _slowMatches;
 
-    public static JsonSchemaBudget ForData(int bytes) => new("validation", StepsPerValue + ((long)StepsPerByte * bytes));
+    public PatternMatcher Matcher => field ??= new PatternMatcher(this);
 
-    public void Spend(long count) => Check(_steps += count, steps, "steps");
+    /// <summary>Each part of the data may have to pass each subschema, as in a list whose items have a long oneOf.</summary>
+    public static JsonSchemaBudget ForData(int bytes, int subschemas) =>
+        new("validation", Math.Min(MaxSteps, StepsPerValue + ((StepsPerByte + (2L * subschemas)) * bytes)));
+
+    public void Spend(long count)
+    {
+        Check(_steps += count, steps, "steps");
+        if (_steps < _nextCheckpoint) return;
+        _nextCheckpoint = _steps + StepsPerCheckpoint;
+        Checkpoint.Pass();
+    }
 
     public void SpendOnText(int length) => Spend(1 + (length / CharactersPerStep));
-
-    public void SpendOnBacktracking() => Check(++_backtrackingMatches, MaxBacktrackingMatches, "matches of patterns that backtrack");
-
-    public void SpendOnSlowMatch() => Check(++_slowMatches, MaxSlowMatches, "slow matches of patterns");
 
     public void Enter() => Check(++_depth, MaxDepth, "schemas inside each other, counting each $ref");
 

@@ -20,6 +20,9 @@ internal sealed class JsonSchemaDocument(JsonNode json)
     /// <summary>Its own resources by their addresses, and its direct references by their names and addresses.</summary>
     public Dictionary<string, JsonSchemaResource> Resources { get; } = [];
     public List<JsonSchemaDocument> References { get; } = [];
+
+    /// <summary>How many subschemas it has with its references, up to the limit for one document.</summary>
+    public int Subschemas { get; set; }
 }
 
 /// <summary>A document's root, or a subschema with an $id: the base of each $ref inside it.</summary>

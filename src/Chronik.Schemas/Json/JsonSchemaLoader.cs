@@ -24,12 +24,14 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         loader.Read(json, new JsonSchemaResource(document, json, DefaultAddress, DraftOf(json) ?? JsonSchemaDraft.Draft7));
         foreach (ResolvedReference reference in references) loader.Add(reference);
         loader.Link();
+        document.Subschemas = Math.Min(MaxSubschemas, document.Nodes.Count + document.References.Sum(one => one.Subschemas));
         return document;
     }
 
     public JsonSchemaNode Read(JsonNode json, JsonSchemaResource resource)
     {
         if (resource.Document.Nodes.TryGetValue(json, out JsonSchemaNode? node) || document.Nodes.TryGetValue(json, out node)) return node;
+        Checkpoint.Pass();
         if (document.Nodes.Count == MaxSubschemas)
             throw new SchemaException($"The schema exceeds the limit of {MaxSubschemas:N0} subschemas.");
         if (json.IsBoolean()) return document.Nodes[json] = new JsonSchemaNode(json, resource) { Verdict = json.AsBoolean() };
@@ -56,7 +58,7 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
             throw place.Invalid($"The pattern exceeds the limit of {JsonSchemaPattern.MaxLength:N0} characters.");
         try
         {
-            return _patterns[text] = new JsonSchemaPattern(text, _patterns.Count);
+            return _patterns[text] = new JsonSchemaPattern(text);
         }
         catch (ArgumentException)
         {
@@ -64,7 +66,9 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         }
     }
 
-    private static JsonSchemaDraft? DraftOf(JsonNode json) => (json as JsonObject)?["$schema"]?.AsText().TrimEnd('#').Split('/') switch
+    private static JsonSchemaDraft? DraftOf(JsonNode json) => DraftAt((json as JsonObject)?["$schema"]?.AsText());
+
+    private static JsonSchemaDraft? DraftAt(string? address) => address?.TrimEnd('#').Split('/') switch
     {
         [.., "draft-04", "schema"] => JsonSchemaDraft.Draft4,
         [.., "draft-06", "schema"] => JsonSchemaDraft.Draft6,
@@ -100,6 +104,9 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
 
         JsonSchemaNode node = new(json, resource);
         if (fragment != "") resource.Anchors[fragment] = node;
+
+        // Kafka Connect's converter writes the anchors of draft 4 without naming that draft.
+        if (json["id"] is JsonValue old && old.ToString() is ['#', .. string oldAnchor]) resource.Anchors.TryAdd(oldAnchor, node);
         if (resource.Draft < JsonSchemaDraft.Draft2019) return node;
         if (json["$anchor"]?.AsText() is { } anchor) resource.Anchors[anchor] = node;
         if (json["$dynamicAnchor"]?.AsText() is { } name) resource.Anchors[name] = resource.DynamicAnchors[name] = node;
@@ -123,7 +130,15 @@ internal sealed class JsonSchemaLoader(JsonSchemaDocument document)
         while (_links.TryDequeue(out (JsonSchemaNode Node, JsonNode Ref, bool IsDynamic) link))
         {
             (string address, string fragment) = Split(link.Ref.AsText());
-            JsonSchemaResource resource = FindResource(link.Node.Resource, address) ?? throw link.Ref.Invalid(
+            JsonSchemaResource? found = FindResource(link.Node.Resource, address);
+            if (found is null && address.Split('/') is [_, "", "json-schema.org", ..] && DraftAt(address) is not null)
+            {
+                // The registry has no copy of the drafts' own schemas. It checks only that the value could be a schema.
+                link.Node.Ref = Read(JsonNode.Parse(fragment == "" ? """{"type":["object","boolean"]}""" : "{}")!, link.Node.Resource);
+                continue;
+            }
+
+            JsonSchemaResource resource = found ?? throw link.Ref.Invalid(
                 $"{JsonSchemaText.Excerpt(address)} is not among the references, and the registry fetches nothing. "
                 + "Register that schema, and add a reference with this name.");
             JsonSchemaNode target = FindFragment(resource, fragment)

@@ -17,6 +17,7 @@ internal sealed class ProtoComparison(Comparison comparison)
         Visit(readerFile, writerFile);
         while (_problems.Count < SchemaLimits.Problems && _pending.TryDequeue(out (ProtoScope Reader, ProtoScope Writer) pair))
         {
+            Checkpoint.Pass();
             _steps += 1 + Math.Max(pair.Reader.Members.Count, pair.Writer.Members.Count);
             if (_steps > SchemaLimits.ComparisonSteps)
                 throw new SchemaException($"The comparison takes more than the limit of {SchemaLimits.ComparisonSteps} steps.");
@@ -119,11 +120,8 @@ internal sealed class ProtoComparison(Comparison comparison)
         ProtoOneof? match = reader.Members.GetValueOrDefault(oneof.Name) as ProtoOneof;
         if (match is null && !oneof.Fields.Exists(field => reader.ByNumber.ContainsKey(field.Number))) return;
         string advice = comparison.IsReaderNew ? "Keep it in the oneof." : "Put it outside the oneof.";
-        foreach (ProtoField field in oneof.Fields)
-        {
-            bool stays = reader.ByNumber.TryGetValue(field.Number, out ProtoField? read) && (match is null || read.Oneof == match);
-            if (!stays) Report("ONEOF_FIELD_REMOVED", field, $"In {comparison.Reader}, '{oneof.Name}' lacks this field.", advice);
-        }
+        foreach (ProtoField field in oneof.Fields.Where(field => !reader.ByNumber.ContainsKey(field.Number)))
+            Report("ONEOF_FIELD_REMOVED", field, $"In {comparison.Reader}, '{oneof.Name}' lacks this field.", advice);
     }
 
     private string Differs(string what, string reader, string writer) =>

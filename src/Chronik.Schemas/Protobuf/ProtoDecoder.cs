@@ -12,6 +12,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
     {
         _depth = ProtoLimits.Deeper(_depth);
         if (ProtoJsonForms.Format(type.JsonForm, data) is { } text) json.WriteStringValue(text);
+        else if (type.JsonForm == ProtoJsonForm.Decimal && ProtoJsonForms.FormatDecimal(data) is { } number) number.WriteTo(json);
         else if (type.JsonForm == ProtoJsonForm.Wrapper) Field(type.Fields[0], data);
         else if (type.JsonForm == ProtoJsonForm.Value) Choice(Present(type, data).FirstOrDefault(), data);
         else Object(type, data);
@@ -46,6 +47,19 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
             json.WritePropertyName(field.Name);
             Field(field, data);
         }
+
+        if (type.ExtensionRanges.Count > 0) Extensions(type, data);
+    }
+
+    private void Extensions(ProtoMessage type, ProtoData data)
+    {
+        foreach (ProtoField field in data.Numbers.Order().Select(number => names.Value.Extension(type, number)).OfType<ProtoField>())
+        {
+            // Validation takes an extension for an unknown field, because another file may use the number for another type.
+            if (data.All(field.Number).Any(one => ProtoValidator.Value(field, one.Wire, one.Bytes.Span, _depth) is not null)) continue;
+            json.WritePropertyName($"[{field.FullName}]");
+            Field(field, data);
+        }
     }
 
     private void Any(string url, ProtoValue content)
@@ -53,7 +67,7 @@ internal sealed class ProtoDecoder(Utf8JsonWriter json, Lazy<ProtoNames> names)
         json.WriteString("@type", url);
         ProtoMessage? type = ProtoJsonForms.Packed(url, names.Value);
         if (type is not null && ProtoValidator.Validate(type, content.Bytes.Span) is { } problem) throw new SchemaException(problem);
-        if (type?.JsonForm == ProtoJsonForm.Object)
+        if (type?.JsonForm is ProtoJsonForm.Object or ProtoJsonForm.Decimal)
         {
             Properties(type, new ProtoData(content));
             return;

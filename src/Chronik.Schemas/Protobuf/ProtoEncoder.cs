@@ -33,6 +33,7 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
             (ProtoJsonForm.Any, JsonValueKind.Object) when value.TryGetProperty("@type", out JsonElement url) =>
                 Any(type, Text(url), value),
             (_, JsonValueKind.Object) => Properties(type, value.EnumerateObject()),
+            (ProtoJsonForm.Decimal, _) => ProtoJsonForms.ParseDecimal($"{value}") ?? throw Expected("a number such as 19.99", value),
             (_, JsonValueKind.String) when ProtoJsonForms.Parse(type.JsonForm, Text(value)) is { } parsed => parsed,
             (ProtoJsonForm.Timestamp, _) => throw Expected("a time such as \"2026-01-31T12:00:00Z\"", value),
             (ProtoJsonForm.Duration, _) => throw Expected("a duration such as \"1.5s\"", value),
@@ -58,7 +59,7 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
         ProtoMessage? type = ProtoJsonForms.Packed(url, names.Value);
         JsonProperty[] rest = [.. value.EnumerateObject().Where(property => property.Name != "@type")];
         ProtoWriter writer = new ProtoWriter().Text(1, url == "" ? null : url);
-        if (type?.JsonForm == ProtoJsonForm.Object) return writer.Bytes(2, Properties(type, rest).ToArray());
+        if (type?.JsonForm is ProtoJsonForm.Object or ProtoJsonForm.Decimal) return writer.Bytes(2, Properties(type, rest).ToArray());
         if (rest is not [{ Name: "value", Value: JsonElement content }])
             throw new SchemaException("Expected only '@type' and 'value', which is base64 if the schema does not know the type.");
         return type is null ? Field(writer, any.Fields[1], content) : writer.Bytes(2, Message(type, content).ToArray());
@@ -71,7 +72,7 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
         foreach (JsonProperty property in properties)
         {
             _path.Push($".{ProtoLimits.Excerpt(property.Name)}");
-            ProtoField field = type.ByJsonName.GetValueOrDefault(property.Name)
+            ProtoField field = type.ByJsonName.GetValueOrDefault(property.Name) ?? Extension(type, property.Name)
                 ?? throw new SchemaException($"{type.Name} has no such field.");
             bool holdsNull = !field.IsRepeated && field is { Message.JsonForm: ProtoJsonForm.Value } or { Enum.IsNullValue: true };
             if (holdsNull || property.Value.ValueKind != JsonValueKind.Null)
@@ -88,6 +89,11 @@ internal sealed class ProtoEncoder(Lazy<ProtoNames> names)
         _path.Push($".{missing.Name}");
         throw new SchemaException("The required field is missing.");
     }
+
+    private ProtoField? Extension(ProtoMessage type, string key) =>
+        key is ['[', .. string name, ']'] && names.Value.Find(name, null, isExtension: true) is ProtoField field && field.Extendee == type
+            ? field
+            : null;
 
     private ProtoWriter Field(ProtoWriter writer, ProtoField field, JsonElement json)
     {

@@ -1,12 +1,13 @@
 using System.Globalization;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace Chronik.Schemas;
 
 /// <summary>How JSON shows a message. A wrapper is shown as its only field.</summary>
-internal enum ProtoJsonForm { Object, Wrapper, Value, Any, Timestamp, Duration, FieldMask }
+internal enum ProtoJsonForm { Object, Wrapper, Value, Any, Timestamp, Duration, FieldMask, Decimal }
 
-/// <summary>The JSON of Google's well-known types.</summary>
+/// <summary>The JSON of Google's well-known types, and of Confluent's decimal.</summary>
 internal static class ProtoJsonForms
 {
     private const long MaxDuration = 315_576_000_000;
@@ -21,10 +22,12 @@ internal static class ProtoJsonForms
     /// <summary>The fields count as well as the name, because any schema can declare a message with such a name.</summary>
     public static ProtoJsonForm Of(ProtoMessage type)
     {
-        if (type.Parent is not ProtoFile { Name: "google.protobuf", IsProto3: true }) return ProtoJsonForm.Object;
+        if (type.Parent is not ProtoFile { Name: "google.protobuf" or "confluent.type", IsProto3: true }) return ProtoJsonForm.Object;
         string fields = string.Join(' ', type.Fields.Select(field => $"{field.Number}:{field.Type}{(field.IsRepeated ? "[]" : "")}"));
         return (type.Name, fields) switch
         {
+            ("Decimal", "1:Bytes 2:UInt32 3:Int32") => ProtoJsonForm.Decimal,
+            _ when type.Root.Name != "google.protobuf" => ProtoJsonForm.Object,
             ("Timestamp", "1:Int64 2:Int32") => ProtoJsonForm.Timestamp,
             ("Duration", "1:Int64 2:Int32") => ProtoJsonForm.Duration,
             ("FieldMask", "1:String[]") => ProtoJsonForm.FieldMask,
@@ -67,6 +70,20 @@ internal static class ProtoJsonForms
         bool isValid =
             DateTimeOffset.TryParseExact(match.Result("$1$3"), "yyyy-MM-ddTHH:mm:ssK", Culture, default, out DateTimeOffset time);
         return isValid ? Time(time.ToUnixTimeSeconds(), Nanos(match)) : null;
+    }
+
+    /// <summary>The exact number; null if it is too long, or has a negative scale.</summary>
+    public static JsonElement? FormatDecimal(ProtoData data) =>
+        data[1].Bytes.Length <= AvroDecimal.BytesMax && data[3].Bits <= AvroDecimal.PrecisionMax
+            ? JsonElement.Parse(new AvroDecimal(AvroDecimal.PrecisionMax, (int)data[3].Bits).Format(data[1].Bytes.Span))
+            : null;
+
+    /// <summary>The digits after the point give the scale. Null if the text is no such number.</summary>
+    public static ProtoWriter? ParseDecimal(string text)
+    {
+        int scale = text.SkipWhile(letter => letter != '.').Skip(1).TakeWhile(char.IsAsciiDigit).Count();
+        byte[]? unscaled = new AvroDecimal(AvroDecimal.PrecisionMax, scale).Parse(text, size: null);
+        return unscaled is null ? null : new ProtoWriter().Bytes(1, unscaled).Number(3, scale == 0 ? null : scale);
     }
 
     private static string? FormatPaths(string[] paths)

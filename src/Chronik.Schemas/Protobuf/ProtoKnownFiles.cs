@@ -22,6 +22,8 @@ internal static class ProtoKnownFiles
             """,
         ["confluent/type/decimal.proto"] =
             "package confluent.type; message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }",
+        ["confluent/types/decimal.proto"] = "import public 'confluent/type/decimal.proto';", // Its path in older Python and Go clients.
+        ["confluent/type/variant.proto"] = "package confluent.type; message Variant { bytes metadata = 1; bytes value = 2; }",
         ["google/type/decimal.proto"] = "package google.type; message Decimal { string value = 1; }",
         ["google/type/interval.proto"] = """
             package google.type;
@@ -45,7 +47,7 @@ internal static class ProtoKnownFiles
         string? text = Declared.TryGetValue(path, out string? body) ? $"syntax = 'proto3'; {body}" : Embedded(path);
         if (text is null) return null;
         file = ProtoParser.Parse(text);
-        ProtoLinker.Link(file, _ => null);
+        ProtoLinker.Link(file, []);
         return Linked.GetOrAdd(path, file);
     }
 

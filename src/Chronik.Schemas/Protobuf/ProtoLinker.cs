@@ -5,9 +5,10 @@ namespace Chronik.Schemas;
 /// <summary>Connects the names in a file with their declarations, and checks Protobuf's rules.</summary>
 internal static class ProtoLinker
 {
-    /// <param name="references">Gives the file for an import's path, or null.</param>
-    public static ProtoNames Link(ProtoFile file, Func<string, ProtoFile?> references)
+    /// <param name="references">By their names, which are usually the paths of imports.</param>
+    public static ProtoNames Link(ProtoFile file, Dictionary<string, ProtoFile> references)
     {
+        ProtoFile? unnamed = NotImported(file, references);
         if (file.Name != "" && !file.Name.Split('.').All(ProtoTokens.IsName)) throw file.Invalid("The name of the package is invalid.");
         file.Imports.RemoveAll(import => !file.Imported.TryAdd(import.Path, Imported(import.Path)));
         Declare(file, file, file.Name.Length);
@@ -19,8 +20,21 @@ internal static class ProtoLinker
         foreach (IGrouping<ProtoMessage, ProtoField> group in extensions.GroupBy(field => field.Extendee!)) CheckExtensions(group);
         return names;
 
-        ProtoFile Imported(string path) => references(path) ?? ProtoKnownFiles.Find(path)
+        ProtoFile Imported(string path) => references.GetValueOrDefault(path) ?? ProtoKnownFiles.Find(path) ?? unnamed
             ?? throw file.Invalid($"The import '{ProtoLimits.Excerpt(path)}' is unknown. Add a reference with this name.");
+    }
+
+    /// <summary>Confluent's registry finds a type in any reference. So references with other names stand in for unknown imports.</summary>
+    private static ProtoFile? NotImported(ProtoFile file, Dictionary<string, ProtoFile> references)
+    {
+        ProtoFile all = new();
+        foreach (string name in references.Keys.Except(file.Imports.Select(import => import.Path)))
+        {
+            all.Imports.Add(new ProtoImport(name, "public"));
+            all.Imported[name] = references[name];
+        }
+
+        return all.Imports.Count > 1 ? all : all.PublicImports.FirstOrDefault();
     }
 
     private static void Declare(ProtoFile file, ProtoNode node, int nameLength)

@@ -8,6 +8,7 @@ internal sealed class ProtoNames
 
     private readonly Package _top = new();
     private readonly ProtoScope _package;
+    private ILookup<(string, int), ProtoField>? _extensions;
 
     public ProtoNames(ProtoFile file)
     {
@@ -42,6 +43,14 @@ internal sealed class ProtoNames
 
     public ProtoMessage Message(string name, ProtoNode user) =>
         Find(name, user) as ProtoMessage ?? throw user.Invalid($"The message '{ProtoLimits.Excerpt(name)}' is not declared or imported.");
+
+    // The key is the message's name, because a reference may bring its own copy of descriptor.proto.
+    public ProtoField? Extension(ProtoMessage type, int number)
+    {
+        _extensions ??= Files.SelectMany(file => file.Nodes).OfType<ProtoScope>().SelectMany(scope => scope.Extensions)
+            .ToLookup(field => (field.Extendee!.FullName, field.Number));
+        return _extensions[(type.FullName, number)].FirstOrDefault();
+    }
 
     /// <summary>A short name that finds a declaration. Descriptors do not tell how the author spelled it.</summary>
     public string Spell(ProtoNode target, ProtoNode user)

@@ -3,13 +3,15 @@ namespace Chronik.Schemas;
 /// <summary>Converts options between text and bytes. Text goes to bytes and back, so that all spellings of a value end as one.</summary>
 internal sealed class ProtoOptions(ProtoNames names)
 {
-    private ILookup<(string, int), ProtoField>? _extensions;
-
     /// <summary>Options that nothing declares have no number. They stay in the text, and descriptors lack them.</summary>
     public void Interpret(ProtoNode node)
     {
         if (node.Options.Count == 0 && node.EncodedOptions.IsEmpty) return;
-        ProtoMessage type = (ProtoMessage)ProtoKnownFiles.Find("google/protobuf/descriptor.proto")!.Members[OptionsName(node)];
+        Checkpoint.Pass();
+
+        // Each release of descriptor.proto uses the options that it declares itself.
+        ProtoMessage? own = node.Root.Name == "google.protobuf" ? names.Find(OptionsName(node), node.Root) as ProtoMessage : null;
+        ProtoMessage type = own ?? (ProtoMessage)ProtoKnownFiles.Find("google/protobuf/descriptor.proto")!.Members[OptionsName(node)];
         ILookup<bool, ProtoOption> isDeclared = node.Options.ToLookup(option => Field(node, type, option) is not null);
         ProtoValue encoded = node.EncodedOptions.IsEmpty ? Encode(node, type, isDeclared[true]) : new(0, node.EncodedOptions);
         List<ProtoOption> options = Decode(node, type, new ProtoData(encoded), 1);
@@ -39,14 +41,6 @@ internal sealed class ProtoOptions(ProtoNames names)
 
     private static ProtoField? Group(ProtoMessage type, string name) => (type.Members.GetValueOrDefault(name) as ProtoMessage)?.Owner;
 
-    // The key is the message's name, because a reference may bring its own copy of descriptor.proto.
-    private ProtoField? Extension(ProtoMessage type, int number)
-    {
-        _extensions ??= names.Files.SelectMany(file => file.Nodes).OfType<ProtoScope>().SelectMany(scope => scope.Extensions)
-            .ToLookup(field => (field.Extendee!.FullName, field.Number));
-        return _extensions[(type.FullName, number)].FirstOrDefault();
-    }
-
     private ProtoValue Encode(ProtoNode node, ProtoMessage type, IEnumerable<ProtoOption> options)
     {
         ProtoWriter writer = new();
@@ -54,7 +48,7 @@ internal sealed class ProtoOptions(ProtoNames names)
         {
             ProtoField field = Field(node, type, option)
                 ?? throw node.Invalid($"The option type {type.Name} has no field '{option.Name}'.");
-            if (field.Extendee is not null && Extension(type, field.Number) != field)
+            if (field.Extendee is not null && names.Extension(type, field.Number) != field)
                 throw node.Invalid($"The option {option.Name} shares its number {field.Number} with another one.");
             writer.Field(field, option switch
             {
@@ -73,7 +67,7 @@ internal sealed class ProtoOptions(ProtoNames names)
         List<ProtoOption> options = [];
         foreach (int number in data.Numbers.Order())
         {
-            if ((type.ByNumber.GetValueOrDefault(number) ?? Extension(type, number)) is not { } field) continue;
+            if ((type.ByNumber.GetValueOrDefault(number) ?? names.Extension(type, number)) is not { } field) continue;
             if (!data.All(number).All(value => field.Accepts(value.Wire))) throw Mismatch(node, field);
             string name = field.Type == ProtoType.Group && depth > 1 ? field.Message!.Name : field.Name;
             if (field.Extendee is not null) name = $"({names.Spell(field, node.Parent ?? node)})";

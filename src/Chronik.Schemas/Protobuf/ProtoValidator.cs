@@ -42,7 +42,7 @@ internal static class ProtoValidator
         return null;
     }
 
-    private static string? Value(ProtoField field, ProtoWire wire, ReadOnlySpan<byte> content, int depth)
+    public static string? Value(ProtoField field, ProtoWire wire, ReadOnlySpan<byte> content, int depth)
     {
         if (!field.Accepts(wire)) return $": The data has wire type {(int)wire}, but {field.TypeName} needs {(int)field.Wire}.";
         if (field.Message is not null) return Message(field.Message, content, depth + 1);

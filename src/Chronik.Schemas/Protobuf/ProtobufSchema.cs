@@ -7,21 +7,20 @@ namespace Chronik.Schemas;
 internal sealed class ProtobufSchema : ParsedSchema
 {
     private readonly ProtoFile _file;
-    private readonly Lazy<ProtoNames> _names;
+
+    /// <summary>The names grow with the imports, which the cache does not count for this schema. So they are not kept.</summary>
+    private readonly WeakReference<ProtoNames?> _names = new(null);
 
     /// <summary>The file whose messages records name. A file that only passes on one public import stands for that one.</summary>
     private readonly ProtoFile _records;
 
     private ProtobufSchema(ProtoFile file, Dictionary<string, ProtoFile> references)
     {
-        ProtoNames names = ProtoLinker.Link(file, references.GetValueOrDefault);
+        ProtoNames names = ProtoLinker.Link(file, references);
         file.Nodes.ForEach(new ProtoOptions(names).Interpret);
         Canonical = new ProtoPrinter(names, normalize: false).Print(file);
         _file = file;
         _records = file.Members.Count == 0 && file.PublicImports.ToArray() is [ProtoFile only] ? only : file;
-
-        // The names grow with the imports, and few schemas need them again.
-        _names = new Lazy<ProtoNames>(() => new ProtoNames(file));
     }
 
     public override SchemaType Type => SchemaType.Protobuf;
@@ -31,6 +30,9 @@ internal sealed class ProtobufSchema : ParsedSchema
     public override IEnumerable<string> TopLevelFields => _records.Messages.SelectMany(one => one.ByNumber.Values).Select(one => one.Name);
 
     public override string Normalized => field ??= Normalize();
+
+    /// <summary>For a descriptor, the canonical text of the file that it was probably compiled from.</summary>
+    private string? Source { get; init; }
 
     /// <param name="text">The text of a .proto file, or a FileDescriptorProto in base64.</param>
     /// <exception cref="SchemaException">The schema is invalid.</exception>
@@ -43,11 +45,19 @@ internal sealed class ProtobufSchema : ParsedSchema
         foreach ((string name, ParsedSchema schema) in references)
             files[name] = (schema as ProtobufSchema)?._file ?? throw new SchemaException($"The reference '{name}' is no Protobuf schema.");
         text = text.TrimStart('\uFEFF');
+        if (!text.Contains('\n')) text = text.Replace('\r', '\n'); // Otherwise the first comment would never end.
+        if (ReadDescriptor(text) is not { } descriptor) return new ProtobufSchema(ProtoParser.Parse(text), files);
+        string source = new ProtobufSchema(descriptor, files).Canonical;
+
+        // The sender of a descriptor counts map entries as messages. Java's readers do so only if the text spells them out.
+        foreach (ProtoMessage message in descriptor.Nodes.OfType<ProtoMessage>()) message.IsSpelledOut = message.IsMapEntry;
+        text = new ProtoPrinter(new ProtoNames(descriptor), normalize: false).Print(descriptor);
 
         // The registry stores text, so a descriptor is valid only if its text is.
-        if (ReadDescriptor(text) is { } descriptor) text = new ProtobufSchema(descriptor, files).Canonical;
-        return new ProtobufSchema(ProtoParser.Parse(text), files);
+        return new ProtobufSchema(ProtoParser.Parse(text), files) { Source = source };
     }
+
+    public override bool IsSpellingOf(ParsedSchema stored) => stored.Canonical == Source;
 
     public override string? InFormat(string format) =>
         format == "serialized" ? Convert.ToBase64String(ProtoDescriptorWriter.Write(_file, new ProtoNames(_file))) : null;
@@ -66,8 +76,18 @@ internal sealed class ProtobufSchema : ParsedSchema
         return path.Count == 0 ? null : [.. path];
     }
 
-    public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) =>
-        Pick(message) is { } type ? ProtoValidator.Validate(type, data) : NoMessage(message);
+    public override bool HasMessage(ReadOnlySpan<int> message) => Pick(message) is not null;
+
+    public override string? Validate(ReadOnlySpan<byte> data, ReadOnlySpan<int> message)
+    {
+        if (ProtoPaths.Meanings(_records, message) is not ({ } usual, var other)) return NoMessage(message);
+        string? problem = ProtoValidator.Validate(usual, data);
+        return problem is not null && other is not null && ProtoValidator.Validate(other, data) is null ? null : problem;
+    }
+
+    public override string? Doubt(ReadOnlySpan<byte> data, ReadOnlySpan<int> message) => Fitting(data, message) is [var shown, var other]
+        ? $"{shown.LocalName} is shown, but the sender may have meant {other.LocalName}: clients count messages after a map differently."
+        : null;
 
     public override void Decode(ReadOnlySpan<byte> data, ReadOnlySpan<int> message, Utf8JsonWriter json)
     {
@@ -76,7 +96,7 @@ internal sealed class ProtobufSchema : ParsedSchema
         if (Validate(data, message) is { } problem) throw new SchemaException(problem);
         try
         {
-            new ProtoDecoder(json, _names).Message(Pick(message)!, new ProtoData(new ProtoValue(0, data.ToArray())));
+            new ProtoDecoder(json, new(Names)).Message(Fitting(data, message)[0], new ProtoData(new ProtoValue(0, data.ToArray())));
         }
         catch (InvalidOperationException) when (json.CurrentDepth >= json.Options.MaxDepth)
         {
@@ -85,7 +105,7 @@ internal sealed class ProtobufSchema : ParsedSchema
     }
 
     public override byte[] Encode(JsonElement value, ReadOnlySpan<int> message) =>
-        new ProtoEncoder(_names).Encode(Pick(message) ?? throw new SchemaException(NoMessage(message)), value);
+        new ProtoEncoder(new(Names)).Encode(Pick(message) ?? throw new SchemaException(NoMessage(message)), value);
 
     /// <summary>Null if the text is not base64, as no .proto text is: each declaration has a semicolon or braces.</summary>
     private static ProtoFile? ReadDescriptor(string text)
@@ -100,6 +120,12 @@ internal sealed class ProtobufSchema : ParsedSchema
         {
             throw new SchemaException($"The schema is neither .proto text nor a usable descriptor in base64. {problem.Message}");
         }
+    }
+
+    private ProtoNames Names()
+    {
+        if (!_names.TryGetTarget(out ProtoNames? names)) _names.SetTarget(names = new ProtoNames(_file));
+        return names;
     }
 
     private string Normalize()
@@ -118,28 +144,8 @@ internal sealed class ProtobufSchema : ParsedSchema
     private static string NoMessage(ReadOnlySpan<int> path) =>
         $"The schema has no message at the path [{string.Join(", ", path.ToArray())}].";
 
-    private ProtoMessage? Pick(ReadOnlySpan<int> path)
-    {
-        if (path.IsEmpty) return SkippingMapEntries(_records, 0);
-        ProtoScope? scope = _records;
-        foreach (int index in path)
-        {
-            if (scope is null || (uint)index >= scope.Messages.Count) return null;
+    private ProtoMessage? Pick(ReadOnlySpan<int> path) => ProtoPaths.Meanings(_records, path).Usual;
 
-            // Most clients count map entries. No record is one, so an index that hits one is from a client that skips them.
-            scope = scope.Messages[index].IsMapEntry ? SkippingMapEntries(scope, index) : scope.Messages[index];
-        }
-
-        return scope as ProtoMessage;
-    }
-
-    private static ProtoMessage? SkippingMapEntries(ProtoScope scope, int index)
-    {
-        foreach (ProtoMessage message in scope.Messages)
-        {
-            if (!message.IsMapEntry && index-- == 0) return message;
-        }
-
-        return null;
-    }
+    private ProtoMessage[] Fitting(ReadOnlySpan<byte> valid, ReadOnlySpan<int> path) =>
+        ProtoPaths.Meanings(_records, path) is ({ } usual, { } other) ? ProtoPaths.Fitting(usual, other, valid.ToArray()) : [Pick(path)!];
 }

@@ -8,6 +8,8 @@ internal sealed class Candidate
 
     private readonly bool _normalizes;
     private readonly string _context;
+    private readonly ParsedSchema? _parsed;
+    private readonly RegistryException? _whyUnparsed;
 
     public Candidate(RegistryImage image, SchemaCache cache, string subject, SchemaRequest request)
     {
@@ -17,16 +19,25 @@ internal sealed class Candidate
         _context = SubjectName.Parse(subject).Context;
         SchemaContent? latest = image.Latest(subject)?.Content;
         SchemaContent given = string.IsNullOrWhiteSpace(request.Content.Text) ? WithTextOf(latest) : request.Content;
-        try
+        foreach ((string name, StoredSchema? version) in image.Referenced(_context, given))
         {
-            Parsed = cache.Parse(image, _context, given);
-        }
-        catch (SchemaException error)
-        {
-            throw RegistryErrors.Invalid(error.Message);
+            request.DemandRead(name);
+            Referenced.Add(version);
         }
 
-        given = given with { Text = TextOf(Parsed), References = [.. Pinned(given.References)] };
+        try
+        {
+            SchemaRequest.CheckText(given.Text);
+            _parsed = cache.Parse(image, _context, given);
+        }
+        catch (Exception error) when (error is SchemaException or RegistryException)
+        {
+            // Another registry may have stored this text. Its producers must still get their id.
+            _whyUnparsed = error as RegistryException ?? RegistryErrors.Invalid(error.Message);
+            if (!image.Versions(subject).Any(one => one.Text == given.Text)) throw _whyUnparsed;
+        }
+
+        given = given with { Text = _parsed is null ? given.Text : TextOf(_parsed), References = [.. Pinned(given.References)] };
         Content = request.Id is null ? Inherit(given, latest) : given;
     }
 
@@ -40,21 +51,30 @@ internal sealed class Candidate
 
     public RegistryConfig Config { get; }
 
-    public ParsedSchema Parsed { get; }
+    /// <exception cref="RegistryException">The text is stored, but invalid.</exception>
+    public ParsedSchema Parsed => _parsed ?? throw _whyUnparsed!;
+
+    /// <summary>All versions that the schema refers to, directly or not.</summary>
+    public List<StoredSchema?> Referenced { get; } = [];
 
     public SchemaContent Content { get; }
 
     /// <summary>The version of the subject that is this schema: the newest live one, or else the newest soft-deleted one.</summary>
     public StoredSchema? Find(bool includesDeleted)
     {
-        int hash = Parsed.Normalized.GetHashCode(StringComparison.Ordinal);
+        Lazy<int> hash = new(() => Parsed.LookUpHash);
         StoredSchema? exact = Image.FindIn(Subject, new SchemaId(0, Content.ComputeGuid()), isDeleted: false);
         IEnumerable<StoredSchema> versions = includesDeleted ? Image.Versions(Subject) : Image.LiveVersions(Subject);
-        return (exact is null ? versions : versions.Prepend(exact)).FirstOrDefault(one => HasNumbers(one) && Matches(one, hash));
+        if (exact is not null && IsWanted(exact)) return exact;
+
+        // A subject may have several spellings of one schema. Each keeps its own id.
+        return versions.Where(IsWanted).MinBy(one => (one.IsDeleted, !HasCanonicalText(one)));
+
+        bool IsWanted(StoredSchema one) => HasNumbers(one) && Matches(one, hash);
     }
 
     /// <summary>True if a version is this schema, even if another registry has printed its text.</summary>
-    public bool Matches(StoredSchema stored) => Matches(stored, Parsed.Normalized.GetHashCode(StringComparison.Ordinal));
+    public bool Matches(StoredSchema stored) => Matches(stored, new Lazy<int>(Parsed.LookUpHash));
 
     public SchemaContent ContentAt(int version)
     {
@@ -75,28 +95,36 @@ internal sealed class Candidate
         _ => Request.Version == stored.Version,
     };
 
-    private bool Matches(StoredSchema stored, int hash)
+    private bool Matches(StoredSchema stored, Lazy<int> hash)
     {
         if (stored.Type != Content.Type || !HasText(stored, hash)) return false;
-        if (!Qualified(stored.References).SequenceEqual(Qualified(Content.References))) return false;
+
+        // A class that was generated from Avro schemas has the referenced types written out.
+        bool isWrittenOut = _parsed is AvroSchema && Content.References.Count == 0;
+        if (!isWrittenOut && !Qualified(stored.References).SequenceEqual(Qualified(Content.References))) return false;
         if (stored.Content.Metadata == Request.Content.Metadata && stored.Content.RuleSet == Request.Content.RuleSet) return true;
         string? version = DataContract.Property(Request.Content.Metadata, VersionProperty);
         if (int.TryParse(version, out int wanted) && wanted > 0 && wanted != stored.Version) return false;
         return HasContract(stored.Content, Content) || HasContract(stored.Content, Request.Content);
     }
 
-    private bool HasText(StoredSchema stored, int hash)
+    private bool HasText(StoredSchema stored, Lazy<int> hash)
     {
         try
         {
-            if (stored.Text == Content.Text) return true;
-            return Cache.MayEqual(Image, stored, hash) && TextOf(Cache.Parse(Image, stored)) == Content.Text;
+            if (IsVerbatim(stored)) return true;
+            if (_parsed is null || !Cache.MayEqual(Image, stored, hash.Value)) return false;
+            return HasCanonicalText(stored) || _parsed.IsSpellingOf(Cache.Parse(Image, stored));
         }
         catch (SchemaException)
         {
             return false; // A text that cannot be parsed is not that of the request.
         }
     }
+
+    private bool IsVerbatim(StoredSchema stored) => stored.Text == Content.Text || stored.Text == Request.Content.Text;
+
+    private bool HasCanonicalText(StoredSchema stored) => IsVerbatim(stored) || TextOf(Cache.Parse(Image, stored)) == Content.Text;
 
     private string TextOf(ParsedSchema schema) => _normalizes ? schema.Normalized : schema.Canonical;
 

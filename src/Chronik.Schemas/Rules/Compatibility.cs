@@ -16,7 +16,13 @@ internal static class Compatibility
             StoredSchema.LatestVersion => image.LiveVersions(subject).Take(1),
             int number => image.Version(subject, number) is { IsDeleted: false } one ? [one] : throw RegistryErrors.NoVersion(number),
         };
-        return Problems(new Candidate(image, cache, subject, request), versions);
+        Candidate candidate = new(image, cache, subject, request);
+        return NewFlaw(candidate) is { } flaw ? [flaw] : Problems(candidate, versions);
+    }
+
+    public static void RefuseNewFlaws(Candidate candidate)
+    {
+        if (NewFlaw(candidate) is { } flaw) throw RegistryErrors.Invalid(flaw);
     }
 
     public static void Demand(Candidate candidate)
@@ -27,6 +33,22 @@ internal static class Compatibility
             RegistryErrors.Incompatible,
             $"Schema being registered is incompatible with an earlier schema for subject '{candidate.Subject}', "
             + $"whose compatibility level is {candidate.Config.Level}. {string.Join(' ', problems)}");
+    }
+
+    /// <summary>A flaw that the latest version already has may stay, so that the subject can still change.</summary>
+    private static string? NewFlaw(Candidate candidate)
+    {
+        if (candidate.Config.Fields.FlagField("validateNewSchemas") == false) return null;
+        string[] flaws = [.. candidate.Parsed.Flaws()];
+        if (flaws.Length > 0 && candidate.Image.Latest(candidate.Subject) is { } latest)
+            flaws = [.. flaws.Except(Parse(candidate, latest).Flaws())];
+        return flaws is [string first, ..] ? $"{first} Correct it, or set \"validateNewSchemas\":false in the subject's config." : null;
+    }
+
+    private static ParsedSchema Parse(Candidate candidate, StoredSchema old)
+    {
+        foreach (string subject in candidate.Image.ReferencedSubjects(old)) candidate.Request.DemandRead(subject);
+        return candidate.Cache.Parse(candidate.Image, old);
     }
 
     /// <summary>The problems with the newest version that has some.</summary>
@@ -43,7 +65,14 @@ internal static class Compatibility
         }
 
         if (!level.EndsWith("_TRANSITIVE", StringComparison.Ordinal)) versions = versions.Take(1);
-        return versions.Select(old => ProblemsWith(candidate, old, level)).FirstOrDefault(problems => problems.Length > 0, []);
+        HashSet<SchemaContent> passed = candidate.Request.Passed.For(candidate);
+        foreach (StoredSchema old in versions.Where(one => !passed.Contains(one.Content)))
+        {
+            if (ProblemsWith(candidate, old, level) is [_, ..] problems) return problems;
+            passed.Add(old.Content);
+        }
+
+        return [];
     }
 
     private static string[] ProblemsWith(Candidate candidate, StoredSchema old, string level)
@@ -54,7 +83,7 @@ internal static class Compatibility
         bool isLenient = candidate.Config.Policy == "LENIENT";
         try
         {
-            ParsedSchema earlier = candidate.Cache.Parse(candidate.Image, old);
+            ParsedSchema earlier = Parse(candidate, old);
             List<Incompatibility> problems = [];
             if (!level.StartsWith("FORWARD", StringComparison.Ordinal))
                 problems.AddRange(candidate.Parsed.ProblemsReading(earlier, new Comparison(IsReaderNew: true, isLenient)));

@@ -28,6 +28,7 @@ internal static class ConfigRules
 
     public static RegistryConfig ReadRequest(JsonElement json)
     {
+        SchemaRequest.CheckContracts(json, "defaultMetadata", "overrideMetadata", "defaultRuleSet", "overrideRuleSet");
         RuleSets.Check(json.Field("defaultRuleSet"));
         RuleSets.Check(json.Field("overrideRuleSet"));
         RegistryConfig config = RegistryConfig.Read(json, RequestLevelField);

@@ -14,6 +14,7 @@ internal static class Registration
         StoredSchema? known = candidate.Find(includesDeleted: true);
         if (known is { IsDeleted: false }) return change.Answer(known);
 
+        _ = candidate.Parsed; // An invalid text may find itself, but gets no new version.
         CheckMode(image, subject, isImport: request.Id is not null);
         SchemaRequest.CheckSize(candidate.Content);
         StoredSchema added = request.Id is { } id ? Import(candidate, id) : Add(candidate, known);
@@ -57,11 +58,13 @@ internal static class Registration
         int version = Next(image.HighestVersion(subject), "version");
         if (candidate.Request.Version > 0 && candidate.Request.Version != version)
             throw RegistryErrors.Invalid($"the request names version {candidate.Request.Version}, but the next one is {version}.");
+        if (deleted is null) Compatibility.RefuseNewFlaws(candidate);
         Compatibility.Demand(candidate);
 
         SchemaContent content = candidate.ContentAt(version);
         Guid guid = content.ComputeGuid();
         bool returns = deleted is not null && (deleted.Content.Metadata, deleted.Content.RuleSet) == (content.Metadata, content.RuleSet);
+        returns &= deleted?.References.Count == content.References.Count; // The references of another spelling may be deleted.
         StoredSchema? same = returns
             ? deleted
             : image.Uses(new SchemaId(0, guid)).FirstOrDefault(one => one.Context == context && one.Content == content);

@@ -13,12 +13,17 @@ internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = fa
 
     public bool HasRuleSet { get; init; } = Content.RuleSet is not null;
 
+    /// <summary>Throws if the caller may not read a subject. Answers and errors can quote each schema that is referred to.</summary>
+    public Action<string> DemandRead { get; init; } = _ => { };
+
+    public PassedComparisons Passed { get; } = new();
+
     /// <summary>Ignores unknown fields, because new clients send new ones.</summary>
     public static SchemaRequest Read(JsonElement json, bool normalizes)
     {
+        CheckContracts(json, "metadata", "ruleSet");
         RuleSets.Check(json.Field("ruleSet"));
         SchemaContent content = SchemaContent.Read(json);
-        CheckSize(content);
         int? id = json.NumberField("id") is int given and >= 0 ? given : null;
         return new SchemaRequest(content with { Text = content.Text.TrimStart('\uFEFF') }, normalizes, id, json.NumberField("version") ?? 0)
         {
@@ -29,14 +34,30 @@ internal sealed record SchemaRequest(SchemaContent Content, bool Normalizes = fa
 
     public static void CheckSize(SchemaContent content)
     {
-        Check(Encoding.UTF8.GetByteCount(content.Text), SchemaLimits.SchemaBytes, "bytes");
-        Check(SchemaLimits.ItemsOf(content.Text), SchemaLimits.SchemaItems, "items (each , ; [ counts 1, and each { counts 4)");
+        CheckText(content.Text);
+        Check("metadata", content.Metadata, SchemaLimits.ContractItems);
+        Check("ruleSet", content.RuleSet, SchemaLimits.ContractItems);
+    }
 
-        static void Check(int count, int limit, string unit)
+    public static void CheckText(string text) => Check("schema", text, SchemaLimits.SchemaItems);
+
+    /// <summary>Checks the size of fields with metadata or rules, before anything sorts them.</summary>
+    public static void CheckContracts(JsonElement json, params string[] fields)
+    {
+        foreach (string field in fields) Check(field, json.Field(field)?.GetRawText(), SchemaLimits.ContractItems);
+    }
+
+    private static void Check(string part, string? text, int items)
+    {
+        if (text is null) return;
+        Demand(Encoding.UTF8.GetByteCount(text), SchemaLimits.SchemaBytes, "bytes");
+        Demand(SchemaLimits.ItemsOf(text), items, "items (each , ; [ counts 1, and each { counts 4)");
+
+        void Demand(int count, int limit, string unit)
         {
             if (count <= limit) return;
             throw new RegistryException(
-                RegistryErrors.SchemaTooLarge, $"The schema is too large: it has {count} {unit}, and the limit is {limit}.");
+                RegistryErrors.SchemaTooLarge, $"The {part} is too large: it has {count} {unit}, and the limit is {limit}.");
         }
     }
 }

@@ -37,7 +37,11 @@ internal static class DataContract
         return Print(merged.Put("enableAt", all.Select(one => one.TextField("enableAt")).LastOrDefault(value => value is not null)));
     }
 
-    public static JsonElement? Parse(string? json) => json is null ? null : JsonElement.Parse(json);
+    public static JsonElement? Parse(string? json)
+    {
+        Checkpoint.Pass(); // Searches read the metadata of every version.
+        return json is null ? null : JsonElement.Parse(json);
+    }
 
     public static string? Property(string? metadata, string key) => Parse(metadata)?.Field("properties")?.TextField(key);
 

@@ -14,6 +14,7 @@ internal sealed class RegistryImage
     private ImmutableDictionary<string, string> _modes;
     private ImmutableDictionary<string, int> _highestIds;
     private ImmutableDictionary<string, int> _skippedIds; // The part of SkippedIds that a context's highest id includes.
+    private ImmutableDictionary<SchemaContent, int> _sharers; // How many versions share each text in memory.
     private ImmutableHashSet<string> _declaredContexts;
     private ImmutableDictionary<RecordKey, byte[][]> _spellings; // Only of keys that were seen in another spelling than ours.
 
@@ -29,6 +30,8 @@ internal sealed class RegistryImage
         _skippedIds = source?._skippedIds ?? [];
         SkippedIds = source?.SkippedIds ?? 0;
         _declaredContexts = source?._declaredContexts ?? [SubjectName.DefaultContext];
+        _sharers = source?._sharers ?? ImmutableDictionary.Create<SchemaContent, int>(ReferenceEqualityComparer.Instance);
+        Bytes = source?.Bytes ?? 0;
         _spellings = source?._spellings ?? [];
     }
 
@@ -36,6 +39,9 @@ internal sealed class RegistryImage
 
     /// <summary>Soft-deleted versions count.</summary>
     public int VersionCount => _byContext.Count;
+
+    /// <summary>An estimate of the memory of all versions, settings and contexts.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>How many ids each context leaves out, for all recoveries of the cluster together. Lost schemas may have them.</summary>
     public int SkippedIds { get; private init; }
@@ -118,6 +124,29 @@ internal sealed class RegistryImage
     /// <summary>The versions that refer to one, soft-deleted ones included.</summary>
     public IEnumerable<StoredSchema> Referrers(StoredSchema target) => _byReference.From(target.Subject, target.Version);
 
+    /// <summary>All that a schema refers to, directly or not. The version is null if it does not exist.</summary>
+    public IEnumerable<(string Subject, StoredSchema? Version)> Referenced(string context, SchemaContent content)
+    {
+        HashSet<(string, int)> seen = [];
+        Queue<(string Context, SchemaContent Content)> open = new([(context, content)]);
+        while (open.TryDequeue(out (string Context, SchemaContent Content) next))
+        {
+            Checkpoint.Pass();
+            foreach (SchemaReference reference in next.Content.References)
+            {
+                string subject = SubjectName.Qualify(reference.Subject, next.Context);
+                if (!seen.Add((subject, reference.Version))) continue;
+                StoredSchema? target = Version(subject, reference.Version);
+                yield return (subject, target);
+                if (target is not null) open.Enqueue((target.Context, target.Content));
+            }
+        }
+    }
+
+    /// <summary>A parsed schema shows parts of these subjects, so its user must be allowed to read them all.</summary>
+    public IEnumerable<string> ReferencedSubjects(StoredSchema schema) =>
+        Referenced(schema.Context, schema.Content).Select(one => one.Subject);
+
     public RegistryImage Skipping(int ids) => ids == SkippedIds ? this : new(this) { SkippedIds = ids };
 
     public int HighestId(string context) =>
@@ -148,10 +177,14 @@ internal sealed class RegistryImage
                 Replace(Version(subject, key.Version), value is { } schema ? ReadSchema(key, schema) : null);
                 break;
             case RecordKey.Config:
-                _configs = value is { } config ? _configs.SetItem(subject, RegistryConfig.Read(config)) : _configs.Remove(subject);
+                RegistryConfig? config = value is { } fields ? RegistryConfig.Read(fields) : null;
+                Bytes += SchemaMemory.Of(subject, config) - SchemaMemory.Of(subject, _configs.GetValueOrDefault(subject));
+                _configs = config is null ? _configs.Remove(subject) : _configs.SetItem(subject, config);
                 break;
             case RecordKey.Mode:
+                int modes = _modes.Count;
                 _modes = value?.TextField("mode") is { } mode ? _modes.SetItem(subject, mode) : _modes.Remove(subject);
+                Bytes += (_modes.Count - modes) * SchemaMemory.Of(subject);
                 break;
             case RecordKey.DeleteSubject:
                 int upTo = value?.NumberField("version") ?? 0;
@@ -194,6 +227,7 @@ internal sealed class RegistryImage
 
     private void RaiseHighestId(string context, int id)
     {
+        if (id >= 0 && !_highestIds.ContainsKey(context)) Bytes += SchemaMemory.Of(context);
         if (id > _highestIds.GetValueOrDefault(context, -1)) _highestIds = _highestIds.SetItem(context, id);
     }
 
@@ -205,12 +239,21 @@ internal sealed class RegistryImage
 
     private void Index(StoredSchema schema, bool isPresent)
     {
+        Count(schema, isPresent ? 1 : -1);
         string context = schema.Context;
         _byContext.Set(context, 0, schema, isPresent);
         _byId.Set(context, schema.Id, schema, isPresent);
         _byGuid.Set("", schema.Guid, schema, isPresent);
         foreach (SchemaReference reference in schema.References)
             _byReference.Set(SubjectName.Qualify(reference.Subject, context), reference.Version, schema, isPresent);
+    }
+
+    private void Count(StoredSchema schema, int change)
+    {
+        int before = _sharers.GetValueOrDefault(schema.Content);
+        int after = before + change;
+        _sharers = after == 0 ? _sharers.Remove(schema.Content) : _sharers.SetItem(schema.Content, after);
+        Bytes += change * (SchemaMemory.Of(schema) + (before == 0 || after == 0 ? SchemaMemory.Of(schema.Content) : 0));
     }
 
     private void RememberSpelling(RecordKey key, SchemaRecord record)

@@ -5,26 +5,30 @@ using System.Text;
 namespace Chronik.Schemas;
 
 /// <summary>Parses schemas with their references, and remembers the results, failures included. Thread-safe.</summary>
-internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<ResolvedReference>, ParsedSchema> parse)
+/// <param name="capacity">Bytes of memory for the results.</param>
+internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<ResolvedReference>, ParsedSchema> parse, long capacity)
 {
     /// <summary>Bytes of all schemas that one schema refers to, directly or not.</summary>
     public const int ReferencedBytes = 4 << 20;
 
-    /// <summary>Bytes of text at which the cache is emptied. A parsed schema takes several times as much.</summary>
-    private const int Capacity = 5 << 20;
+    /// <summary>A parsed schema takes up to this many times the weight of its text.</summary>
+    private const int Expansion = 10;
 
-    private const int EntryBytes = 256;
+    private const int EntryBytes = 2_000;
     private const int ItemBytes = 32;
 
     private readonly ConcurrentDictionary<SchemaContent, Entry> _entries = new(ReferenceEqualityComparer.Instance);
     private readonly ConditionalWeakTable<SchemaContent, StrongBox<int>> _hashes = [];
     private readonly Lock _adding = new();
-    private long _bytes;
+    private readonly HashSet<ParsedSchema?> _kept = [];
+    private long _added; // Counts the entries, and so serves as a clock.
+
+    public long Bytes { get; private set; }
 
     /// <exception cref="SchemaException">The schema is invalid, or a reference is missing or beyond a limit.</exception>
     public ParsedSchema Parse(RegistryImage image, StoredSchema stored)
     {
-        if (stored.References.Count == 0 && _entries.TryGetValue(stored.Content, out Entry? entry)) return entry.Value;
+        if (stored.References.Count == 0 && _entries.TryGetValue(stored.Content, out Entry? entry)) return entry.Use(_added);
         return ParseStored(stored.Content, new Walk(this, image).Resolve(stored.Context, stored.Content, depth: 1).References);
     }
 
@@ -32,13 +36,13 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     public ParsedSchema Parse(RegistryImage image, string context, SchemaContent content) =>
         parse(content.Type, content.Text, new Walk(this, image).Resolve(context, content, depth: 1).References);
 
-    /// <summary>False if two schemas differ even when normalized. A hash outlives the cache, so a search parses no version twice.</summary>
-    public bool MayEqual(RegistryImage image, StoredSchema stored, int normalizedHash)
+    /// <summary>False if two schemas differ in every spelling. A hash outlives the cache, so a search parses no version twice.</summary>
+    public bool MayEqual(RegistryImage image, StoredSchema stored, int lookUpHash)
     {
-        if (_hashes.TryGetValue(stored.Content, out StrongBox<int>? known)) return known.Value == normalizedHash;
-        int hash = Parse(image, stored).Normalized.GetHashCode(StringComparison.Ordinal);
+        if (_hashes.TryGetValue(stored.Content, out StrongBox<int>? known)) return known.Value == lookUpHash;
+        int hash = Parse(image, stored).LookUpHash;
         _hashes.AddOrUpdate(stored.Content, new StrongBox<int>(hash));
-        return hash == normalizedHash;
+        return hash == lookUpHash;
     }
 
     private static int WeightOf(string text) => Encoding.UTF8.GetByteCount(text) + (ItemBytes * SchemaLimits.ItemsOf(text));
@@ -46,34 +50,67 @@ internal sealed class SchemaCache(Func<SchemaType, string, IReadOnlyList<Resolve
     private ParsedSchema ParseStored(SchemaContent content, ResolvedReference[] references)
     {
         // After a hard delete, the same reference may mean another schema.
-        if (_entries.TryGetValue(content, out Entry? entry) && entry.References.SequenceEqual(references)) return entry.Value;
+        if (_entries.TryGetValue(content, out Entry? entry) && entry.References.SequenceEqual(references)) return entry.Use(_added);
+        Checkpoint.Pass();
+        long bytes = EntryBytes + ((long)Expansion * WeightOf(content.Text)) + (4 * ItemBytes * references.Length);
         try
         {
-            entry = new Entry(references, parse(content.Type, content.Text, references), null);
+            entry = new Entry(references, parse(content.Type, content.Text, references), null, bytes);
         }
         catch (SchemaException error)
         {
-            entry = new Entry(references, null, error.Message);
+            entry = new Entry(references, null, error.Message, EntryBytes + SchemaMemory.Of(content));
         }
 
-        lock (_adding)
-        {
-            if (_bytes > Capacity)
-            {
-                _entries.Clear();
-                _bytes = 0;
-            }
-
-            _bytes += WeightOf(content.Text) + EntryBytes;
-            _entries[content] = entry;
-        }
-
-        return entry.Value;
+        lock (_adding) return Keep(content, entry).Use(_added);
     }
 
-    private sealed record Entry(ResolvedReference[] References, ParsedSchema? Schema, string? Error)
+    private Entry Keep(SchemaContent content, Entry entry)
     {
-        public ParsedSchema Value => Schema ?? throw new SchemaException(Error!);
+        if (_entries.TryGetValue(content, out Entry? old) && old.References.SequenceEqual(entry.References)) return old;
+        if (entry.Bytes > capacity) return entry;
+        if (old is not null) Remove(content);
+        if (old is not null || Bytes + entry.Bytes > capacity) Shrink(Math.Min(capacity - entry.Bytes, capacity - (capacity / 4)));
+        if (!HasReferences(entry)) return entry;
+        entry.AddedAt = ++_added;
+        _entries[content] = entry;
+        _kept.Add(entry.Schema);
+        Bytes += entry.Bytes;
+        return entry;
+    }
+
+    /// <summary>Large and idle entries go first, so that one team's large schemas do not push out those that others use.</summary>
+    private void Shrink(long bytes)
+    {
+        KeyValuePair<SchemaContent, Entry>[] all = _entries.ToArray();
+        foreach ((SchemaContent content, _) in all.OrderByDescending(one => one.Value.Bytes * (1 + _added - one.Value.UsedAt)))
+            if (Bytes > bytes) Remove(content);
+
+        // An entry would keep its removed references in memory, uncounted. References are older than their users, so one pass finds all.
+        foreach ((SchemaContent content, Entry entry) in all.OrderBy(one => one.Value.AddedAt))
+            if (!HasReferences(entry)) Remove(content);
+    }
+
+    private bool HasReferences(Entry entry) => entry.References.All(reference => _kept.Contains(reference.Schema));
+
+    private void Remove(SchemaContent content)
+    {
+        if (!_entries.TryRemove(content, out Entry? entry)) return;
+        _kept.Remove(entry.Schema);
+        Bytes -= entry.Bytes;
+    }
+
+    private sealed record Entry(ResolvedReference[] References, ParsedSchema? Schema, string? Error, long Bytes)
+    {
+        public long AddedAt { get; set; }
+
+        public long UsedAt { get; private set; }
+
+        public ParsedSchema Use(long now)
+        {
+            UsedAt = now;
+            return Schema ?? throw new SchemaException(Error!);
+        }
     }
 
     /// <summary>Visits each schema that one schema refers to once.</summary>

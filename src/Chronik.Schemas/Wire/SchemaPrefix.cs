@@ -16,6 +16,7 @@ internal readonly ref struct SchemaPrefix
 {
     private const byte IdMagic = 0;
     private const byte GuidMagic = 1;
+    private const byte LowestProtobufTag = 8;
     private const int IdLength = 1 + sizeof(int);
     private const int GuidLength = 1 + 16;
 
@@ -32,6 +33,9 @@ internal readonly ref struct SchemaPrefix
     }
 
     public SchemaId Id { get; }
+
+    /// <summary>True if the bytes could as well be a number of 64 bits, whose first byte is usually 0, too.</summary>
+    public bool MayBeNumber => !_isInHeader && _bytes.Length == sizeof(long);
 
     public static ReadOnlySpan<byte> HeaderName(bool isKey) => isKey ? "__key_schema_id"u8 : "__value_schema_id"u8;
 
@@ -70,7 +74,18 @@ internal readonly ref struct SchemaPrefix
 
     /// <summary>Finds the data and the message path. False if the path is damaged.</summary>
     /// <param name="message">Gets the path. It has room for <see cref="SchemaLimits.Depth"/> numbers.</param>
-    public bool TryOpen(SchemaType type, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
+    public bool TryOpen(ParsedSchema schema, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
+    {
+        bool isOpen = TryReadPath(schema.Type, message, out messageLength, out data);
+        if (_isInHeader || _afterId is [< LowestProtobufTag, ..] || (isOpen && schema.HasMessage(message[..messageLength]))) return isOpen;
+
+        // KafkaJS writes the first message without a path.
+        messageLength = 0;
+        data = _afterId;
+        return true;
+    }
+
+    private bool TryReadPath(SchemaType type, scoped Span<int> message, out int messageLength, out ReadOnlySpan<byte> data)
     {
         ReadOnlySpan<byte> rest = _afterId;
         data = default;

@@ -337,6 +337,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         HasObjectStore = hasObjectStore,
         HasRegistry = HasRegistry,
+        SchemaMemory = Size(Schemas.SchemaMemory.Key, 0),
         MaxPartitionsPerBroker = Int("chronik.limits.partitions-per-broker", 1, int.MaxValue),
     };
 

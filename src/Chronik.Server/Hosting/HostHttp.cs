@@ -18,6 +18,7 @@ internal sealed class HostHttp
     private readonly Listener _consolePort;
     private readonly RouteTable _console;
     private readonly RouteTable? _registry;
+    private volatile QuotaManager? _quotas;
 
     public HostHttp(
         ChronikHost host, ChronikOptions options, NodeEndpoints endpoints, AuditLog audit, ILogger log, IServiceProvider services)
@@ -35,13 +36,17 @@ internal sealed class HostHttp
     }
 
     /// <summary>The node is ready: it knows users and ACLs.</summary>
-    public void Begin(GatewayServices services) => _logins.ForEach(logins => logins.Begin(services));
+    public void Begin(GatewayServices services)
+    {
+        _quotas = services.Quotas;
+        _logins.ForEach(logins => logins.Begin(services));
+    }
 
     public Task RespondAsync(HttpContext context) =>
         (_registry is null || ReferenceEquals(HostPorts.PortOf(context), _consolePort) ? _console : _registry).RespondAsync(context);
 
-    private static RouteTable RegistryRoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services) =>
-        new(guard, [new RegistryRoutes(() => host.Schemas, () => $"{host.Node!.ClusterId}", audit)], NotFound, services);
+    private RouteTable RegistryRoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services) =>
+        new(guard, [new RegistryRoutes(() => host.Schemas, () => _quotas, () => $"{host.Node!.ClusterId}", audit)], NotFound, services);
 
     /// <summary>All families of routes. A new one needs a line here.</summary>
     private static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)

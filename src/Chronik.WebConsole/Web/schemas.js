@@ -86,10 +86,11 @@ export function Subject({ parts: [, subject], params }) {
     <${Loaded} of=${answer}>${(/** @type {Answer} */ data) => html`<${SubjectVersion} ...${data} />`}<//>`;
 }
 
-/** @param {{schema: Row & {problem: string | null}}} props The schema that a key or a value names. */
+/** @param {{schema: Row & {problem: string | null, note: string | null}}} props The schema that a key or a value names. */
 export const RecordSchema = ({ schema }) => schema.problem
   ? html`<p class="notice warn">These bytes begin like ${versionLink(schema)}, but do not fit it: ${schema.problem}</p>`
-  : html`<p class="soft">${schemaTypes[schema.type]} with id ${schema.id}: ${versionLink(schema)}</p>`;
+  : html`<p class="soft">${schemaTypes[schema.type]} with id ${schema.id}: ${versionLink(schema)}</p>
+    ${schema.note && html`<p class="notice warn">${schema.note}</p>`}`;
 
 /**
  * The fields that send JSON with a topic's schemas. Their names are parameters of the API.

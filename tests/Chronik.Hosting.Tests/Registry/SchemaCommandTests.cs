@@ -46,6 +46,28 @@ public sealed class SchemaCommandTests(BrokerFixture chronik) : IClassFixture<Br
         Assert.Contains("\"type\": \"long\"", await chronik.OutputAsync("schema get a/b"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("ovens", "{\"degrees\": 8512}\n")]
+    [InlineData("counts", "25199873\n")]
+    public async Task The_subject_of_a_topic_tells_what_its_bytes_mean(string topic, string expected)
+    {
+        await chronik.OutputAsync("schema register kept - --type avro", Avro);
+        await chronik.OutputAsync("schema register :.plant:ovens-value - --type avro", Avro.Replace("total", "degrees"));
+        await chronik.OutputAsync($"produce {topic} --json", """{"valueBase64":"AAAAAAGAhQE="}""");
+        Assert.Equal(expected, await chronik.OutputAsync($"consume {topic} --value-format auto"));
+    }
+
+    [Fact]
+    public async Task Copied_schemas_that_are_invalid_are_listed()
+    {
+        await chronik.OutputAsync("schema register kept - --type avro", Avro);
+        await chronik.OutputAsync("produce _schemas -K =", """{"keytype":"SCHEMA","subject":"odd","version":1}={"id":70,"schema":"{"}""");
+        using HttpClient http = new();
+        Assert.Matches(
+            """^.{"subject":"odd","version":1,"id":70,"problem":"The schema is not valid JSON[^}]*}.$""",
+            await http.GetStringAsync($"{chronik.Broker.SchemaRegistryUrl}/schemas?invalidOnly=true"));
+    }
+
     [Fact]
     public async Task A_later_message_with_an_import_is_sent_and_shown()
     {

@@ -11,6 +11,22 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
     private const string Item = """{"name":"item","type":"string"}""";
 
     [Fact]
+    public async Task The_subject_of_a_topic_tells_what_its_bytes_mean()
+    {
+        await RegisterAsync("payments-value", """{"name":"euros","type":"long"}""");
+        await RegisterAsync(":.plant:ovens-value", """{"name":"degrees","type":"int"}""");
+        Assert.Equal("""{"degrees": 8512}""", (await ShowAsync("ovens")).Text("value.text"));
+        Assert.DoesNotContain("subject", $"{await ShowAsync("counts")}");
+
+        async Task<JsonElement> ShowAsync(string topic)
+        {
+            await broker.CreateAsync(topic);
+            await broker.Api.CallAsync("POST", $"topics/{topic}/records", new { valueBase64 = Convert.FromHexString("0000000001808501") });
+            return await broker.Api.GetAsync($"topics/{topic}/records/0/0");
+        }
+    }
+
+    [Fact]
     public async Task Records_are_searched_as_JSON_and_exported_with_their_bytes()
     {
         const string Send = "topics/avro-orders/records?value-schema=latest";

@@ -67,6 +67,33 @@ public sealed class PermissionTests(RestBroker broker)
     }
 
     [Fact]
+    public async Task A_schema_does_not_show_what_it_refers_to()
+    {
+        const string Pay = """{"type":"record","name":"Pay","fields":[{"name":"salary","type":"long"}]}""";
+        const string Send = "topics/news/records?value-schema=latest";
+        await broker.SendAsync("POST /subjects/pay/versions", new { schema = Pay });
+        string? id = (await broker.SendAsync("POST /subjects/news-value/versions", Using("pay")))["id"];
+        await broker.GrantAsync("editor", "All", "news");
+        (string Line, object? Body)[] requests =
+        [
+            ("GET /subjects/news-value/versions/1?format=resolved", null), ($"GET /schemas/ids/{id}/schema?format=resolved", null),
+            ("POST /subjects/news-key/versions", Using("news-value")), ("POST /compatibility/subjects/news-value/versions", Body),
+        ];
+        foreach ((string line, object? body) in requests) Assert.Equal(403, (await broker.SendAsAsync("editor", line, body)).Status);
+        Assert.Equal(200, (await broker.SendAsAsync("editor", $"GET /schemas/ids/{id}")).Status);
+
+        using ApiClient admin = new(broker.Node.Host, "admin:first");
+        using ApiClient editor = new(broker.Node.Host, "editor:first");
+        await admin.CallAsync("POST", "topics", new { name = "news", partitions = 1 });
+        await admin.CallAsync("POST", Send, new { value = new { salary = 1 } });
+        await editor.RefusedAsync(HttpStatusCode.Forbidden, "POST", Send, new { value = new { } });
+        Assert.Contains("salary", $"{await admin.GetAsync("topics/news/records/0/0")}");
+        Assert.DoesNotContain("salary", $"{await editor.GetAsync("topics/news/records/0/0")}");
+
+        static object Using(string subject) => new { schema = "\"Pay\"", references = new[] { new { name = "Pay", subject, version = 1 } } };
+    }
+
+    [Fact]
     public async Task The_console_does_not_take_the_content_types_of_the_registry()
     {
         using ApiClient console = new(broker.Node.Host, "admin:first");

@@ -14,6 +14,8 @@ public sealed class RestBroker : IAsyncLifetime, ICollectionFixture<RestBroker>
 
     private static readonly HttpClient Http = new();
 
+    internal long Memory { get; init; }
+
     internal LoginHost Node { get; private set; } = null!;
 
     internal Task<RestAnswer> SendAsync(string request, object? body = null, params (string Name, string Value)[] headers) =>
@@ -50,7 +52,7 @@ public sealed class RestBroker : IAsyncLifetime, ICollectionFixture<RestBroker>
         using SecretFile password = new(Password);
         Node = await LoginHost.StartAsync(
             ("chronik.admin-password-file", password.Name), ("chronik.kafka.acls", "on"), ("chronik.broker.super.users", "User:admin"),
-            ("chronik.registry", "127.0.0.1:0"));
+            ("chronik.registry", "127.0.0.1:0"), ("chronik.limits.schema-memory", $"{Memory}"));
     }
 
     public async Task DisposeAsync() => await Node.DisposeAsync();

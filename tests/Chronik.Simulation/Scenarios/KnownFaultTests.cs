@@ -17,7 +17,6 @@ public sealed class KnownFaultTests
         { nameof(KnownFault.LargeMove), 1, "never arrives: .*no leader answers" },
         { nameof(KnownFault.ResumeReusedId), 1, "is not repeated" },
         { nameof(KnownFault.ResumeTwice), 1, "arrives too often" },
-        { nameof(KnownFault.RepeatedRegistration), 5, "is still there after its hard delete" },
     };
 
     [Theory]

@@ -43,7 +43,7 @@ internal sealed class NodeServices : IDisposable
     /// <summary>Its topic exists from the start of the run.</summary>
     public NodeSchemas Schemas => field ??= new NodeSchemas(
         new SchemaFollower(Context, SchemaLog, () => Task.FromResult<MetadataImage?>(null), NoLogger.Instance),
-        SchemaLog, createTopic: () => Task.CompletedTask, Context.Time);
+        SchemaLog, createTopic: () => Task.CompletedTask, Context.Time, memory: 64 << 20);
 
     public void Dispose()
     {

@@ -22,7 +22,4 @@ internal enum KnownFault
 
     /// <summary>schedule.resume.at changes, and a leader with late metadata takes the former value for a new one.</summary>
     ResumeTwice,
-
-    /// <summary>A subject is deleted and compacted away before its registration is answered. The node registers it again.</summary>
-    RepeatedRegistration,
 }

@@ -40,18 +40,6 @@ internal static class WorldRun
         return fault switch
         {
             KnownFault.CompetingIndexes => run with { HasKeys = true, HasVersions = true, CompactEvery = 0, IdempotentEvery = 0 },
-            KnownFault.RepeatedRegistration => Parameters.Calm(seed, nodes: 5) with
-            {
-                Known = fault,
-                HasSchemas = true,
-                Replicas = 3,
-                Keys = run.Keys,
-                Loss = run.Loss,
-                SegmentBytes = 1 << 10,
-                CompactEvery = 50_000,
-                CheckpointEvery = 100_000,
-                PauseEvery = 2_000_000,
-            },
             KnownFault.SmallerTarget => schedule with { Partitions = 2 },
             _ => schedule with { OperatorEvery = 1_500_000, TransferEvery = 200_000, LagEvery = 1_000_000 },
         };

@@ -89,6 +89,24 @@ public sealed class TopicRulesTests
     }
 
     [Fact]
+    public void The_topic_of_the_registry_is_created_only_with_settings_that_suit_it()
+    {
+        foreach (string setting in (string[])["cleanup.policy=delete", "durability=relaxed", "key.index=versions"])
+            Refused(Create("_schemas", setting), KafkaError.InvalidConfig, "The schema registry needs");
+        Refused(_world.Create(Topic("_schemas", "") with { PartitionCount = 2 }), KafkaError.InvalidConfig, "1 partition");
+        Granted(_world.Create(new NewTopic { Name = "_schemas" }));
+        Assert.Equal(["compact", "fsync", "8388608"], _world.Image.Topics["_schemas"].Configs.Values);
+    }
+
+    [Fact]
+    public void A_topic_takes_only_the_default_strategy_for_subjects()
+    {
+        const string Strategy = "confluent.value.subject.name.strategy=io.confluent.kafka.serializers.subject.";
+        Refused(Create("t", $"{Strategy}RecordNameStrategy"), KafkaError.InvalidConfig, "TopicNameStrategy");
+        Granted(Create("t", $"{Strategy}TopicNameStrategy"));
+    }
+
+    [Fact]
     public void A_target_that_is_already_unfit_can_be_changed()
     {
         Granted(Restore(("later", "schedule.target=unfit"), ("unfit", Validates)));

@@ -112,7 +112,7 @@ public class FuzzTests(ITestOutputHelper output)
         return bytes;
     }
 
-    private static byte[] Damage(Random random, byte[] bytes)
+    internal static byte[] Damage(Random random, byte[] bytes)
     {
         for (int times = random.Next(5); times > 0 && bytes.Length > 0; times--)
         {
@@ -143,7 +143,9 @@ public class FuzzTests(ITestOutputHelper output)
         return bytes;
     }
 
-    private void Run(Action<int> once)
+    private void Run(Action<int> once) => Run(output, once);
+
+    internal static void Run(ITestOutputHelper output, Action<int> once)
     {
         string? repeat = Environment.GetEnvironmentVariable("CHRONIK_FUZZ_SEED");
         if (repeat is not null)

@@ -35,7 +35,7 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
         try
         {
             CallerSchemas schemas = await OfAsync(call).WaitAsync(ApiCall.ReadTimeout);
-            return new SchemaDecoder(id => schemas.Find(id, topic), SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value"));
+            return new SchemaDecoder(schemas.Find, SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value")) { Topic = topic };
         }
         catch (Exception e) when (e is RegistryException or TimeoutException)
         {
@@ -52,7 +52,9 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
             return message is null ? null : throw ApiException.BadRequest($"{part}-message needs {part}-schema");
         CallerSchemas schemas = await OfAsync(call);
         string subject = schemas.Image.Resolve(RecordSchemas.SubjectOf(topic, isKey));
-        return new SchemaEncoder(schemas.Parse(schemas.Version(subject, version)), message, isKey);
+        StoredSchema stored = schemas.Version(subject, version);
+        foreach (string referenced in schemas.Image.ReferencedSubjects(stored)) schemas.DemandRead(referenced);
+        return new SchemaEncoder(schemas.Parse(stored), message, isKey);
     }
 
     public bool MayRead(StoredSchema schema) => SubjectAccess.MayRead(call.Caller, schema.Subject);
@@ -60,20 +62,30 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
     /// <param name="version">A number, or <see cref="Latest"/>.</param>
     public StoredSchema Version(string subject, string version)
     {
-        if (!SubjectAccess.MayRead(call.Caller, subject))
-            call.Require(AclOperation.Read, AclResource.Topic(SubjectAccess.TopicOf(subject)));
+        DemandRead(subject);
         if (version == Latest) return image.Latest(subject) ?? throw RegistryErrors.NoSubject(subject);
         return int.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
             ? image.Version(subject, number) ?? throw RegistryErrors.NoVersion(number)
             : throw ApiException.BadRequest($"{version}: a version is a number, or {Latest}");
     }
 
-    private NamedSchema? Find(SchemaId id, string topic)
+    private void DemandRead(string subject)
     {
-        IEnumerable<StoredSchema?> own = ((bool[])[false, true]).Select(isKey => image.FindLive(RecordSchemas.SubjectOf(topic, isKey), id));
+        if (!SubjectAccess.MayRead(call.Caller, subject))
+            call.Require(AclOperation.Read, AclResource.Topic(SubjectAccess.TopicOf(subject)));
+    }
+
+    /// <summary>Each context counts its own ids, so the topic's subject tells which schema an id means.</summary>
+    private NamedSchema? Find(SchemaId id, string subject)
+    {
+        string resolved = image.Resolve(subject);
+        StoredSchema? own = id.Guid is null ? Subjects.WithId(image, resolved, id.Number) : image.FindLive(subject, id);
+        IEnumerable<StoredSchema> uses = image.Uses(id, own?.Context ?? SubjectName.Parse(resolved).Context);
+        if ((own is null ? uses : uses.Prepend(own)).FirstOrDefault(MayRead) is not { } stored) return null;
+        if (!image.ReferencedSubjects(stored).All(referenced => SubjectAccess.MayRead(call.Caller, referenced))) return null;
         try
         {
-            return own.OfType<StoredSchema>().Concat(image.Uses(id)).FirstOrDefault(MayRead) is { } stored ? Parse(stored) : null;
+            return Parse(stored) with { IsOfSubject = own is not null };
         }
         catch (SchemaException)
         {

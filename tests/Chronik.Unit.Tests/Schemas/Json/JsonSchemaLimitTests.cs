@@ -28,12 +28,18 @@ public sealed class JsonSchemaLimitTests
     }
 
     [Fact]
+    public void The_steps_grow_with_the_schema() =>
+        Assert.Null(Check(Parse($"{{'items':{{'oneOf':[{Many(250, i => $"{{'const':{i}}}")}]}}}}"), $"[{Many(200, _ => "7")}]"));
+
+    [Fact]
     public void Exponential_alternatives_run_out_of_steps() =>
         Assert.Contains("steps", Check(Parse(Chain(60, "{'anyOf':[NEXT,NEXT]}", "false")), "1"));
 
     [Theory]
     [InlineData("^(x|xx)+$", "does not match")]
-    [InlineData("^(?!y)(x|xx)+$", "limit of 100 ms")]
+    [InlineData("^(?!y)(x|xx)+$", "does not match")]
+    [InlineData("^(?=(x|xx)+$)", "steps")]
+    [InlineData("((y?){9000}z?){9000}", "steps")]
     public void An_exponential_pattern_ends(string pattern, string cause) =>
         Assert.Contains(cause, Check(Parse($"{{'pattern':'{pattern}'}}"), $"'{new string('x', 80)}!'"));
 

@@ -38,11 +38,14 @@ public sealed class ProtobufDataTests
     [InlineData("google.protobuf.UInt32Value", "0", "0A00")]
     [InlineData("google.protobuf.Struct", "{'a':[null]}", "0A0D0A0B0A0161120632040A020800")]
     [InlineData("google.protobuf.Any", "{'@type':'/A','a':{'@type':'/X','value':'AQ=='}}", "0A0F0A022F4112090A070A022F58120101")]
+    [InlineData("confluent.type.Decimal", "19.99", "0A060A0207CF1802")]
+    [InlineData("confluent.type.Decimal", "-0.10", "0A050A01F61802")]
     public void Values_go_both_ways(string type, string json, string hex)
     {
         string[] files = ["any", "duration", "field_mask", "struct", "timestamp", "wrappers"];
         string imports = string.Concat(files.Select(file => $"import 'google/protobuf/{file}.proto';"));
-        ProtobufSchema schema = Proto3($"{imports} message A {{ {type} a = 1; }} enum E {{ ZERO = 0; }}");
+        ProtobufSchema schema =
+            Proto3($"{imports} import 'confluent/type/decimal.proto'; message A {{ {type} a = 1; }} enum E {{ ZERO = 0; }}");
         Assert.Equal(hex, Convert.ToHexString(Encode(schema, $"{{'a':{json}}}")));
         Assert.Equal($"{{'a':{json}}}", Decode(schema, Convert.FromHexString(hex)));
     }
@@ -87,6 +90,33 @@ public sealed class ProtobufDataTests
         byte[] messages = Enumerable.Range(0, 100).Aggregate<int, byte[]>([8, 1], (data, _) => new ProtoWriter().Bytes(5, data).ToArray());
         Assert.Contains("100 levels", Order.Validate(messages, []));
         Assert.Contains("100 levels", Order.Validate([.. Enumerable.Repeat<byte>(0x7B, 100_000)], []));
+    }
+
+    [Fact]
+    public void The_data_decides_between_two_meanings_of_a_path()
+    {
+        ProtobufSchema schema = Proto3("""
+            message A {
+              map<bool, bool> m = 1;
+              message Paid { int32 paid = 1; } message Refunded { int32 back = 1; bool all = 2; } message Noted { string note = 1; }
+            }
+            """);
+        Assert.Equal("{'note':'a'}", Decode(schema, [10, 1, 97], 0, 2));
+        Assert.Equal("{'back':5,'all':true}", Decode(schema, [8, 5, 16, 1], 0, 1));
+        Assert.Null(schema.Doubt([10, 1, 97], [0, 2]));
+        Assert.Matches("A.Paid is shown.*A.Refunded", schema.Doubt([8, 5], [0, 1]));
+        Assert.NotNull(schema.Validate([10, 7, 97], [0, 2]));
+    }
+
+    [Theory]
+    [InlineData("000802", "0802")]
+    [InlineData("0802", "0802")]
+    [InlineData("080212026262", "080212026262")]
+    [InlineData("0400", null)]
+    public void A_record_may_lack_its_path(string afterId, string? expected)
+    {
+        Assert.True(SchemaPrefix.TryRead(Convert.FromHexString($"0000000001{afterId}"), [], out SchemaPrefix prefix));
+        Assert.Equal(expected, prefix.TryOpen(Order, new int[100], out _, out ReadOnlySpan<byte> data) ? Convert.ToHexString(data) : null);
     }
 
     [Fact]

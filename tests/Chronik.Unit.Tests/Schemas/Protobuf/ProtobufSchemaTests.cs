@@ -70,11 +70,11 @@ public sealed class ProtobufSchemaTests
     [Theory]
     [InlineData(Shop)]
     [InlineData(Legacy)]
-    public void Text_and_descriptor_have_one_canonical_text(string text)
+    public void Text_and_descriptor_are_one_schema(string text)
     {
         ProtobufSchema schema = ProtobufSchema.Parse("\uFEFF/* { */" + text.Replace("\n", " // note\r\n"), []);
         Assert.Equal(text, schema.Canonical);
-        Assert.Equal(text, ProtobufSchema.Parse(schema.InFormat("serialized")!, []).Canonical);
+        Assert.True(ProtobufSchema.Parse(schema.InFormat("serialized")!, []).IsSpellingOf(schema));
         Assert.Equal(schema.Normalized, ProtobufSchema.Parse(schema.Normalized, []).Normalized);
     }
 
@@ -126,9 +126,30 @@ public sealed class ProtobufSchemaTests
     [InlineData("message B {}", "", "MESSAGE_REMOVED")]
     [InlineData("A a = 1; A b = 2;", "oneof o { A a = 1; A b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF")]
     [InlineData("oneof o { A a = 1; A b = 2; }", "oneof o { A a = 1; }", "ONEOF_FIELD_REMOVED")]
-    [InlineData("oneof o { A a = 1; A b = 2; }", "oneof o { A a = 1; } A b = 2;", "ONEOF_FIELD_REMOVED")]
+    [InlineData("oneof o { A a = 1; A b = 2; }", "oneof o { A a = 1; } A b = 2;", null)]
     public void Changes_are_judged(string before, string after, string? rule) => Assert.Equal(
         rule, Proto3($"message A {{ {after} }}").ProblemsReading(Proto3($"message A {{ {before} }}"), new(true)).SingleOrDefault()?.Rule);
+
+    [Theory]
+    [InlineData("import 'confluent/type/variant.proto'; message A { confluent.type.Variant a = 1; }")]
+    [InlineData("import 'confluent/types/decimal.proto'; message A { confluent.type.Decimal a = 1; }")]
+    [InlineData("// Lines end with CR.\rmessage A { bool a = 1; }")]
+    [InlineData("package google.protobuf; message FieldOptions { string ctype = 1; } message A { bool a = 1 [ctype = 'own']; }")]
+    public void Unusual_files_are_read(string text) => Assert.Contains("a", Proto3(text).TopLevelFields);
+
+    [Fact]
+    public void All_types_of_Google_that_clients_do_not_upload_are_known() => Assert.All(
+        "calendar_period color date datetime dayofweek expr fraction latlng money month postal_address quaternion timeofday".Split(' '),
+        name => Assert.NotNull(ProtoKnownFiles.Find($"google/type/{name}.proto")));
+
+    [Fact]
+    public void References_need_not_have_the_names_of_their_imports()
+    {
+        const string Text = "import 'b.proto'; import 'c.proto'; message A { B b = 1; C c = 2; }";
+        ResolvedReference[] references = [new("C", Proto3("message C {}")), new("B", Proto3("message B {}"))];
+        Assert.Contains("import \"b.proto\"", Proto3(Text, references).Canonical);
+        Assert.Contains("The type 'B'", Assert.Throws<SchemaException>(() => Proto3(Text, references[0])).Message);
+    }
 
     [Fact]
     public void A_change_is_found_behind_diamonds_of_references()

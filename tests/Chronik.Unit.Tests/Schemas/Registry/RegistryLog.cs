@@ -13,7 +13,7 @@ internal sealed class RegistryLog
 
     public RegistryImage Image { get; private set; } = RegistryImage.Empty;
 
-    public SchemaCache Cache { get; } = new(SchemaParser.Parse);
+    public SchemaCache Cache { get; } = new(SchemaParser.Parse, capacity: 64 << 20);
 
     /// <summary>An Avro record whose fields have no defaults.</summary>
     public static string Order(params string[] fields) =>

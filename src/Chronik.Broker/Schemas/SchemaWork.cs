@@ -1,0 +1,60 @@
+using System.Diagnostics;
+using Chronik.Schemas;
+
+namespace Chronik.Broker.Schemas;
+
+/// <summary>Shares some processors among the users who need schemas parsed or compared, or records checked. Thread-safe.</summary>
+/// <remarks>Long work gives up its processor at a <see cref="Checkpoint"/>, and continues after the other users had a turn.</remarks>
+internal sealed class SchemaWork(int processors)
+{
+    /// <summary>Paused work keeps its thread and its memory, so only this much work may begin beyond the processors.</summary>
+    private const int Paused = 3;
+
+    private const int SliceMs = 10;
+
+    private readonly FairTurns _begun = new(processors + Paused, processors);
+    private readonly FairTurns _running = new(processors, processors);
+
+    /// <summary>Runs work in the thread pool.</summary>
+    /// <param name="charge">Gets the time of each turn, also if the work fails or is cancelled.</param>
+    public async Task<T> RunAsync<T>(string user, Func<T> work, Action<TimeSpan> charge, CancellationToken stop)
+    {
+        await _begun.EnterAsync(user, stop).ConfigureAwait(false);
+        try
+        {
+            await _running.EnterAsync(user, stop).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            return RunInSlices(user, work, charge, stop);
+        }
+        finally
+        {
+            _begun.Leave(user);
+        }
+    }
+
+    private T RunInSlices<T>(string user, Func<T> work, Action<TimeSpan> charge, CancellationToken stop)
+    {
+        long since = Stopwatch.GetTimestamp();
+        long dueMs = Environment.TickCount64 + SliceMs; // This clock is cheap enough for each record.
+        try
+        {
+            return Checkpoint.Run(work, GiveWay);
+        }
+        finally
+        {
+            _running.Leave(user);
+            charge(Stopwatch.GetElapsedTime(since));
+        }
+
+        void GiveWay()
+        {
+            if (Environment.TickCount64 < dueMs) return;
+            stop.ThrowIfCancellationRequested();
+            charge(Stopwatch.GetElapsedTime(since));
+            _running.Leave(user);
+
+            // The thread pool adds a thread for each one that waits for a task.
+            _running.EnterAsync(user, CancellationToken.None).Wait(CancellationToken.None);
+            (since, dueMs) = (Stopwatch.GetTimestamp(), Environment.TickCount64 + SliceMs);
+        }
+    }
+}

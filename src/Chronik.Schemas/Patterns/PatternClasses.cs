@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Chronik.Schemas;
+
+/// <summary>The classes of characters that JavaScript, Java and .NET have names for.</summary>
+internal static class PatternClasses
+{
+    /// <summary>In the order of <see cref="UnicodeCategory"/>.</summary>
+    private static readonly string[] Categories =
+        "Lu Ll Lt Lm Lo Mn Mc Me Nd Nl No Zs Zl Zp Cc Cf Cs Co Pc Pd Ps Pe Pi Pf Po Sm Sc Sk So Cn".Split(' ');
+
+    private static readonly ConcurrentDictionary<string, Func<int, bool>> Blocks = [];
+
+    /// <summary>Null if the letter after a backslash names no class. JSON Schema's \d and \w are ASCII.</summary>
+    public static Func<int, bool>? OfEscape(int letter) => letter switch
+    {
+        'd' => code => code is >= '0' and <= '9',
+        'w' => code => code == '_' || (code < 128 && char.IsAsciiLetterOrDigit((char)code)),
+        's' => code => code <= char.MaxValue && char.IsWhiteSpace((char)code),
+        'h' => code => code == '\t' || CharUnicodeInfo.GetUnicodeCategory(code) == UnicodeCategory.SpaceSeparator,
+        'D' or 'W' or 'S' or 'H' => Not(OfEscape(char.ToLowerInvariant((char)letter))!),
+        _ => null,
+    };
+
+    /// <exception cref="ArgumentException">The name in \p{name} is unknown.</exception>
+    public static Func<int, bool> OfProperty(string name) => name switch
+    {
+        "Alpha" => Ranges("AZaz"),
+        "Alnum" => Ranges("09AZaz"),
+        "Digit" => Ranges("09"),
+        "Lower" => Ranges("az"),
+        "Upper" => Ranges("AZ"),
+        "XDigit" => Ranges("09AFaf"),
+        "ASCII" => Ranges("\0\u007F"),
+        "Print" => Ranges(" ~"),
+        "Graph" => Ranges("!~"),
+        "Punct" => Ranges("!/:@[`{~"),
+        "Blank" => Ranges("  \t\t"),
+        "Cntrl" => Ranges("\0\u001F\u007F\u007F"),
+        ['I', 's' or 'n', .. string rest] => OfUnicode(rest),
+        _ => OfUnicode(name[(name.IndexOf('=') + 1)..]),
+    };
+
+    public static Func<int, bool> Not(Func<int, bool> accepts) => code => !accepts(code);
+
+    public static Func<int, bool> InAnyCase(Func<int, bool> accepts) => code => accepts(code)
+        || (Rune.TryCreate(code, out Rune one) && (accepts(Rune.ToLowerInvariant(one).Value) || accepts(Rune.ToUpperInvariant(one).Value)));
+
+    /// <summary>A binary search keeps a step short, however large the class is.</summary>
+    public static Func<int, bool> Ranges(List<(int First, int Last)> ranges)
+    {
+        ranges.Sort();
+        List<int> edges = [];
+        foreach ((int first, int last) in ranges)
+        {
+            if (edges.Count > 0 && first <= edges[^1]) edges[^1] = Math.Max(edges[^1], last + 1);
+            else edges.AddRange(first, last + 1);
+        }
+
+        int[] sorted = [.. edges];
+        return code =>
+        {
+            int index = sorted.AsSpan().BinarySearch(code);
+            return (index < 0 ? ~index : index + 1) % 2 == 1;
+        };
+    }
+
+    private static Func<int, bool> Ranges(string pairs) => Ranges([.. pairs.Chunk(2).Select(pair => ((int)pair[0], (int)pair[1]))]);
+
+    private static Func<int, bool> OfUnicode(string name) => name switch
+    {
+        "Any" => _ => true,
+        "Space" or "White_Space" or "WhiteSpace" or "javaWhitespace" => OfEscape('s')!,
+        "Letter" or "Alphabetic" or "javaLetter" => OfCategory("L"),
+        "Lowercase" or "Lowercase_Letter" or "javaLowerCase" => OfCategory("Ll"),
+        "Uppercase" or "Uppercase_Letter" or "javaUpperCase" => OfCategory("Lu"),
+        "Digit" or "Decimal_Number" or "javaDigit" => OfCategory("Nd"),
+        "Number" or "Mark" or "Punctuation" or "Symbol" => OfCategory(name[..1]),
+        "Control" => OfCategory("Cc"),
+        "Latin" => Ranges("AZazªªººÀÖØöø\u02B8\u1D00\u1D25\u1E00\u1EFF\u2C60\u2C7F\uA722\uA7FF\uFB00\uFB06\uFF21\uFF3A\uFF41\uFF5A"),
+        "Han" => Ranges([(0x2E80, 0x2FD5), (0x3005, 0x3007), (0x3400, 0x4DBF), (0x4E00, 0x9FFF), (0xF900, 0xFAD9), (0x20000, 0x323AF)]),
+        "Hangul" => Ranges("\u1100\u11FF\u3131\u318E\uAC00\uD7FB"),
+        { Length: 1 or 2 } => OfCategory(name),
+        _ => Blocks.GetOrAdd(name, OfBlock),
+    };
+
+    private static Func<int, bool> OfCategory(string name)
+    {
+        int mask = Categories.Index().Where(one => one.Item.StartsWith(name, StringComparison.Ordinal)).Sum(one => 1 << one.Index);
+        if (mask == 0) throw new ArgumentException("No category has this name.", nameof(name));
+        return code => (mask & (1 << (int)CharUnicodeInfo.GetUnicodeCategory(code))) != 0;
+    }
+
+    /// <summary>.NET has no table of scripts. Most have a block of their name, which its regular expressions know.</summary>
+    private static Func<int, bool> OfBlock(string name)
+    {
+        Regex block = new($@"\p{{Is{name}}}");
+        return code => code <= char.MaxValue && block.IsMatch([(char)code]);
+    }
+}

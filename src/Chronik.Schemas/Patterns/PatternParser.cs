@@ -1,0 +1,263 @@
+using System.Globalization;
+using static Chronik.Schemas.PatternNode;
+using RegexOptions = System.Text.RegularExpressions.RegexOptions;
+
+namespace Chronik.Schemas;
+
+/// <summary>Reads JavaScript's regular expressions, and the additions of Java and .NET that do not contradict them.</summary>
+/// <remarks>Its methods throw <see cref="ArgumentException"/> for a text that is no regular expression.</remarks>
+internal sealed class PatternParser(string text)
+{
+    private int _at;
+    private int _depth;
+    private bool _isQuoting;
+    private RegexOptions _options;
+
+    /// <summary>The number of each group, by its name and by that number.</summary>
+    public Dictionary<string, int> Groups { get; } = [];
+
+    public int GroupCount { get; private set; }
+
+    public bool HasReferences { get; private set; }
+
+    private ReadOnlySpan<char> Rest => text.AsSpan(_at);
+
+    public PatternNode Parse()
+    {
+        PatternNode node = Alternatives();
+        return Rest.IsEmpty ? node : throw Invalid();
+    }
+
+    private static ArgumentException Invalid() => new("The text is no regular expression.");
+
+    private static int Hex(string digits) =>
+        int.TryParse(digits, NumberStyles.AllowHexSpecifier, null, out int code) && code is >= 0 and <= 0x10FFFF ? code : throw Invalid();
+
+    private PatternNode Alternatives()
+    {
+        List<PatternNode> choices = [];
+        do
+        {
+            List<PatternNode> parts = [];
+            while (IsQuoted() || Rest is [not ('|' or ')'), ..]) parts.Add(Repeated(_isQuoting ? Literal(Next()) : Atom()));
+            choices.Add(parts is [PatternNode only] ? only : new Sequence(parts));
+        }
+        while (Take("|"));
+        return choices is [PatternNode single] ? single : new Choice(choices);
+    }
+
+    /// <summary>Passes \Q and \E. True if the next character stands between them.</summary>
+    private bool IsQuoted()
+    {
+        while (Take(_isQuoting ? @"\E" : @"\Q")) _isQuoting = !_isQuoting;
+        return _isQuoting && !Rest.IsEmpty;
+    }
+
+    private PatternNode Repeated(PatternNode body)
+    {
+        if (IsQuoted() || Counts() is not (int min, int max)) return body;
+        Repeat repeat = new(body, min, max, IsLazy: Take("?"));
+        return !repeat.IsLazy && Take("+") ? new Atomic(repeat) : repeat;
+    }
+
+    private (int Min, int Max)? Counts()
+    {
+        if (Take("*")) return (0, Unbounded);
+        if (Take("+")) return (1, Unbounded);
+        if (Take("?")) return (0, 1);
+        int start = _at;
+        if (Take("{") && Number() is int min)
+        {
+            int max = Take(",") ? Number() ?? Unbounded : min;
+            if (Take("}")) return min <= max ? (min, max) : throw Invalid();
+        }
+
+        _at = start; // Any other brace is an ordinary character.
+        return null;
+    }
+
+    private PatternNode Atom() => Counts() is not null ? throw Invalid() : Next() switch
+    {
+        '(' => Group(),
+        '[' => Class(),
+        '\\' => Escape(),
+        '.' => new Character(_options.HasFlag(RegexOptions.Singleline) ? _ => true : code => code != '\n'),
+        '^' => new Anchor(_options.HasFlag(RegexOptions.Multiline) ? '^' : 'A'),
+        '$' => new Anchor(_options.HasFlag(RegexOptions.Multiline) ? '$' : 'z'),
+        int code => Literal(code),
+    };
+
+    private PatternNode Group()
+    {
+        if (!Take("?")) return Captured(null);
+        if (Take(">")) return new Atomic(Body());
+        if (Take("'")) return Captured(Until('\''));
+        bool isBehind = Take("<") || Take("P<");
+        if (Take("=")) return new Look(Body(), isBehind, IsNegative: false);
+        if (Take("!")) return new Look(Body(), isBehind, IsNegative: true);
+        if (isBehind) return Captured(Until('>'));
+        RegexOptions outer = _options;
+        ReadOptions();
+        if (Next() == ')') return new Sequence([]);
+        PatternNode body = Body();
+        _options = outer;
+        return body;
+    }
+
+    private void ReadOptions()
+    {
+        for (bool isOn = true; Rest is not [':' or ')', ..];)
+        {
+            int letter = Next();
+            if (letter is '+' or '-') isOn = letter == '+';
+            RegexOptions option = letter switch
+            {
+                'i' or 'I' => RegexOptions.IgnoreCase,
+                'm' or 'M' => RegexOptions.Multiline,
+                's' or 'S' => RegexOptions.Singleline,
+                '+' or '-' or 'n' or 'N' or 'u' or 'd' => RegexOptions.None,
+                '#' or 'x' or 'X' => throw Refused("has a comment or the option x, which JSON Schema does not know"),
+                _ => throw Invalid(),
+            };
+            _options = isOn ? _options | option : _options & ~option;
+        }
+    }
+
+    private Capture Captured(string? name)
+    {
+        int number = ++GroupCount;
+        if (name is not null && !name.All(letter => char.IsLetterOrDigit(letter) || letter is '_' or '$')) throw Invalid();
+        if (name is not null && !Groups.TryAdd(name, number)) number = Groups[name];
+        Groups.TryAdd($"{GroupCount}", number);
+        return new Capture(Body(), number);
+    }
+
+    private PatternNode Body()
+    {
+        if (++_depth > SchemaLimits.Depth) throw Refused($"exceeds the limit of {SchemaLimits.Depth} levels of nesting");
+        RegexOptions outer = _options;
+        PatternNode body = Alternatives();
+        _options = outer;
+        _depth--;
+        return Take(")") ? body : throw Invalid();
+    }
+
+    private PatternNode Escape()
+    {
+        if (Rest is ['A' or 'G' or 'Z' or 'z' or 'b' or 'B', ..]) return new Anchor((char)Next());
+        if (Take("R")) return new PatternParser(@"(?>\r\n|[\n-\r\x85\u2028\u2029])").Parse();
+        if (NamedClass() is { } named) return new Character(named);
+        if (ReferredGroup() is not { } group) return Literal(EscapedCode());
+        HasReferences = true;
+        return new Reference(group, _options.HasFlag(RegexOptions.IgnoreCase));
+    }
+
+    private string? ReferredGroup()
+    {
+        if (Take("k<")) return Until('>');
+        if (Take("k'")) return Until('\'');
+        int start = _at;
+        if (Rest is not ['0', ..] && Number() is int number && number <= Math.Max(GroupCount, 9)) return $"{number}";
+        _at = start; // Other digits are an octal code.
+        return null;
+    }
+
+    private Func<int, bool>? NamedClass()
+    {
+        if (Rest is [char letter, ..] && PatternClasses.OfEscape(letter) is { } simple)
+        {
+            _at++;
+            return simple;
+        }
+
+        bool isNegative = Take("P");
+        if (!isNegative && !Take("p")) return null;
+        Func<int, bool> property = Cased(PatternClasses.OfProperty(Take("{") ? Until('}') : Exactly(1)));
+        return isNegative ? PatternClasses.Not(property) : property;
+    }
+
+    private Character Class()
+    {
+        bool isNegative = Take("^");
+        List<(int, int)> ranges = [];
+        Dictionary<string, Func<int, bool>> named = [];
+        while (IsQuoted() || !Take("]"))
+        {
+            if (Member(named) is not int first) continue;
+            int? last = !IsQuoted() && Rest is ['-', not ']', ..] && Take("-") ? Member(named) : first;
+            if (last < first) throw Invalid();
+            ranges.Add((first, last ?? first));
+            if (last is null) ranges.Add(('-', '-')); // As in [+-\d].
+        }
+
+        Func<int, bool> accepts = Cased(PatternClasses.Ranges(ranges));
+        accepts = named.Values.Aggregate(accepts, (others, one) => code => one(code) || others(code));
+        return new Character(isNegative ? PatternClasses.Not(accepts) : accepts);
+    }
+
+    /// <summary>Returns a character of a class, or adds a class with a name and returns null.</summary>
+    private int? Member(Dictionary<string, Func<int, bool>> named)
+    {
+        if (IsQuoted() || !Take(@"\")) return Next();
+        int start = _at;
+        if (NamedClass() is not { } accepts) return EscapedCode();
+        named[text[start.._at]] = accepts;
+        return null;
+    }
+
+    private int EscapedCode() => Next() switch
+    {
+        'x' or 'u' when Take("{") => Hex(Until('}')),
+        'x' => Hex(Exactly(2)),
+        'u' => WithLowSurrogate((char)Hex(Exactly(4))),
+        'c' => Next() % 32,
+        >= '0' and <= '7' and int digit => Octal(digit - '0'),
+        < 128 and int letter when "abefnrtv".IndexOf((char)letter) is >= 0 and int index => "\a\b\e\f\n\r\t\v"[index],
+        < 128 and int letter when char.IsAsciiLetterOrDigit((char)letter) => throw Invalid(),
+        int other => other,
+    };
+
+    private int WithLowSurrogate(char first)
+    {
+        bool isPair = char.IsHighSurrogate(first) && Rest is ['\\', 'u', 'd' or 'D', (>= 'c' and <= 'f') or (>= 'C' and <= 'F'), ..];
+        return isPair ? char.ConvertToUtf32(first, (char)Hex(Exactly(6)[2..])) : first;
+    }
+
+    private int Octal(int code)
+    {
+        for (int i = 0; i < 2 && Rest is [>= '0' and <= '7', ..]; i++) code = (code * 8) + Next() - '0';
+        return code;
+    }
+
+    private Character Literal(int wanted) => new(Cased(code => code == wanted));
+
+    private Func<int, bool> Cased(Func<int, bool> accepts) =>
+        _options.HasFlag(RegexOptions.IgnoreCase) ? PatternClasses.InAnyCase(accepts) : accepts;
+
+    private int? Number()
+    {
+        int start = _at;
+        while (Rest is [>= '0' and <= '9', ..]) _at++;
+        if (_at == start) return null;
+        return int.TryParse(text.AsSpan(start.._at), CultureInfo.InvariantCulture, out int number) ? number : Unbounded;
+    }
+
+    private bool Take(string token)
+    {
+        if (!Rest.StartsWith(token)) return false;
+        _at += token.Length;
+        return true;
+    }
+
+    private int Next()
+    {
+        if (Rest.IsEmpty) throw Invalid();
+        return char.IsSurrogatePair(text, _at) ? char.ConvertToUtf32(text[_at++], text[_at++]) : text[_at++];
+    }
+
+    private string Exactly(int length) => length <= Rest.Length ? text[_at..(_at += length)] : throw Invalid();
+
+    private string Until(char end) => Rest.IndexOf(end) is > 0 and int length ? Exactly(length + 1)[..^1] : throw Invalid();
+
+    private SchemaException Refused(string problem) => new($"The pattern {JsonSchemaText.Excerpt(text)} {problem}.");
+}

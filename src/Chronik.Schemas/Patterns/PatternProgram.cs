@@ -1,0 +1,134 @@
+using static Chronik.Schemas.PatternNode;
+
+namespace Chronik.Schemas;
+
+internal enum PatternCode
+{
+    /// <summary>The pattern, or the body of a look or an atomic group, has matched.</summary>
+    Done,
+    Character,
+
+    /// <summary>Takes from Min to Max characters of one class, as many as possible first.</summary>
+    Run,
+
+    /// <summary>Tries Next, and then Other.</summary>
+    Fork,
+
+    /// <summary>Sets a loop's count in Register to 0.</summary>
+    StartCount,
+
+    /// <summary>Enters the body in Other, or leaves the loop, as its count allows.</summary>
+    Loop,
+
+    /// <summary>Ends a pass through a loop. The register after that of the count has the position where the pass began.</summary>
+    EndPass,
+
+    /// <summary>Stores the position in Register.</summary>
+    Mark,
+    Reference,
+    Anchor,
+    Look,
+    Atomic,
+}
+
+/// <summary>One instruction of a compiled pattern.</summary>
+internal sealed class PatternStep(PatternCode code, PatternNode? node, PatternStep? next)
+{
+    public PatternCode Code => code;
+
+    public PatternNode? Node => node;
+
+    public PatternStep? Next { get; set; } = next;
+
+    public PatternStep? Other { get; set; }
+
+    public Func<int, bool>? Accepts { get; init; }
+
+    public int Register { get; init; }
+
+    /// <summary>-1 in a look behind, which reads from right to left.</summary>
+    public int Direction { get; init; } = 1;
+
+    /// <summary>The step's row in the table of tried positions; -1 if its outcome depends on more than the position.</summary>
+    public int Row { get; init; } = -1;
+}
+
+/// <summary>A compiled pattern. Repeats are counted and not written out, so its size is linear in that of its text. Immutable.</summary>
+internal sealed class PatternProgram
+{
+    private static readonly PatternStep Done = new(PatternCode.Done, null, null);
+
+    private readonly PatternParser _parser;
+
+    /// <exception cref="ArgumentException">The text is no regular expression.</exception>
+    public PatternProgram(string text)
+    {
+        _parser = new PatternParser(text);
+        PatternNode root = _parser.Parse();
+        Registers = _parser.HasReferences ? 2 * (_parser.GroupCount + 1) : 0;
+        First = Compile(root, Done, new Place(Direction: 1, HasRows: !_parser.HasReferences));
+    }
+
+    public PatternStep First { get; }
+
+    public int Registers { get; private set; }
+
+    public int Rows { get; private set; }
+
+    private PatternStep Compile(PatternNode node, PatternStep next, Place place) => node switch
+    {
+        _ when AsCharacter(node) is { } one => new(PatternCode.Character, node, next) { Accepts = one, Direction = place.Direction },
+        Sequence { Parts: var parts } =>
+            (place.Direction > 0 ? Enumerable.Reverse(parts) : parts).Aggregate(next, (after, part) => Compile(part, after, place)),
+        Choice { Parts: var parts } => Enumerable.Reverse(parts).Select(part => Compile(part, next, place))
+            .Aggregate((later, first) => new(PatternCode.Fork, node, first) { Other = later, Row = NewRow(place) }),
+        Repeat repeat => CompileRepeat(repeat, next, place),
+        Capture capture when !_parser.HasReferences => Compile(capture.Body, next, place),
+        Capture capture => Mark(2 * capture.Group, Compile(capture.Body, Mark((2 * capture.Group) + 1, next), place)),
+        Reference reference => _parser.Groups.TryGetValue(reference.Group, out int group)
+            ? new(PatternCode.Reference, node, next) { Register = 2 * group, Direction = place.Direction }
+            : throw new ArgumentException("A reference names no group."),
+        Look look => new(PatternCode.Look, node, next) { Other = Compile(look.Body, Done, new(look.IsBehind ? -1 : 1, HasRows: false)) },
+        Atomic atomic => new(PatternCode.Atomic, node, next) { Other = Compile(atomic.Body, Done, place with { HasRows = false }) },
+        _ => new(PatternCode.Anchor, node, next),
+    };
+
+    private PatternStep CompileRepeat(Repeat repeat, PatternStep next, Place place)
+    {
+        if (!repeat.IsLazy && AsCharacter(repeat.Body) is { } accepts)
+            return new(PatternCode.Run, repeat, next) { Accepts = accepts, Direction = place.Direction, Row = NewRow(place) };
+        bool isOptional = repeat is { Min: 0, Max: 1 };
+        bool isEndless = repeat is { Min: <= 1, Max: Unbounded };
+        if (isOptional || (isEndless && !repeat.Body.MayBeEmpty))
+        {
+            PatternStep fork = new(PatternCode.Fork, repeat, null) { Row = NewRow(place) };
+            PatternStep body = Compile(repeat.Body, isOptional ? next : fork, place);
+            (fork.Next, fork.Other) = repeat.IsLazy ? (next, body) : (body, next);
+            return repeat.Min == 0 ? fork : body;
+        }
+
+        int count = Registers;
+        Registers += 2;
+        PatternStep loop = new(PatternCode.Loop, repeat, next) { Register = count };
+        PatternStep end = new(PatternCode.EndPass, repeat, loop) { Register = count };
+        PatternStep pass = Compile(repeat.Body, end, place with { HasRows = place.HasRows && isEndless });
+        loop.Other = repeat.Body.MayBeEmpty ? Mark(count + 1, pass) : pass;
+        return new(PatternCode.StartCount, repeat, loop) { Register = count, Row = NewRow(place) };
+    }
+
+    /// <summary>Makes (.|\n)* a run, which needs no memory for each character.</summary>
+    private Func<int, bool>? AsCharacter(PatternNode node) => node switch
+    {
+        Character character => character.Accepts,
+        Capture capture when !_parser.HasReferences => AsCharacter(capture.Body),
+        Choice { Parts: { Count: <= 8 } parts } when parts.TrueForAll(part => part is Character) =>
+            parts.Select(part => ((Character)part).Accepts).Aggregate((one, other) => code => one(code) || other(code)),
+        _ => null,
+    };
+
+    private static PatternStep Mark(int register, PatternStep next) => new(PatternCode.Mark, null, next) { Register = register };
+
+    private int NewRow(Place place) => place.HasRows ? Rows++ : -1;
+
+    private readonly record struct Place(int Direction, bool HasRows);
+}

@@ -1,0 +1,42 @@
+namespace Chronik.Schemas;
+
+/// <summary>Finds the message that a record names. Most clients count a map as a nested message, and some do not.</summary>
+internal static class ProtoPaths
+{
+    /// <summary>The meanings of a path, the more common one first. Other is null unless there are two.</summary>
+    public static (ProtoMessage? Usual, ProtoMessage? Other) Meanings(ProtoFile file, ReadOnlySpan<int> path)
+    {
+        if (path.IsEmpty) return (SkippingMaps(file, 0), null);
+        (ProtoScope? counting, ProtoScope? skipping) = (file, file);
+        foreach (int index in path) (counting, skipping) = (CountingMaps(counting, index), SkippingMaps(skipping, index));
+        counting ??= skipping;
+        return ((ProtoMessage?)counting, skipping == counting ? null : (ProtoMessage?)skipping);
+    }
+
+    /// <summary>The meanings that the data fits. A message that knows all fields of the data wins over one that does not.</summary>
+    public static ProtoMessage[] Fitting(ProtoMessage usual, ProtoMessage other, byte[] data)
+    {
+        ProtoMessage[] valid = Array.FindAll([usual, other], type => ProtoValidator.Validate(type, data) is null);
+        ProtoMessage[] whole = Array.FindAll(valid, type => new ProtoData(new ProtoValue(0, data)).Numbers.All(type.ByNumber.ContainsKey));
+        return whole is [] ? valid : whole;
+    }
+
+    private static ProtoMessage? CountingMaps(ProtoScope? scope, int index)
+    {
+        if (scope is null || (uint)index >= scope.Messages.Count) return null;
+
+        // No record is a map's entry, so an index that hits one is from a client that skips them.
+        return scope.Messages[index].IsMapEntry ? SkippingMaps(scope, index) : scope.Messages[index];
+    }
+
+    private static ProtoMessage? SkippingMaps(ProtoScope? scope, int index)
+    {
+        if (scope is null) return null;
+        foreach (ProtoMessage message in scope.Messages)
+        {
+            if (!message.IsMapEntry && index-- == 0) return message;
+        }
+
+        return null;
+    }
+}

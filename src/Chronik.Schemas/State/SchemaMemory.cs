@@ -1,0 +1,56 @@
+namespace Chronik.Schemas;
+
+/// <summary>Decides whether the registry may grow. Thread-safe.</summary>
+/// <remarks>
+/// The last fifth of the limit is a reserve, of which each user gets only a share. The records do not say who wrote them, so each node
+/// counts the shares by itself.
+/// </remarks>
+internal sealed class SchemaMemory(long limit)
+{
+    public const string Key = "chronik.limits.schema-memory";
+
+    /// <summary>The objects of one version or setting, and its entries in the indexes.</summary>
+    private const int EntryBytes = 600;
+
+    private readonly Dictionary<string, long> _shares = [];
+
+    private long ReserveFrom => limit - (limit / 5);
+
+    private long Share => limit / 50;
+
+    public static long Of(string name) => EntryBytes + (4L * name.Length);
+
+    public static long Of(StoredSchema version) =>
+        Of(version.Subject) + version.References.Sum(one => 200 + (2L * (one.Name.Length + one.Subject.Length + version.Subject.Length)));
+
+    public static long Of(SchemaContent content) =>
+        2L * (content.Text.Length + (content.Metadata?.Length ?? 0) + (content.RuleSet?.Length ?? 0));
+
+    /// <summary>Small configs all count the same, so that a full registry can still change a compatibility level.</summary>
+    public static long Of(string scope, RegistryConfig? config) =>
+        config?.Fields.GetRawText() is { } text ? Of(scope) + Math.Max(1_000, (3L * text.Length) + (24L * SchemaLimits.ItemsOf(text))) : 0;
+
+    /// <summary>Returns the bytes that a change takes from the reserve. Pass them to <see cref="Count"/> once it is written.</summary>
+    /// <exception cref="RegistryException">The change does not fit.</exception>
+    public long Admit(RegistryImage image, IReadOnlyList<SchemaRecord> records, string user)
+    {
+        long after = image.Apply(records, warn: _ => { }).Bytes;
+        long fromReserve = Math.Max(0, after - Math.Max(image.Bytes, ReserveFrom));
+        lock (_shares)
+        {
+            if (image.Bytes <= ReserveFrom) _shares.Clear();
+            if (fromReserve == 0 || (after <= limit && _shares.GetValueOrDefault(user) + fromReserve <= Share)) return fromReserve;
+        }
+
+        throw new RegistryException(
+            RegistryErrors.NotPermitted,
+            $"The registry is full: it uses {image.Bytes} of {limit} bytes ({Key}), and this change needs {after - image.Bytes}. "
+            + $"Above {ReserveFrom} bytes, each user may add {Share}. Delete schemas permanently, or raise the limit.");
+    }
+
+    public void Count(string user, long fromReserve)
+    {
+        if (fromReserve == 0) return;
+        lock (_shares) _shares[user] = _shares.GetValueOrDefault(user) + fromReserve;
+    }
+}

@@ -1,0 +1,80 @@
+namespace Chronik.Schemas;
+
+/// <summary>A semaphore that serves users in rotation, so that a user's many requests delay only that user. Thread-safe.</summary>
+/// <param name="forOneUser">How many of the turns one user may have at once.</param>
+internal sealed class FairTurns(int turns, int forOneUser)
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, User> _users = [];
+    private long _clock;
+    private int _taken;
+
+    /// <summary>Call <see cref="Leave"/> afterwards, unless the task is cancelled.</summary>
+    public Task EnterAsync(string name, CancellationToken stop)
+    {
+        if (stop.IsCancellationRequested) return Task.FromCanceled(stop);
+        lock (_lock)
+        {
+            if (!_users.TryGetValue(name, out User? user)) _users[name] = user = new User { Since = ++_clock };
+            LinkedListNode<Waiter> place = user.Waiting.AddLast(new Waiter());
+            Serve();
+            if (place.List is not null) place.Value.OnStop = stop.Register(() => Withdraw(name, place, stop));
+            return place.Value.Task;
+        }
+    }
+
+    public void Leave(string name)
+    {
+        lock (_lock)
+        {
+            _taken--;
+            _users[name].Taken--;
+            _users[name].Since = ++_clock;
+            ForgetIfIdle(name);
+            Serve();
+        }
+    }
+
+    private void Withdraw(string name, LinkedListNode<Waiter> place, CancellationToken stop)
+    {
+        lock (_lock)
+        {
+            if (!place.Value.TrySetCanceled(stop)) return;
+            place.List!.Remove(place);
+            ForgetIfIdle(name);
+        }
+    }
+
+    private void ForgetIfIdle(string name)
+    {
+        if (_users[name] is { Taken: 0, Waiting.Count: 0 }) _users.Remove(name);
+    }
+
+    private void Serve()
+    {
+        if (_taken == turns) return;
+        User? next = _users.Values.Where(one => one.Waiting.Count > 0 && one.Taken < forOneUser).MinBy(one => (one.Taken, one.Since));
+        if (next is null) return;
+        Waiter waiter = next.Waiting.First!.Value;
+        next.Waiting.RemoveFirst();
+        next.Taken++;
+        _taken++;
+        waiter.OnStop.Unregister();
+        waiter.SetResult();
+    }
+
+    private sealed class User
+    {
+        public LinkedList<Waiter> Waiting { get; } = [];
+
+        public int Taken { get; set; }
+
+        /// <summary>When the user arrived, or last ended a turn.</summary>
+        public long Since { get; set; }
+    }
+
+    private sealed class Waiter() : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        public CancellationTokenRegistration OnStop { get; set; }
+    }
+}
