@@ -40,18 +40,6 @@ internal static class WorldRun
         Parameters schedule = run.WithFewRecords().WithSchedule().WithOperator() with { DeleteEvery = 0, RetentionEvery = 0 };
         return fault switch
         {
-            KnownFault.RepeatedRegistration => Parameters.Calm(seed, nodes: 5) with
-            {
-                Known = fault,
-                HasSchemas = true,
-                Replicas = 3,
-                Keys = run.Keys,
-                Loss = run.Loss,
-                SegmentBytes = 1 << 10,
-                CompactEvery = 50_000,
-                CheckpointEvery = 100_000,
-                PauseEvery = 2_000_000,
-            },
             KnownFault.SmallerTarget => schedule with { Partitions = 2 },
             _ => schedule with { OperatorEvery = 1_500_000, TransferEvery = 200_000, LagEvery = 1_000_000 },
         };
