@@ -144,7 +144,7 @@ internal sealed class NodeMetrics : IDisposable
     {
         _meter.CreateObservableGauge(
             "chronik.memory.used", () => accounts.Select(account => account.Measure(account.Used())), "By",
-            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, key-index.");
+            "Memory in use, in bytes, by account: requests, answers, wal-queue, schemas, groups, schedules, key-index.");
         _meter.CreateObservableGauge(
             "chronik.memory.limit", () => accounts.Select(account => account.Measure(account.Limit())), "By",
             "Most memory that each account may use, in bytes.");

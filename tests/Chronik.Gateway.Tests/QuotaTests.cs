@@ -74,6 +74,18 @@ public sealed class QuotaTests
     }
 
     [Fact]
+    public async Task A_batch_for_a_schedule_also_counts_for_its_delivery()
+    {
+        await using GatewayHost host = await GatewayHost.StartAsync(time: new FakeTimeProvider());
+        host.Node.CreateTopic("t");
+        host.Node.CreateTopic("later", 1, KeyValuePair.Create("schedule.target", (string?)"t"));
+        Set(host, Anonymous, QuotaKeys.ProducerByteRate, 10_000);
+        using KafkaClient client = await host.ConnectAsync();
+        ProduceResponse answer = await client.CallAsync(KafkaClient.Produce("later", KafkaClient.Batch(new string('x', 75_000))), 9);
+        Assert.InRange(answer.ThrottleTimeMs, 4_500, 5_500);
+    }
+
+    [Fact]
     public async Task A_changed_quota_holds_from_the_next_request_on_and_the_most_specific_one_counts()
     {
         FakeTimeProvider clock = new();

@@ -21,7 +21,8 @@ internal static class RecordParts
     {
         string? text = null;
         foreach (RecordHeaderView header in record.Headers)
-            if (Ascii.Equals(header.Key, name)) text = Encoding.UTF8.GetString(header.Value[..Math.Min(header.Value.Length, HeaderTextBytes)]);
+            if (Ascii.Equals(header.Key, name))
+                text = Encoding.UTF8.GetString(header.Value[..Math.Min(header.Value.Length, HeaderTextBytes)]);
         return text;
     }
 

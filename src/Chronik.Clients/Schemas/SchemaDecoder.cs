@@ -54,10 +54,11 @@ internal sealed class SchemaDecoder(Func<SchemaId, string, NamedSchema?> find, s
 
     private ReadOnlySpan<byte> Decode(Part? part, scoped in RecordView record, bool isKey)
     {
-        ReadOnlySpan<byte> bytes = isKey ? record.Key : record.Value;
+        bool isSkipped = !isKey && record.IsValueSkipped;
+        ReadOnlySpan<byte> bytes = isKey ? record.Key : isSkipped ? [] : record.Value;
         if (part is null) return bytes;
         (part.Schema, part.Note) = (null, null);
-        if (!RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix)) return bytes;
+        if (isSkipped || !RecordSchemas.TryReadPrefix(record, isKey, out SchemaPrefix prefix)) return bytes;
         if (Find(prefix.Id, isKey) is not { } schema || (prefix.MayBeNumber && !schema.IsOfSubject)) return bytes;
         (part.Schema, part.Bytes, part.Problem) = (schema, bytes.Length, null);
         try

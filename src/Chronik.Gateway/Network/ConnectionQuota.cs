@@ -55,7 +55,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
 
         long pause = Math.Max(request.PauseMs, Count(request, QuotaKeys.RequestPercentage, 100 * _work.TotalSeconds));
         _work = TimeSpan.Zero;
-        if (request.Api == ApiKey.Produce) pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, request.Size));
+        if (request.Api == ApiKey.Produce)
+            pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, (long)request.Size + request.ScheduledBytes));
         if (request.Response is ReadKeyResponse read)
             pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));
         if (pause == 0) return;

@@ -57,6 +57,9 @@ internal sealed class Request : IDeadLetterSuppression
     /// <summary>How long the client has to pause because this request is above a quota, in milliseconds.</summary>
     public long PauseMs { get; set; }
 
+    /// <summary>The bytes of batches for schedules. The broker will write them a second time, so a quota counts them twice.</summary>
+    public int ScheduledBytes { get; set; }
+
     /// <summary>As the client sent it; may be a key that no API has.</summary>
     public short Key { get; }
 

@@ -201,6 +201,8 @@ internal sealed class ProduceOperation(
             return;
         }
 
+        if (services.Quotas.IsUsed && ScheduleAccess.TargetOf(ImageOf(topic)) is not null)
+            request.ScheduledBytes += request.SliceOf(data.Records).Length;
         bool mayForward = services.Settings.Forward && !_isForwarded && (error is KafkaError.None or KafkaError.NotLeaderOrFollower);
         if (mayForward
             && ForwardedProduce.FindRoute(services, request, topic, data.Index, partition, out PartitionId partitionId) is { } link)

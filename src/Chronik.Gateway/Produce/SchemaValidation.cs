@@ -120,9 +120,10 @@ internal sealed class SchemaValidation(GatewayServices services, ProduceRequest 
     private static (SchemaVerdict Verdict, bool LacksSchema) Check(List<SubjectCheck> parts, BufferSlice batch)
     {
         int index = 0;
-        foreach (RecordView record in new RecordBatchView(batch.Span).Records())
+        foreach (RecordView record in new RecordBatchView(batch.Span).BoundedRecords())
         {
             Checkpoint.Pass();
+            if (record.IsValueSkipped) return (Invalid(record.WhySkipped), false);
             foreach (SubjectCheck part in parts)
                 if (part.Refusal(record) is { } refusal) return (Invalid(refusal), part.LacksSchema);
             index++;

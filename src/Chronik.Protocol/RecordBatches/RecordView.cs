@@ -37,7 +37,7 @@ public readonly ref struct RecordView
     public bool IsValueNull { get; }
 
     /// <summary>Empty when the value is null.</summary>
-    public ReadOnlySpan<byte> Value => IsValueSkipped ? throw new ProtocolException(WhySkipped) : _value;
+    public ReadOnlySpan<byte> Value => IsValueSkipped ? throw Skipped() : _value;
 
     public int HeaderCount { get; }
 
@@ -54,9 +54,14 @@ public readonly ref struct RecordView
     /// <summary>About the record's size without compression.</summary>
     internal int Bytes => Key.Length + ValueBytes + _headers.Length + sizeof(long);
 
-    /// <summary>The same record with other bytes. A key or a value that is null stays null.</summary>
-    internal RecordView With(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        new(Offset, Timestamp, IsKeyNull ? -1 : key.Length, key, IsValueNull ? -1 : value.Length, value, HeaderCount, _headers);
+    /// <summary>The same record with other bytes. A key or a value that is null or skipped stays so.</summary>
+    internal RecordView With(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        int valueLength = IsValueNull ? -1 : IsValueSkipped ? ValueBytes : value.Length;
+        return new(Offset, Timestamp, IsKeyNull ? -1 : key.Length, key, valueLength, value, HeaderCount, _headers);
+    }
+
+    private ProtocolException Skipped() => new($"at offset {Offset}, {WhySkipped}");
 }
 
 public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isNull)

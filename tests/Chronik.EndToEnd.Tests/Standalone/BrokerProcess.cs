@@ -34,20 +34,26 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
 
     public List<string> Arguments { get; } = [];
 
+    /// <summary>The limit of the heap, as in a container; null for none.</summary>
+    public long? HeapBytes { get; init; }
+
+    /// <summary>What the last process has logged. Completes when it has ended.</summary>
+    public Task<string> Log { get; private set; } = Task.FromResult("");
+
     /// <summary>The files that the running process has mapped. Process.Modules would miss assemblies without native code.</summary>
     public IEnumerable<string> MappedFiles => System.IO.File.ReadLines($"/proc/{_process!.Id}/maps").Select(line => Path.GetFileName(line));
 
     /// <summary>Starts the process, and returns its ready line.</summary>
     public async Task<string> StartAsync()
     {
-        _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache);
+        _process = Launch(File, ["--data", Data, "--kafka", Bootstrap, "--http", $"127.0.0.1:{HttpPort}", .. Arguments], Cache, HeapBytes);
         Task<string> errors = _process.StandardError.ReadToEndAsync();
         using CancellationTokenSource timeout = new(Eventually.Timeout);
         while (await _process.StandardOutput.ReadLineAsync(timeout.Token) is { } line)
         {
             if (Ready().IsMatch(line))
             {
-                _ = _process.StandardOutput.ReadToEndAsync();
+                Log = JoinAsync(errors, _process.StandardOutput.ReadToEndAsync());
                 return line;
             }
         }
@@ -106,16 +112,19 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
         return ValueTask.CompletedTask;
     }
 
-    private static Process Launch(string file, IEnumerable<string> arguments, string cache)
+    private static async Task<string> JoinAsync(params Task<string>[] parts) => string.Concat(await Task.WhenAll(parts));
+
+    private static Process Launch(string file, IEnumerable<string> arguments, string cache, long? heapBytes = null)
     {
         ProcessStartInfo start = new(file, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment[OperatingSystem.IsWindows() ? "LOCALAPPDATA" : "XDG_CACHE_HOME"] = cache;
+        if (heapBytes is not null) start.Environment["DOTNET_GCHeapHardLimit"] = $"{heapBytes:x}";
         return Process.Start(start) ?? throw new InvalidOperationException($"{file} did not start");
     }
 
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint SetSignalHandler(int signal, nint handler);
 
-    [GeneratedRegex(@"^chronik ready: kafka \S+, http http://\S+, (?:registry \S+, )?data .+ \(\d+\.\d s\)$")]
+    [GeneratedRegex(@"^chronik ready: kafka \S+(?: \S+)*?, http http://\S+, (?:registry \S+, )?data .+ \(\d+\.\d s\)$")]
     private static partial Regex Ready();
 }

@@ -43,6 +43,19 @@ public sealed class LetterAccessTests(SecuredFixture broker)
     }
 
     [Fact]
+    public async Task Letters_whose_records_do_not_fit_into_memory_together_are_sent_back_in_order()
+    {
+        await broker.OutputAsync($"topic create dlq.large large -p 1 {Consent}");
+        string values = string.Concat("abcdefghij".Select(letter => $"{new string(letter, 900_000)}\n"));
+        await broker.OutputAsync("produce large", values);
+        for (int offset = 0; offset < 10; offset++)
+            await broker.OutputAsync(
+                string.Join(" -H __dlq.errors.", "produce dlq.large", "topic=large", "partition=0", $"offset={offset}"), "-");
+        await broker.OutputAsync("dead-letter resend dlq.large --all --trust large");
+        Assert.Equal(values + values, await broker.OutputAsync("consume large"));
+    }
+
+    [Fact]
     public async Task Only_a_letter_that_the_cluster_confirms_is_sent_back()
     {
         Login ivy = await broker.CreateTeamAsync("ivy");
