@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Chronik.Broker.Schemas;
 using Chronik.Schemas;
 
 namespace Chronik.Registry;

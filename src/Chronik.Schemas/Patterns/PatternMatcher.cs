@@ -152,9 +152,12 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     private bool WasTried(PatternStep step, int at)
     {
         // The table is made only when the moves have paid for it.
-        if (step.Row < 0 || _triedBits > MaxTriedBits || _moves < 64 + (2L * _text.Length) + (_triedBits / 256)) return false;
+        if (_triedBits > MaxTriedBits || _moves < 64 + (2L * _text.Length) + (_triedBits / 256)) return false;
+        if (step.Rows is not (int first, PatternCount[] counts)) return false;
+        int row = 0;
+        foreach ((int register, int values) in counts) row = (row * values) + Math.Min(_registers[register], values - 1);
         _tried ??= new BitArray((int)_triedBits);
-        int bit = (step.Row * (_text.Length + 1)) + at;
+        int bit = ((first + row) * (_text.Length + 1)) + at;
         bool wasTried = _tried[bit];
         _tried[bit] = true;
         return wasTried;

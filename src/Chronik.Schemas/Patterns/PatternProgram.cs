@@ -49,13 +49,18 @@ internal sealed class PatternStep(PatternCode code, PatternNode? node, PatternSt
     /// <summary>-1 in a look behind, which reads from right to left.</summary>
     public int Direction { get; init; } = 1;
 
-    /// <summary>The step's row in the table of tried positions; -1 if its outcome depends on more than the position.</summary>
-    public int Row { get; init; } = -1;
+    /// <summary>The step's rows in the table of tried positions. Null if more than position and counts decide on its outcome.</summary>
+    public (int First, PatternCount[] Counts)? Rows { get; init; }
 }
+
+/// <summary>The count of a loop around a step, and how many of its values make a difference.</summary>
+internal readonly record struct PatternCount(int Register, int Values);
 
 /// <summary>A compiled pattern. Repeats are counted and not written out, so its size is linear in that of its text. Immutable.</summary>
 internal sealed class PatternProgram
 {
+    private const int MaxRowsOfStep = 256;
+
     private static readonly PatternStep Done = new(PatternCode.Done, null, null);
 
     private readonly PatternParser _parser;
@@ -66,7 +71,7 @@ internal sealed class PatternProgram
         _parser = new PatternParser(text);
         PatternNode root = _parser.Parse();
         Registers = _parser.HasReferences ? 2 * (_parser.GroupCount + 1) : 0;
-        First = Compile(root, Done, new Place(Direction: 1, HasRows: !_parser.HasReferences));
+        First = Compile(root, Done, new Place(Direction: 1, _parser.HasReferences ? null : []));
     }
 
     public PatternStep First { get; }
@@ -81,27 +86,27 @@ internal sealed class PatternProgram
         Sequence { Parts: var parts } =>
             (place.Direction > 0 ? Enumerable.Reverse(parts) : parts).Aggregate(next, (after, part) => Compile(part, after, place)),
         Choice { Parts: var parts } => Enumerable.Reverse(parts).Select(part => Compile(part, next, place))
-            .Aggregate((later, first) => new(PatternCode.Fork, node, first) { Other = later, Row = NewRow(place) }),
+            .Aggregate((later, first) => new(PatternCode.Fork, node, first) { Other = later, Rows = NewRows(place) }),
         Repeat repeat => CompileRepeat(repeat, next, place),
         Capture capture when !_parser.HasReferences => Compile(capture.Body, next, place),
         Capture capture => Mark(2 * capture.Group, Compile(capture.Body, Mark((2 * capture.Group) + 1, next), place)),
         Reference reference => _parser.Groups.TryGetValue(reference.Group, out int group)
             ? new(PatternCode.Reference, node, next) { Register = 2 * group, Direction = place.Direction }
             : throw new ArgumentException("A reference names no group."),
-        Look look => new(PatternCode.Look, node, next) { Other = Compile(look.Body, Done, new(look.IsBehind ? -1 : 1, HasRows: false)) },
-        Atomic atomic => new(PatternCode.Atomic, node, next) { Other = Compile(atomic.Body, Done, place with { HasRows = false }) },
+        Look look => new(PatternCode.Look, node, next) { Other = Compile(look.Body, Done, new(look.IsBehind ? -1 : 1, Counts: null)) },
+        Atomic atomic => new(PatternCode.Atomic, node, next) { Other = Compile(atomic.Body, Done, place with { Counts = null }) },
         _ => new(PatternCode.Anchor, node, next),
     };
 
     private PatternStep CompileRepeat(Repeat repeat, PatternStep next, Place place)
     {
         if (!repeat.IsLazy && AsCharacter(repeat.Body) is { } accepts)
-            return new(PatternCode.Run, repeat, next) { Accepts = accepts, Direction = place.Direction, Row = NewRow(place) };
+            return new(PatternCode.Run, repeat, next) { Accepts = accepts, Direction = place.Direction, Rows = NewRows(place) };
         bool isOptional = repeat is { Min: 0, Max: 1 };
         bool isEndless = repeat is { Min: <= 1, Max: Unbounded };
         if (isOptional || (isEndless && !repeat.Body.MayBeEmpty))
         {
-            PatternStep fork = new(PatternCode.Fork, repeat, null) { Row = NewRow(place) };
+            PatternStep fork = new(PatternCode.Fork, repeat, null) { Rows = NewRows(place) };
             PatternStep body = Compile(repeat.Body, isOptional ? next : fork, place);
             (fork.Next, fork.Other) = repeat.IsLazy ? (next, body) : (body, next);
             return repeat.Min == 0 ? fork : body;
@@ -111,9 +116,9 @@ internal sealed class PatternProgram
         Registers += 2;
         PatternStep loop = new(PatternCode.Loop, repeat, next) { Register = count };
         PatternStep end = new(PatternCode.EndPass, repeat, loop) { Register = count };
-        PatternStep pass = Compile(repeat.Body, end, place with { HasRows = place.HasRows && isEndless });
+        PatternStep pass = Compile(repeat.Body, end, place.Inside(new(count, repeat.Max == Unbounded ? repeat.Min : repeat.Max)));
         loop.Other = repeat.Body.MayBeEmpty ? Mark(count + 1, pass) : pass;
-        return new(PatternCode.StartCount, repeat, loop) { Register = count, Row = NewRow(place) };
+        return new(PatternCode.StartCount, repeat, loop) { Register = count, Rows = NewRows(place) };
     }
 
     /// <summary>Makes (.|\n)* a run, which needs no memory for each character.</summary>
@@ -128,7 +133,19 @@ internal sealed class PatternProgram
 
     private static PatternStep Mark(int register, PatternStep next) => new(PatternCode.Mark, null, next) { Register = register };
 
-    private int NewRow(Place place) => place.HasRows ? Rows++ : -1;
+    private (int, PatternCount[])? NewRows(Place place)
+    {
+        if (place.Counts is null) return null;
+        Rows += place.Rows;
+        return (Rows - place.Rows, place.Counts);
+    }
 
-    private readonly record struct Place(int Direction, bool HasRows);
+    private readonly record struct Place(int Direction, PatternCount[]? Counts, int Rows = 1)
+    {
+        public Place Inside(PatternCount loop)
+        {
+            if (Counts is null || loop.Values <= 1) return this;
+            return loop.Values > MaxRowsOfStep / Rows ? this with { Counts = null } : new(Direction, [.. Counts, loop], Rows * loop.Values);
+        }
+    }
 }

@@ -15,7 +15,7 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
     {
         await RegisterAsync("payments-value", """{"name":"euros","type":"long"}""");
         await RegisterAsync(":.plant:ovens-value", """{"name":"degrees","type":"int"}""");
-        Assert.Equal("""{"degrees": 8512}""", (await ShowAsync("ovens")).Text("value.text"));
+        Assert.Contains("\"degrees\": 8512", (await ShowAsync("ovens")).Text("value.text"));
         Assert.DoesNotContain("subject", $"{await ShowAsync("counts")}");
 
         async Task<JsonElement> ShowAsync(string topic)

@@ -90,7 +90,8 @@ public sealed class PermissionTests(RestBroker broker)
         Assert.Contains("salary", $"{await admin.GetAsync("topics/news/records/0/0")}");
         Assert.DoesNotContain("salary", $"{await editor.GetAsync("topics/news/records/0/0")}");
 
-        static object Using(string subject) => new { schema = "\"Pay\"", references = new[] { new { name = "Pay", subject, version = 1 } } };
+        static object Using(string subject) =>
+            new { schema = "\"Pay\"", references = new[] { new { name = "Pay", subject, version = 1 } } };
     }
 
     [Fact]

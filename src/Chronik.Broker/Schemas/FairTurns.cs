@@ -1,4 +1,4 @@
-namespace Chronik.Schemas;
+namespace Chronik.Broker.Schemas;
 
 /// <summary>A semaphore that serves users in rotation, so that a user's many requests delay only that user. Thread-safe.</summary>
 /// <param name="forOneUser">How many of the turns one user may have at once.</param>
