@@ -9,16 +9,18 @@ namespace Chronik.Simulation.Scenarios;
 public sealed class WorldTests(ITestOutputHelper output)
 {
     private const ulong Seeds = 40; // For one test, which must end long before it counts as hanging.
+    private const ulong Tests = 3; // They take the seeds in turns. Each adds up to as many again, until the rare pairs have met.
 
     [Theory]
     [InlineData(1)]
-    [InlineData(1 + Seeds)]
-    [InlineData(1 + (2 * Seeds))]
+    [InlineData(2)]
+    [InlineData(3)]
     public void Default_seeds_pass_and_each_pair_of_features_meets(ulong first)
     {
         Meetings meetings = new();
-        for (ulong seed = first; seed < first + Seeds; seed++)
+        for (ulong done = 0; done < Seeds || (done < 2 * Seeds && meetings.Missing.Any()); done++)
         {
+            ulong seed = first + (done * Tests);
             Outcome outcome = RunKind.Default.Run(seed, null, null);
             Assert.True(outcome.Failure is null, outcome.Describe(seed));
             meetings.Add(outcome.Used);
