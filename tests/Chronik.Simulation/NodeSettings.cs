@@ -2,7 +2,6 @@ using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
-using Chronik.Simulation.World;
 using Chronik.Storage;
 
 namespace Chronik.Simulation;

@@ -13,6 +13,8 @@ namespace Chronik.Broker.Schemas;
 /// <param name="memory">Bytes for schemas and settings. Parsed schemas get half as much again.</param>
 internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<Task> createTopic, TimeProvider time, long memory)
 {
+    private const long HeapForEachJob = 384 << 20; // Checking the largest JSON value takes about a third of this.
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RecentAge = TimeSpan.FromSeconds(1);
@@ -24,7 +26,8 @@ internal sealed class NodeSchemas(SchemaFollower follower, SchemaLog log, Func<T
     public SchemaMemory Memory { get; } = new(memory);
 
     /// <summary>A schema can make work slow. Such work must leave processors to Raft.</summary>
-    public SchemaWork Work { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
+    public SchemaWork Work { get; } =
+        new((int)Math.Max(1, Math.Min(Environment.ProcessorCount / 2, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapForEachJob)));
 
     /// <summary>The memory of the schemas and settings that this node has read.</summary>
     public long Bytes => follower.State?.Image.Bytes ?? 0;

@@ -22,7 +22,7 @@ public sealed class TopicRestoreTests
     public async Task Deleted_records_are_listed_and_come_back_with_objects_of_their_own(bool isTopicDeleted)
     {
         _store.Clock = () => DateTimeOffset.UnixEpoch;
-        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
         Partition partition = await FillAsync(node, records: 20, new KeyValuePair<string, string?>("retention.ms", "7"));
         List<string> values = NodeFixture.Values(partition);
         await (isTopicDeleted ? DeleteTopicAsync(node) : partition.DeleteRecordsAsync(KafkaOffset.Unknown));
@@ -43,7 +43,7 @@ public sealed class TopicRestoreTests
     [Fact]
     public async Task The_topic_ends_before_the_first_later_batch_and_has_the_records_that_waited_for_their_upload()
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store) with { UploadInterval = TimeSpan.FromDays(1) });
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store) with { UploadInterval = TimeSpan.FromDays(1) });
         Partition partition = await node.CreateAsync("orders", 1, Copied);
         foreach (long time in (long[])[1, 2, 3, 1]) await PutAsync(node, partition, "key", $"at {time}", time);
 
@@ -58,7 +58,7 @@ public sealed class TopicRestoreTests
     [InlineData(1, "No record comes after that point, so none is left out: undone.")]
     public async Task The_answer_says_what_a_time_leaves_out(int untilMs, string note)
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
         await PutAsync(node, await node.CreateAsync("orders", 1, Copied), "key", "value", timeMs: 1);
         TopicRestoreRequest request = _request with { Until = DateTimeOffset.UnixEpoch.AddMilliseconds(untilMs), IsDry = true };
         Assert.Contains(note, (await node.Node.Backup.RestoreAsync(request, default)).Notes!);
@@ -67,7 +67,7 @@ public sealed class TopicRestoreTests
     [Fact]
     public async Task A_transaction_that_crosses_the_cut_is_aborted()
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
         Partition partition = await node.CreateAsync("orders", 1, Copied);
         for (int i = 0; i < 2; i++) await AppendInTransactionAsync(node, partition, producer: 1, sequence: i);
         await EndAsync(node, partition, producer: 1, isCommit: true);
@@ -81,7 +81,7 @@ public sealed class TopicRestoreTests
     [Fact]
     public async Task The_first_batch_of_a_running_producer_is_no_duplicate_in_the_new_topic()
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
         await node.AppendAsync(await node.CreateAsync("orders", 1, Copied), FirstBatch("old"u8));
         Partition undone = await UndoAsync(node, _request);
 
@@ -96,7 +96,7 @@ public sealed class TopicRestoreTests
     [Fact]
     public async Task Old_records_of_a_tiered_topic_do_not_pass_the_disks()
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
         await FillAsync(node, records: 30, new KeyValuePair<string, string?>("local.retention.bytes", "1"));
 
         Partition undone = await UndoAsync(node, _request);
@@ -110,7 +110,7 @@ public sealed class TopicRestoreTests
     [Fact]
     public async Task The_objects_do_not_expire_while_they_are_being_restored()
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero });
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero });
         Partition partition = await FillAsync(node, records: 20);
         List<string> keys = RangeKeys(_store, partition);
         _store.Delete([keys[0]], default);
@@ -132,7 +132,7 @@ public sealed class TopicRestoreTests
     [Fact]
     public async Task A_name_that_was_used_twice_needs_an_id_and_a_taken_name_is_refused()
     {
-        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
         TopicRestoreRequest first = _request with { Id = (await FillAsync(node, records: 2)).Id.Topic.Value };
         await DeleteTopicAsync(node);
         await FillAsync(node, records: 1);
@@ -145,6 +145,14 @@ public sealed class TopicRestoreTests
 
         async Task RefusedAsync(TopicRestoreRequest request, string cause) => Assert.Contains(
             cause, (await Assert.ThrowsAsync<ObjectStoreException>(() => UndoAsync(node, request))).Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>A new cluster claims its store a moment after its start.</summary>
+    private static async Task<NodeFixture> StartAsOwnerAsync(ObjectStoreOptions options)
+    {
+        NodeFixture node = await StartWithAsync(options);
+        await Eventually.SucceedsAsync(() => node.Node.Backup.ListAsync(null, default));
+        return node;
     }
 
     private static async Task<Partition> UndoAsync(NodeFixture node, TopicRestoreRequest request)

@@ -61,6 +61,8 @@ internal sealed class Team(string name, BrokerProcess broker, int loginPort, int
     /// <summary>Asks the console's API about a topic.</summary>
     public Task<string> GetAsync(string path) => CallAsync(HttpMethod.Get, broker.HttpPort, $"api/v1/topics/{name}.{path}", null);
 
+    public Task<string> MetricsAsync() => CallAsync(HttpMethod.Get, broker.HttpPort, "metrics", null);
+
     public void Dispose() => _http.Dispose();
 
     private Task<string> CallRegistryAsync(HttpMethod method, string path, object body) =>

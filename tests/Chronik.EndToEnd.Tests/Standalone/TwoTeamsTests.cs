@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
 
@@ -59,6 +60,7 @@ public sealed class TwoTeamsTests : IAsyncLifetime
         Task red = Task.WhenAll(excesses.Select(Task.Run));
         while (await Task.WhenAny(red, Task.Delay(500)) != red) await WorkAsBlueAsync();
         await red;
+        await Eventually.GetAsync(_blue.MetricsAsync, text => Regex.IsMatch(text, @"(?m)^chronik_key_indexes_blocked\S* 1\b"));
         await WorkAsBlueAsync();
         await KillAsync();
 

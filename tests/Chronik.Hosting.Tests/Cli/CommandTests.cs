@@ -77,7 +77,7 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
             [.. Enumerable.Range(0, 2).Select(_ => chronik.RunAsync("consume shared -g pair --follow", stop: stop.Token))];
         await Eventually.GetAsync(
             () => chronik.RunAsync("group describe pair --json"), // Fails until the first member has joined.
-            answer => Regex.IsMatch(answer.Output, "\"Stable\".*\"members\":\\[{.*},{"));
+            answer => Regex.IsMatch(answer.Output, "\"Stable\"(.*\"partitions\":\\[{[^}]*}]){2}")); // Each has one partition.
         await chronik.OutputAsync("produce shared -p 0", "left\n");
         await chronik.OutputAsync("produce shared -p 1", "right\n");
         await Eventually.GetAsync(() => chronik.OutputAsync("group describe pair"), rows => rows.Split("\t1\t1\t0\t").Length >= 3);

@@ -48,6 +48,7 @@ internal static class MetricTable
         ["chronik.client.throttle.time"] = ("tests/Chronik.Gateway.Tests/QuotaTests.cs", "\"chronik.client.throttle.time\""),
         ["chronik.certificate.expiry.days"] = ("tests/Chronik.Server.Tests/Tls/TlsTests.cs", "chronik_certificate_expiry_days{"),
         ["chronik.clock.offset"] = ("tests/Chronik.Server.Tests/WrongClockTests.cs", "chronik_clock_offset_seconds"),
+        ["chronik.key.indexes.blocked"] = ("tests/Chronik.EndToEnd.Tests/Standalone/TwoTeamsTests.cs", "chronik_key_indexes_blocked"),
         ["chronik.storage.aside"] = ("tests/Chronik.Server.Tests/OldFolderTests.cs", "chronik_storage_aside_bytes"),
         ["chronik.disk.slow"] = ("tests/Chronik.Server.Tests/SlowDiskTests.cs", "chronik_disk_slow"),
         ["chronik.standby.lag"] = ("tests/Chronik.Server.Tests/StandbyTests.cs", "chronik_standby_lag{"),
