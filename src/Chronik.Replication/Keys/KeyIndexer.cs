@@ -87,6 +87,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     private void Report(KeyIndex index, string? problem)
     {
         if (problem is not null && index.Problem is null) group.Effects.Log($"{group.Name}: the key index waits: {problem}");
+        if (problem is null && index.Problem is not null) group.Effects.Log($"{group.Name}: the key index no longer waits");
         if (problem is null != index.Problem is null) group.Node.KeyMemory.CountBlocked(problem is null ? -1 : 1);
         index.Problem = problem;
     }

@@ -152,7 +152,8 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     {
         int percent = isNewKey ? MemoryAccount.NewPercent : KnownKeysPercent;
         if (Memory.Versions.Admits(group.Name.Topic, bytes, percent)) return null;
-        return $"{(isNewKey ? "its key is new, and " : "")}{Memory.Shortage}. With this batch, they would pass {percent} %";
+        string advice = Memory.Versions.Admits(group.Name.Topic, ProposedBytes, percent) ? ". A smaller batch may fit" : "";
+        return $"{(isNewKey ? "its key is new, and " : "")}{Memory.Shortage}. With this batch, they would pass {percent} %{advice}";
     }
 
     private static string? Conflict(long version, long current, bool mayRead) => version == VersionHeader.Missing || version == current + 1

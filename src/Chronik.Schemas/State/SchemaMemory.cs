@@ -45,7 +45,7 @@ internal sealed class SchemaMemory(long limit)
         throw new RegistryException(
             RegistryErrors.NotPermitted,
             $"The registry is full: it uses {image.Bytes} of {limit} bytes ({Key}), and this change needs {after - image.Bytes}. "
-            + $"Above {ReserveFrom} bytes, each user may add {Share}. Delete schemas permanently, or raise the limit.");
+            + $"From {ReserveFrom} bytes up to the limit, each user may add {Share}. Delete schemas permanently, or raise the limit.");
     }
 
     public void Count(string user, long fromReserve)

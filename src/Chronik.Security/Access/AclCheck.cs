@@ -8,11 +8,16 @@ namespace Chronik.Security;
 /// </summary>
 internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Client)
 {
+    private IEnumerable<string> Hosts =>
+        RulesOf(Client.Principal.Text).Concat(RulesOf(AclRule.AnyUser)).Select(rule => rule.Host).Distinct();
+
+    /// <summary>A network is allowed only if each of its parts is.</summary>
     public AclDecision Decide(AclNeed need)
     {
-        AclDecision decision = DecideExactly(need);
-        if (decision.IsAllowed) return decision;
-        return DecideSubstitute(need) is { IsAllowed: true } substitute ? substitute : decision;
+        AclDecision whole = DecideForHost(need);
+        if (!whole.IsAllowed || !AclNetwork.IsMeant(Client.Host)) return whole;
+        return Hosts.Where(host => AclNetwork.Covers(Client.Host, host)).Select(host => From(host).DecideForHost(need))
+            .FirstOrDefault(part => !part.IsAllowed, whole);
     }
 
     /// <summary>Names the requests for which the answers of <see cref="Decide"/> do not hold.</summary>
@@ -20,12 +25,19 @@ internal sealed record AclCheck(Authorizer Authorizer, AclTable Acls, Client Cli
         needs.Select(need => Decide(need).IsAllowed ? StillRefused(need) : StillAllowed(need)).OfType<string>().Distinct();
 
     /// <summary>The addresses from which the client would get another answer.</summary>
-    public IEnumerable<string> HostsThatDiffer(IReadOnlyList<AclNeed> needs) =>
-        RulesOf(Client.Principal.Text).Concat(RulesOf(AclRule.AnyUser)).Select(rule => rule.Host).Distinct()
-            .Where(host => DiffersFrom(this with { Client = Client with { Host = host } }, needs));
+    public IEnumerable<string> HostsThatDiffer(IReadOnlyList<AclNeed> needs) => Hosts.Where(host => DiffersFrom(From(host), needs));
 
     public bool DiffersFrom(AclCheck other, IEnumerable<AclNeed> needs) =>
-        needs.Any(need => other.Decide(need).IsAllowed != Decide(need).IsAllowed);
+        needs.Any(need => other.DecideForHost(need).IsAllowed != DecideForHost(need).IsAllowed);
+
+    private AclCheck From(string host) => this with { Client = Client with { Host = host } };
+
+    private AclDecision DecideForHost(AclNeed need)
+    {
+        AclDecision decision = DecideExactly(need);
+        if (decision.IsAllowed) return decision;
+        return DecideSubstitute(need) is { IsAllowed: true } substitute ? substitute : decision;
+    }
 
     /// <summary>As in Kafka, a substitute counts even if a rule denies the need itself.</summary>
     private AclDecision? DecideSubstitute(AclNeed need) => (need.Operation, need.Type) switch

@@ -151,7 +151,7 @@ public sealed class TopicRestoreTests
     private static async Task<NodeFixture> StartAsOwnerAsync(ObjectStoreOptions options)
     {
         NodeFixture node = await StartWithAsync(options);
-        await Eventually.SucceedsAsync(() => node.Node.Backup.ListAsync(null, default));
+        await Eventually.TrueAsync(() => StoreKeys.LatestOwner(options.Store, default) > 0);
         return node;
     }
 

@@ -49,6 +49,8 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
                 string key = Convert.ToHexString(record.Key);
                 if (!keys.TryGetValue(key, out KeyHistory? history)) keys[key] = history = new KeyHistory();
                 if (record.Offset < host.View.LogStartOffset || host.Check.Records.IsAborted(record.Offset.Value)) continue;
+                bool isExpired = record.IsValueNull && record.Offset < host.Log.Cleaning.TombstonesTo;
+                history.BeginsWithExpiredTombstone |= isExpired && history.Offsets.Count == 0;
                 history.Offsets.Add(record.Offset.Value);
                 history.Version = record.IsValueNull || host.Group.Topic != Topics.Events ? 0 : VersionHeader.Read(record);
             }
@@ -79,7 +81,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
         foreach ((string key, KeyHistory logged) in ReadLog(host).OrderBy(one => one.Key.Length + random.Unit()).Take(KeysMax))
         {
             KeyRead? read = KeyRead.From(host.View, index, new KeyQuery(Convert.FromHexString(key), 0, 0, int.MaxValue), sim.Plant.Replica);
-            if (read?.Version == logged.Version && OffsetsOf(read).SequenceEqual(logged.Offsets)) continue;
+            if (read?.Version == logged.Version && logged.Matches(OffsetsOf(read))) continue;
             throw new SimulationFailure(
                 $"group {host.Check.Name}: the log of node {host.Node.Id} has key {key} at [{string.Join(' ', logged.Offsets)}], version "
                 + $"{logged.Version}; its index at [{string.Join(' ', read is null ? [] : OffsetsOf(read))}], version {read?.Version}");
@@ -94,5 +96,11 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
         public List<long> Offsets { get; } = [];
 
         public long Version { get; set; }
+
+        /// <summary>The index may forget such a tombstone before compaction reaches its segment.</summary>
+        public bool BeginsWithExpiredTombstone { get; set; }
+
+        public bool Matches(List<long> read) =>
+            read.SequenceEqual(Offsets) || (BeginsWithExpiredTombstone && read.SequenceEqual(Offsets.Skip(1)));
     }
 }

@@ -31,6 +31,11 @@ public sealed class WorldTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_default_seed_restores_only_the_records_that_the_disks_are_to_keep() => Assert.Contains(
+        Enumerable.Sequence(1UL, 400UL, 1UL).Select(WorldRun.Draw).Where(run => run.Store is { LocalBytes: >= 0 }),
+        run => Runner.Run(run) is { Failure: null } outcome && outcome.Used.Contains(Feature.LocalParts));
+
+    [Fact]
     public void Asynchronous_production_code_runs_the_same_way_each_time()
     {
         Parameters run = RandomRun.Draw(1).WithSchedule().WithOperator().WithLimits() with { HasSchemas = true, HasVersions = true };

@@ -9,6 +9,16 @@ namespace Chronik.Cli.Tests;
 public sealed class AclCommandTests(SecuredFixture broker)
 {
     [Fact]
+    public async Task A_network_passes_the_check_only_if_no_part_of_it_is_denied()
+    {
+        const string Writing = "larch --operation Write --topic larch --host";
+        await broker.OutputAsync($"acl allow {Writing} 10.0.0.0/8");
+        await broker.OutputAsync($"acl deny {Writing} 10.1.0.0/16");
+        await broker.OutputAsync($"acl check {Writing} 10.2.0.0/16");
+        Assert.Equal(1, (await broker.RunAsync($"acl check {Writing} 10.0.0.0/8")).Code);
+    }
+
+    [Fact]
     public async Task An_ACL_for_a_network_counts_in_the_broker_and_in_the_check()
     {
         const string What = "roamer --producer --topic fenced";
