@@ -3,6 +3,8 @@ namespace Chronik.Clients;
 /// <summary>Some dead letters of a topic. The ends are fixed, so a record that fails again is not sent back without end.</summary>
 internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, long From, long End)> Parts)
 {
+    public long Length => Parts.Sum(part => Math.Max(0, part.End - part.From));
+
     public static LetterRange One(string topic, int partition, long offset) => new(topic, [(partition, offset, offset + 1)]);
 
     /// <summary>From a position to the present end.</summary>
@@ -14,6 +16,26 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, l
         Dictionary<int, long> starts = await from.ResolveAsync(cluster, topic, partitions);
         Dictionary<int, long> ends = await PartitionOffsets.ListAsync(cluster, topic, partitions, PartitionOffsets.End, isCommitted: true);
         return new(topic, [.. partitions.Select(one => (one, starts[one], ends[one]))]);
+    }
+
+    /// <summary>The last offsets of each partition, at most so many in all. Short partitions leave their share to the others.</summary>
+    public LetterRange Newest(long count)
+    {
+        List<(int, long, long)> kept = [];
+        LetterRange[] partitions =
+            [.. Parts.GroupBy(part => part.Partition, (_, same) => new LetterRange(Topic, [.. same])).OrderBy(one => one.Length)];
+        for (int i = 0; i < partitions.Length; i++)
+        {
+            long share = count / (partitions.Length - i);
+            foreach ((int partition, long from, long end) in partitions[i].Parts.Reverse())
+            {
+                long taken = Math.Clamp(end - from, 0, share);
+                if (taken > 0) kept.Add((partition, end - taken, end));
+                (share, count) = (share - taken, count - taken);
+            }
+        }
+
+        return new(Topic, kept);
     }
 
     /// <summary>Reads one partition after the other, in pages.</summary>

@@ -1,0 +1,59 @@
+using Chronik.Metadata;
+using Chronik.Protocol.Messages;
+
+namespace Chronik.Clients;
+
+/// <summary>How many letters of a topic are open: neither sent back nor dismissed.</summary>
+/// <param name="ByGroup">Letters that name no group have the empty name.</param>
+/// <param name="IsPartial">True if not all letters were read. Each number then means "at least", and groups may be missing.</param>
+/// <param name="Doubt">A sentence for the user if handled letters are counted too; otherwise null.</param>
+internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, long> ByGroup, bool IsPartial, string? Doubt)
+{
+    private const int LettersMax = 10_000;
+    private const int BytesMax = 16 << 20;
+    private const short ConfigsVersion = 2;
+    private const int TopicsAtOnce = 500;
+
+    public long Count => ByGroup.Values.Sum();
+
+    /// <summary>Reads at most the newest 10,000 letters, or about 16 MiB. Reads none if all are handled.</summary>
+    /// <exception cref="ClientException">The topic is missing, a partition has no leader, or the caller lacks Read.</exception>
+    public static async Task<OpenLetters> CountAsync(KafkaCluster cluster, string topic)
+    {
+        LetterMarks marks = await LetterMarks.ReadAsync(cluster, topic);
+        LetterRange all = marks.Narrow(await LetterRange.FromAsync(cluster, topic, Position.Start));
+        SortedDictionary<string, long> counts = new(StringComparer.Ordinal);
+        long bytes = 0;
+        await foreach (List<DeadLetter> page in all.Newest(LettersMax).ReadAsync(cluster, (partition, in _, in record) =>
+        {
+            bytes += record.Bytes;
+            return DeadLetter.Read(partition, record);
+        }))
+        {
+            foreach (string group in page.Where(letter => !marks.Has(letter)).Select(letter => letter.Group ?? ""))
+                counts[group] = counts.GetValueOrDefault(group) + 1;
+            if (bytes > BytesMax) break;
+        }
+
+        return new(topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Doubt);
+    }
+
+    /// <summary>The topics that consent to letters, of those whose settings the caller may see.</summary>
+    /// <remarks>A node finds them in its own metadata, with <see cref="QueueSettings.TakesDeadLetters"/>.</remarks>
+    public static async Task<List<string>> TopicsAsync(KafkaCluster cluster)
+    {
+        const sbyte Kind = (sbyte)ConfigResourceKind.Topic;
+        List<string> topics = [];
+        foreach (string[] names in (await cluster.MetadataAsync(null)).Topics.Select(topic => topic.Name!).Chunk(TopicsAtOnce))
+        {
+            DescribeConfigsRequest request = new();
+            foreach (string name in names)
+                request.Resources.Add(new() { ResourceType = Kind, ResourceName = name, ConfigurationKeys = [DeadLetterConfigs.Consent] });
+            topics.AddRange((await cluster.AskAnyAsync(request, ConfigsVersion)).Results
+                .Where(result => result.Configs is [var consent] && bool.TryParse(consent.Value, out bool takes) && takes)
+                .Select(result => result.ResourceName));
+        }
+
+        return [.. topics.Order(StringComparer.Ordinal)];
+    }
+}

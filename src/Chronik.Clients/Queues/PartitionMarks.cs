@@ -1,0 +1,70 @@
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Chronik.Clients;
+
+/// <summary>Which letters of one partition are handled. The text of the marks is the metadata of a committed offset.</summary>
+/// <remarks>The letters of several groups alternate, so each group has its own ranges. These say nothing about other groups.</remarks>
+internal sealed class PartitionMarks(Guid topicId)
+{
+    /// <summary>The default of offset.metadata.max.bytes.</summary>
+    public const int TextMax = 4096;
+
+    private const string Version = "1";
+    private const int KeysMax = 1_000;
+
+    private readonly Dictionary<string, OffsetSet> _groups = []; // By key.
+    private readonly Dictionary<string, string> _keys = []; // By group, to save a hash for each letter.
+
+    /// <summary>The offsets that have no open letter of any group, so that readers can skip them.</summary>
+    public OffsetSet All { get; private set; } = new();
+
+    /// <summary>Null if the text is not understood. The marks of an earlier topic with the same name are dropped.</summary>
+    /// <param name="text">Empty after a reset of the group: then all letters before the committed offset are handled.</param>
+    public static PartitionMarks? Parse(Guid topicId, long committed, string text)
+    {
+        PartitionMarks marks = new(topicId);
+        if (text.Length > 0)
+        {
+            if (text.Split(';') is not [Version, string id, string all, .. string[] groups]) return null;
+            if (id != $"{topicId:N}") return marks;
+            if (OffsetSet.Parse(all) is not { } common) return null;
+            marks.All = common;
+            foreach (string group in groups)
+            {
+                if (group.Split(':') is not [string key, string ranges] || OffsetSet.Parse(ranges) is not { } own) return null;
+                marks._groups[key] = own;
+            }
+        }
+
+        marks.All.Add(0, committed);
+        return marks;
+    }
+
+    public bool Has(DeadLetter letter) =>
+        All.Contains(letter.Offset) || (_groups.Count > 0 && _groups.GetValueOrDefault(KeyOf(letter))?.Contains(letter.Offset) == true);
+
+    /// <summary>The offsets that have no open letter of this letter's group.</summary>
+    public OffsetSet OfGroup(DeadLetter letter) => _groups.GetValueOrDefault(KeyOf(letter)) ?? (_groups[KeyOf(letter)] = new());
+
+    /// <summary>A short name for the letter's group, whose own name may be longer than all marks.</summary>
+    public string KeyOf(DeadLetter letter)
+    {
+        string group = letter.Group ?? "";
+        if (_keys.TryGetValue(group, out string? key)) return key;
+        if (_keys.Count == KeysMax) _keys.Clear();
+        return _keys[group] = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(group)), 0, 6);
+    }
+
+    /// <summary>Drops the ranges that <see cref="All"/> has made needless, and returns the text.</summary>
+    public string Pack()
+    {
+        foreach ((string key, OffsetSet own) in _groups)
+        {
+            own.RemoveRangesWithin(All);
+            if (own.IsEmpty) _groups.Remove(key);
+        }
+
+        return $"{Version};{topicId:N};{All}{string.Concat(_groups.Select(group => $";{group.Key}:{group.Value}"))}";
+    }
+}
