@@ -10,6 +10,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Groups;
 using Chronik.Metadata;
@@ -126,6 +127,8 @@ public sealed class ChronikNode : IBrokerNode
 
     /// <summary>Created on first use, so that a node without schemas loads none of their code.</summary>
     internal Lazy<NodeSchemas> Schemas => _parts.Schemas;
+
+    internal ScheduleIds Schedules => _parts.Schedules;
 
     public ClusterRestore Restore => _parts.Restore;
 

@@ -7,6 +7,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -57,7 +58,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(
             Props.Create(() => new RpcActor(
                 controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares, setup.SchemaLog, setup.Moves, setup.Backup.Copies)),
+                setup.Shares, setup.SchemaLog, setup.Schedules, setup.Backup.Copies)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
@@ -87,6 +88,7 @@ internal sealed class NodeActor : ReceiveActor
             (letter.Message as AppendRequest)?.Refuse(KafkaError.NotLeaderOrFollower, "the replica stopped before it took the batch");
             (letter.Message as ConfirmRead)?.Reader.Confirmed(false);
             (letter.Message as ShareRequest)?.Input.Refuse(KafkaError.NotLeaderOrFollower);
+            (letter.Message as FindIds)?.Refuse();
             (letter.Message as PeerMessage)?.Release();
             (letter.Message as PeerSnapshot)?.Release();
             (letter.Message as RestoreBatches)?.Batches.Release();
@@ -148,7 +150,7 @@ internal sealed record NodeSetup(
     MarkerWriter Markers,
     ShareRouter Shares,
     SchemaLog SchemaLog,
-    MoveRouter Moves,
+    ScheduleIds Schedules,
     NodeBackup Backup,
     ControllerSetup Controller,
     CommandRouter Router,

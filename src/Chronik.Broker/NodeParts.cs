@@ -10,6 +10,7 @@ using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
@@ -34,7 +35,6 @@ internal sealed class NodeParts : IDisposable
     private readonly ControllerSetup _controller;
     private readonly TopicSource _topics;
     private readonly SchemaLog _schemaLog;
-    private readonly MoveRouter _moves;
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -112,8 +112,8 @@ internal sealed class NodeParts : IDisposable
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
         LeaderCalls leaders = new(identity.NodeId, Locator.LeaderOf, calls.AskAsync);
-        _moves = new MoveRouter(Node, Partitions, leaders);
-        Node.SendMove = _moves.SendAsync;
+        Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), new MoveRouter(Node, Partitions, leaders), Node.Time);
+        Node.SendMove = Schedules.Moves.SendAsync;
         _schemaLog = new SchemaLog(Node, Partitions, leaders);
         Schemas = new(() => new NodeSchemas(
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
@@ -124,6 +124,8 @@ internal sealed class NodeParts : IDisposable
     }
 
     public NodeContext Node { get; }
+
+    public ScheduleIds Schedules { get; }
 
     /// <summary>Null without an object store.</summary>
     public RemoteReader? RemoteReader { get; }
@@ -189,7 +191,7 @@ internal sealed class NodeParts : IDisposable
         Markers,
         Shares,
         _schemaLog,
-        _moves,
+        Schedules,
         Backup,
         _controller,
         Router,

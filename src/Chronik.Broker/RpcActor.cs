@@ -5,6 +5,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
 using Chronik.Model;
@@ -26,6 +27,7 @@ namespace Chronik.Broker;
 ///   another node's coordinator - AwaitMetadata ---------> rpc, which answers when this node shows the metadata
 ///   another node's registry - ReadSchemas, AppendSchemas -> rpc -- the replica of _schemas that leads here
 ///   another node's replica - AppendMove ----------------> rpc -- appended to the partition that is led here
+///   another node's gateway - FindWaiting ---------------> rpc -- FindIds ---------> replicas that lead here, which answer
 ///   another node's backup -- DescribeCopies ------------> rpc, which answers
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
@@ -36,7 +38,7 @@ internal sealed class RpcActor : ReceiveActor
 
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
-        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, MoveRouter? moves,
+        TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, ScheduleIds? schedules,
         PartitionCopies? copies)
     {
         Receive<Submit>(controller.Forward);
@@ -49,7 +51,8 @@ internal sealed class RpcActor : ReceiveActor
         if (shares is not null) Receive<ShareStateRequest>(order => shares.ApplyHereAsync(order).PipeTo(Sender));
         if (schemas is not null) Receive<ReadSchemas>(read => schemas.ReadHereAsync(read).PipeTo(Sender));
         if (schemas is not null) Receive<AppendSchemas>(append => schemas.AppendHereAsync(append).PipeTo(Sender));
-        if (moves is not null) Receive<AppendMove>(append => moves.AppendHereAsync(append).PipeTo(Sender));
+        if (schedules is not null) Receive<AppendMove>(append => schedules.Moves.AppendHereAsync(append).PipeTo(Sender));
+        if (schedules is not null) Receive<FindWaiting>(question => schedules.Search.FindHereAsync(question).PipeTo(Sender));
         if (copies is not null) Receive<DescribeCopies>(request => Sender.Tell(copies.Answer(request)));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));

@@ -7,6 +7,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
 
@@ -81,6 +82,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(SchemaPage))]
 [JsonSerializable(typeof(DescribeCopies))]
 [JsonSerializable(typeof(CopiesDescribed))]
+[JsonSerializable(typeof(FindWaiting))]
+[JsonSerializable(typeof(WaitingFound))]
 [JsonSerializable(typeof(AppendMove))]
 [JsonSerializable(typeof(MoveAppended))]
 [JsonSerializable(typeof(AppendSchemas))]

@@ -7,6 +7,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 
 namespace Chronik.Broker;
@@ -52,6 +53,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["schema-page-1"] = typeof(SchemaPage),
         ["describe-copies-1"] = typeof(DescribeCopies),
         ["copies-described-1"] = typeof(CopiesDescribed),
+        ["find-waiting-1"] = typeof(FindWaiting),
+        ["waiting-found-1"] = typeof(WaitingFound),
         ["append-move-1"] = typeof(AppendMove),
         ["move-appended-1"] = typeof(MoveAppended),
         ["append-schemas-1"] = typeof(AppendSchemas),

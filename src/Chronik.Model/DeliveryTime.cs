@@ -11,6 +11,8 @@ internal static class DeliveryTime
     private const int LongestText = 80;
     private const int UpToMinutes = 16;
 
+    private static readonly NumberFormatInfo WithComma = new() { NumberDecimalSeparator = "," };
+
     /// <summary>Returns why the text is refused, or null.</summary>
     public static string? Parse(ReadOnlySpan<byte> utf8, out long ms)
     {
@@ -18,7 +20,7 @@ internal static class DeliveryTime
         Span<char> chars = stackalloc char[LongestText];
         if (!Encoding.UTF8.TryGetChars(utf8, chars, out int length) || utf8.Contains((byte)0)) return Forms;
         ReadOnlySpan<char> text = chars[..length].Trim();
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ms))
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ms) || TryRoundUp(utf8, out ms))
             return ms < Earliest ? "looks like seconds or a duration, but must be milliseconds since 1970" : null;
 
         // Java appends the name of the zone to its offset.
@@ -28,5 +30,19 @@ internal static class DeliveryTime
         if (!DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time)) return Forms;
         ms = time.ToUnixTimeMilliseconds() + Math.Sign(time.UtcTicks % TimeSpan.TicksPerMillisecond); // Never early.
         return ms < Earliest ? "is so long ago that it looks like a time that was never set" : null;
+    }
+
+    /// <summary>The part of a text that nodes below level 6 do not read; null for none.</summary>
+    public static string? NewerPart(ReadOnlySpan<byte> utf8) =>
+        utf8.ContainsAny(".,eE"u8) && TryRoundUp(utf8, out _) ? "a number of milliseconds with a fraction" : null;
+
+    /// <summary>A floating-point number. .NET prints it with the culture's point or comma, and Java with an exponent.</summary>
+    private static bool TryRoundUp(ReadOnlySpan<byte> utf8, out long ms)
+    {
+        const NumberStyles Unsigned = NumberStyles.Float & ~NumberStyles.AllowLeadingSign;
+        NumberFormatInfo format = utf8.Contains((byte)',') ? WithComma : NumberFormatInfo.InvariantInfo;
+        bool isNumber = decimal.TryParse(utf8, Unsigned, format, out decimal number) && number <= long.MaxValue;
+        ms = isNumber ? (long)Math.Ceiling(number) : 0;
+        return isNumber;
     }
 }

@@ -2,7 +2,11 @@ namespace Chronik.Model;
 
 /// <summary>The configs schedule.* of a topic.</summary>
 /// <param name="ResumeAtMs">0 unless an operator has named a time to deliver from.</param>
-internal sealed record ScheduleConfig(string Target, long DelayMs, long MaxDelayMs, int MaxRecords, long ResumeAtMs);
+internal sealed record ScheduleConfig(string Target, long DelayMs, long MaxDelayMs, int MaxRecords, long ResumeAtMs)
+{
+    /// <summary>The version of the metadata in which <see cref="ResumeAtMs"/> was read. Of two values, it tells the newer one.</summary>
+    public long ResumeVersion { get; init; }
+}
 
 /// <summary>The configs errors.deadletterqueue.* of a share group.</summary>
 internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords);
@@ -12,5 +16,7 @@ internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords);
 /// <param name="Problem">Why it takes none.</param>
 internal sealed record MoveTarget(string Topic, int Partitions, TopicConfig? Config, string? Problem)
 {
+    public bool IsMissing { get; init; }
+
     public static MoveTarget Refusing(string topic, string reason) => new(topic, 0, null, $"the topic {topic} {reason}");
 }

@@ -75,4 +75,11 @@ internal sealed record StoredPositions
 /// <summary>
 /// A schedule has delivered the records below the mark that are not due after the last one. None before the oldest waits.
 /// </summary>
-internal sealed record StoredCursor(long Oldest, long Mark, long LastDueMs, long LastOffset);
+internal sealed record StoredCursor(long Oldest, long Mark, long LastDueMs, long LastOffset)
+{
+    /// <summary>An earlier cursor with a later time. Its records are delivered too.</summary>
+    public StoredCursor? Ahead { get; init; }
+
+    /// <summary>The end of the log at the last schedule.resume.at.</summary>
+    public long? RepeatsTo { get; init; }
+}

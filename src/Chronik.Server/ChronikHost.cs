@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Broker.Coordinators;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Schemas;
@@ -142,7 +143,10 @@ public sealed class ChronikHost : IAsyncDisposable
         OpenFiles files = new(parts.OpenFiles ?? OpenFileLimit.OfProcess(), parts.Disk);
         files.Require(options.Storage.DataDirectory);
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);
-        ChronikHost host = new(fitting, progress, parts, files, options.Gateway.Limits.MaxRequestBytes + (1 << 20));
+        int moveBytes = Math.Min(options.Gateway.Limits.MaxRequestBytes, MoveRouter.BatchBytesMax);
+        int frameBytes = Math.Max(options.Gateway.Limits.MaxRequestBytes, MoveRouter.CallBytes(moveBytes)) + (1 << 20);
+        fitting = fitting with { Partitions = fitting.Partitions with { MoveBytes = moveBytes } };
+        ChronikHost host = new(fitting, progress, parts, files, frameBytes);
         if (lowered is not null) host._log.Say(LogLevel.Warning, lowered);
         foreach (string warning in options.Warnings) host._log.Say(LogLevel.Warning, warning);
         foreach (BearerKeys keys in options.BearerKeys)

@@ -178,6 +178,9 @@ public sealed class NodeStorage : IDisposable
     /// </summary>
     public long RoomToFollow => _space.RoomToFollow;
 
+    /// <summary>Scheduled records and dead letters may use a quarter of the reserve, because retention waits for their delivery.</summary>
+    internal bool HasRoomToMove => _space.HasRoomToMove;
+
     /// <summary>Raised with the new value when <see cref="HasRoom"/> has changed, on the thread that read it.</summary>
     public event Action<bool>? RoomChanged
     {

@@ -49,6 +49,7 @@ internal static class NodeSettings
         SnapshotWindow = parameters.ChunkBytes * parameters.ChunksUnderWay,
         KeyIndexMemory = 64 << 20,
         ScheduleMemory = 1 << 20,
+        MoveBytes = Parameters.MoveBytes,
     };
 
     public static ReplicaServices ContextOf(Simulation sim, Node node, NodeContext context)

@@ -13,13 +13,10 @@ internal sealed record Parameters
     /// <summary>The brokers' default for max.message.bytes.</summary>
     public const int MaxMessageBytes = 8_000;
 
+    /// <summary>The largest move. Calls between nodes have just enough room for it.</summary>
+    public const int MoveBytes = MaxMessageBytes - 200;
+
     public required ulong Seed { get; init; }
-
-    /// <summary>An event that default runs leave out.</summary>
-    public KnownFault Known { get; init; }
-
-    /// <summary>The largest call between nodes. The largest move just fits, as base64.</summary>
-    public int FrameBytes => Known == KnownFault.LargeMove ? MaxMessageBytes * 9 / 8 : (MaxMessageBytes * 4 / 3) + 100;
 
     public int Nodes { get; init; } = 3;
 

@@ -19,6 +19,7 @@ internal sealed class ReplicaGateway(ReplicaHost host) : MinimalActorRef
         while (_waiting.TryDequeue(out object? message))
         {
             (message as AppendRequest)?.Refuse(KafkaError.NotLeaderOrFollower, "the replica has ended");
+            (message as FindIds)?.Refuse();
             (message as ConfirmRead)?.Reader.Confirmed(isCurrent: false);
         }
     }
@@ -45,6 +46,9 @@ internal sealed class ReplicaGateway(ReplicaHost host) : MinimalActorRef
                 break;
             case ConfirmRead read:
                 host.Reads.Add(read.Reader);
+                break;
+            case FindIds question:
+                question.AnswerFrom(host.Replica);
                 break;
             case ReportDamage damage:
                 host.Replica.ReportDamage(damage.Reason);

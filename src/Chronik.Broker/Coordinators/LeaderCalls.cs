@@ -11,6 +11,8 @@ namespace Chronik.Broker.Coordinators;
 /// <param name="ask">Asks another node; returns null if no answer comes.</param>
 internal sealed class LeaderCalls(NodeId self, Func<PartitionId, NodeId> leaderOf, Func<NodeId, IRpcMessage, Task<object?>> ask)
 {
+    public NodeId LeaderOf(PartitionId id) => leaderOf(id);
+
     /// <summary>Null if no leader answers.</summary>
     public async Task<TAnswer?> AskAsync<TRequest, TAnswer>(PartitionId id, TRequest request, Func<TRequest, Task<TAnswer>> answerHere)
         where TRequest : IRpcMessage

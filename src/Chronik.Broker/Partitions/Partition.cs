@@ -126,6 +126,13 @@ public sealed class Partition
     internal async Task<IReadOnlyList<MoverStatus>?> DescribeMovesAsync(int maxRecords) =>
         (await Replica.Ask<MovesDescribed>(new DescribeMoves(maxRecords), LocalAsk.Timeout).ConfigureAwait(false)).Moves;
 
+    internal Task<FoundIds> FindIdsAsync(KeyId[] ids)
+    {
+        FindIds question = new(ids, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        Replica.Tell(question, ActorRefs.NoSender);
+        return question.Answer.Task;
+    }
+
     /// <summary>
     /// Returns the state of the partition's Raft group (DescribeQuorum, KIP-595). Only the leader knows the log ends of the other members.
     /// </summary>

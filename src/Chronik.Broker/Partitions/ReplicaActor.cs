@@ -159,6 +159,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case MoveSent sent:
                 _replica.MoveSent(sent.Move, sent.Error, sent.Message);
                 break;
+            case FindIds question:
+                question.AnswerFrom(_replica);
+                break;
             case DescribeMoves describe:
                 Sender.Tell(new MovesDescribed(_replica.DescribeMoves(describe.MaxRecords)));
                 break;

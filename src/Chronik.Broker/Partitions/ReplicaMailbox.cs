@@ -32,7 +32,7 @@ internal sealed class ReplicaMailbox(Settings settings, Config config)
 
         public void Enqueue(IActorRef receiver, Envelope envelope)
         {
-            if (envelope.Message is AppendRequest or ConfirmRead or AskReadIndex or ShareRequest
+            if (envelope.Message is AppendRequest or ConfirmRead or AskReadIndex or ShareRequest or FindIds
                 or PeerMessage { Message.Entries: [{ Kind: EntryKind.Batch }, ..] })
             {
                 Volatile.Write(ref _servesUntilMs, Environment.TickCount64 + ServingMs);

@@ -142,5 +142,23 @@ internal sealed record MoveSent(RecordMove Move, KafkaError Error, string? Messa
 /// <summary>Answered with <see cref="MovesDescribed"/>.</summary>
 internal sealed record DescribeMoves(int MaxRecords);
 
+/// <summary>Asks a schedule's leader for the waiting records with some ids. When the replica has ended, /user/chronik answers.</summary>
+internal sealed record FindIds(KeyId[] Ids, TaskCompletionSource<FoundIds> Answer) : IDeadLetterSuppression
+{
+    public void AnswerFrom(Replica replica)
+    {
+        try
+        {
+            Answer.SetResult(replica.FindIds(Ids));
+        }
+        finally
+        {
+            Refuse(); // If the replica has failed.
+        }
+    }
+
+    public void Refuse() => Answer.TrySetResult(FoundIds.NoLeader);
+}
+
 /// <param name="Moves">Null unless the replica leads.</param>
 internal sealed record MovesDescribed(IReadOnlyList<MoverStatus>? Moves);

@@ -1,4 +1,5 @@
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Schedules;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.Diagnostics;
 using Chronik.Gateway.FatalAnswers;
@@ -36,6 +37,7 @@ internal sealed class ProduceOperation(
     private readonly bool _isForwarded = Forwarder.IsForwarded(request.ClientId);
     private TransactionConfirmation? _transaction; // For a request with a transactional id.
     private SchemaValidation? _schemas; // For a request with a topic that demands schemas.
+    private IdWrites? _ids; // For a request with a schedule of several partitions.
     private ForwardedProduce? _toForward; // For batches of other leaders.
     private int _pending = 1;
     private int _answered;
@@ -48,7 +50,7 @@ internal sealed class ProduceOperation(
     /// <summary>True when the request has a transactional id.</summary>
     private bool IsTransactional => body.TransactionalId is not null;
 
-    /// <summary>Asks the transaction's coordinator, and checks schemas, where that is necessary.</summary>
+    /// <summary>Asks the transaction's coordinator, checks schemas, and looks for the ids of scheduled records, where that is necessary.</summary>
     public Task ConfirmAsync()
     {
         request.Operation = this;
@@ -56,6 +58,8 @@ internal sealed class ProduceOperation(
         if (access is { Refusal: not KafkaError.None }) return Task.CompletedTask;
         if (IsTransactional) _transaction = new TransactionConfirmation(services, body, request, access);
         Task confirmed = _transaction?.ConfirmAsync() ?? Task.CompletedTask;
+        PrepareIds();
+        if (_ids is not null) confirmed = Task.WhenAll(confirmed, _ids.Prepared);
         if (!SchemaValidation.IsNeeded(services, body, request)) return confirmed;
         _schemas = new SchemaValidation(services, body, request);
         return Task.WhenAll(confirmed, _schemas.RunAsync(access));
@@ -167,6 +171,17 @@ internal sealed class ProduceOperation(
     private static long DueAfter(TimeProvider time, int timeoutMs) =>
         time.GetTimestamp() + (Math.Max(timeoutMs, ShortestTimeoutMs) * time.TimestampFrequency / 1000);
 
+    private void PrepareIds()
+    {
+        int slot = 0;
+        foreach (ProduceRequest.TopicProduceData topic in body.TopicData)
+        {
+            if (access?.IsDenied(topic) != true && ImageOf(topic) is { } image && ScheduleConfigs.SharesIds(services.Node.Metadata, image))
+                (_ids ??= new IdWrites(services, request, this)).Prepare(slot, image, topic.PartitionData);
+            slot += topic.PartitionData.Count;
+        }
+    }
+
     private KafkaError CheckRequest()
     {
         if (access is { Refusal: not KafkaError.None }) return access.Refusal;
@@ -246,12 +261,14 @@ internal sealed class ProduceOperation(
         }
 
         SchemaVerdict verdict = _schemas?.VerdictOf(slot) ?? SchemaVerdict.Unchecked(config);
-        AppendRequest append = new(batch, (RequiredAcks)body.Acks, this, slot)
+        IdWrite? ids = _ids?.Find(slot);
+        AppendRequest append = new(batch, (RequiredAcks)body.Acks, ids is null ? this : _ids, slot)
         {
             IsForwarded = _isForwarded,
             ConfirmedAt = _transaction?.ConfirmedAt(slot),
-            Unconfirmed = refusal ?? verdict.Delay,
-            Invalid = verdict.Refusal,
+            Unconfirmed = refusal ?? verdict.Delay ?? ids?.Delay,
+            Invalid = verdict.Refusal ?? ids?.Refusal,
+            NotBeforeMs = ids?.NotBeforeMs ?? 0,
             MayRead = config.KeyIndex == KeyIndexMode.Versions && MayRead(partition.Name.Topic),
         };
         Interlocked.Increment(ref _pending);

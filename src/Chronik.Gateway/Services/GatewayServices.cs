@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Gateway.Access;
 using Chronik.Gateway.FatalAnswers;
@@ -78,6 +79,8 @@ public sealed class GatewayServices
 
     /// <summary>Null for a node that cannot check schemas. Topics that demand them then take no records.</summary>
     internal Lazy<NodeSchemas>? Schemas => (Node as ChronikNode)?.Schemas;
+
+    internal ScheduleIds? Schedules => (Node as ChronikNode)?.Schedules;
 
     /// <summary>Gets who logged in, and who could not.</summary>
     internal LoginLog Logins { get; }

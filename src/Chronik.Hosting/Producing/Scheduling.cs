@@ -18,8 +18,7 @@ internal static class Scheduling
             throw new InvalidOperationException("A schedule id must not be empty.");
         if (record is { CancelScheduleId: not null } and ({ DeliverAt: not null } or { ScheduleId: not null }))
             throw new InvalidOperationException("A record with CancelScheduleId must have no DeliverAt and no ScheduleId.");
-        List<RecordHeader> headers =
-            [.. record.Headers.Where(one => one.Name is not (ScheduleHeaders.DeliverAt or ScheduleHeaders.Id or ScheduleHeaders.Cancel))];
+        List<RecordHeader> headers = [.. record.Headers.Where(one => !IsReplaced(one.Name))];
         if (record.DeliverAt is { } time) headers.Add(RecordHeader.Of(ScheduleHeaders.DeliverAt, MillisecondsOf(time)));
         if (record.ScheduleId is { } id) headers.Add(RecordHeader.Of(ScheduleHeaders.Id, id));
         if (record.CancelScheduleId is { } cancelled) headers.Add(RecordHeader.Of(ScheduleHeaders.Cancel, cancelled));
@@ -49,6 +48,9 @@ internal static class Scheduling
     public static InvalidOperationException RefusalOf(TopicInfo topic) => new(topic.HasScheduleTarget is null
         ? $"{topic.Name}: the setting {Target} cannot be read. Scheduled records need the permission DescribeConfigs on the topic."
         : $"{topic.Name} has no setting {Target}, so the record would be delivered at once. Write to a topic that has it.");
+
+    private static bool IsReplaced(string header) =>
+        header is ScheduleHeaders.DeliverAt or ScheduleHeaders.Id or ScheduleHeaders.Cancel or SpentMark.Name;
 
     // Rounds up, so that a record is never early.
     private static string MillisecondsOf(DateTimeOffset time)

@@ -40,10 +40,14 @@ internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettin
                 + $"Leave that setting out, or change the group's {DeadLetterConfigs.Topic} first.";
     }
 
+    /// <summary>Why a setting cannot name a target; null if it can. The topic may be created later.</summary>
+    public static string? RefuseName(MoveTarget target) => target.IsMissing ? TopicNames.Refusal(target.Topic)?.TrimEnd('.') : target.Problem;
+
     public MoveTarget ForSchedule(string name)
     {
         if (name.StartsWith("__", StringComparison.Ordinal) || name == TopicNames.Schemas) return MoveTarget.Refusing(name, "is internal");
-        if (!image.Topics.TryGetValue(name, out TopicImage? topic)) return MoveTarget.Refusing(name, "does not exist");
+        if (!image.Topics.TryGetValue(name, out TopicImage? topic))
+            return MoveTarget.Refusing(name, "does not exist") with { IsMissing = true };
         if (Flaw(topic.Configs) is { } flaw) return MoveTarget.Refusing(name, flaw);
         return new MoveTarget(name, topic.Partitions.Length, TopicConfigs.Parse(image, topic, node, settings), null);
     }

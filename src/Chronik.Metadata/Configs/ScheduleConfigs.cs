@@ -8,6 +8,7 @@ internal static class ScheduleConfigs
 {
     public const string Target = "schedule.target";
     public const string ResumeAt = "schedule.resume.at";
+    public const string IdScope = "schedule.id.scope";
 
     private const string Delay = "schedule.delay.ms";
     private const string MaxDelay = "schedule.max.delay.ms";
@@ -28,17 +29,22 @@ internal static class ScheduleConfigs
         Key(
             ResumeAt, ConfigType.String, "", text => text.Length == 0 ? null : DeliveryTime.Parse(Encoding.UTF8.GetBytes(text), out _),
             "After a restore or a take-over: deliver all records that were due from this time on, also a second time."),
+        Key(IdScope, ConfigType.String, "topic", ConfigValues.OneOf("topic", "partition"), "Where an id replaces and cancels records.")
+            with { Since = FeatureLevel.Recoverable },
     ];
 
     /// <summary>Null for a topic without a schedule.</summary>
     public static string? TargetOf(IReadOnlyDictionary<string, string> configs) =>
         configs.GetValueOrDefault(Target) is { Length: > 0 } target ? target : null;
 
-    public static ScheduleConfig? Parse(IReadOnlyDictionary<string, string> configs)
+    public static ScheduleConfig? Parse(IReadOnlyDictionary<string, string> configs, long version = 0)
     {
         if (TargetOf(configs) is not { } target) return null;
         _ = DeliveryTime.Parse(Encoding.UTF8.GetBytes(configs.GetValueOrDefault(ResumeAt, "")), out long resumeAtMs);
-        return new ScheduleConfig(target, Number(Delay), Number(MaxDelay), (int)Number(MaxRecords), resumeAtMs);
+        return new ScheduleConfig(target, Number(Delay), Number(MaxDelay), (int)Number(MaxRecords), resumeAtMs)
+        {
+            ResumeVersion = resumeAtMs == 0 ? 0 : version,
+        };
 
         long Number(string name) => ConfigValues.Long(configs.GetValueOrDefault(name) ?? Keys.First(key => key.Name == name).Default);
     }
@@ -72,10 +78,27 @@ internal static class ScheduleConfigs
             : $"{Target} and {Delay} are chosen when a topic is created, and stay: its records depend on them. Create another topic.";
     }
 
-    public static string? RefuseTarget(TopicChange change) =>
-        TargetOf(change.Configs) is { } target && MoveTargets.Of(change.Draft).ForSchedule(target).Problem is { } problem
-            ? $"Invalid value for configuration {Target}: {problem}."
-            : null;
+    public static string? RefuseTarget(TopicChange change)
+    {
+        if (TargetOf(change.Configs) is not { } target) return null;
+        string? problem = target == change.Name
+            ? "a topic cannot deliver to itself"
+            : MoveTargets.RefuseName(MoveTargets.Of(change.Draft).ForSchedule(target));
+        return problem is null ? null : $"Invalid value for configuration {Target}: {problem}.";
+    }
+
+    public static string? RefuseNewerTime(TopicChange change)
+    {
+        int level = change.Draft.Image.Level;
+        string? part = DeliveryTime.NewerPart(Encoding.UTF8.GetBytes(change.Configs.GetValueOrDefault(ResumeAt, "")));
+        if (part is null || level >= FeatureLevel.Recoverable) return null;
+        return $"In {ResumeAt}, {part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}";
+    }
+
+    /// <summary>True if an id that is written to one partition must be looked for in the others.</summary>
+    public static bool SharesIds(MetadataImage image, TopicImage topic) =>
+        topic is { Partitions.Length: > 1, Configs.IsEmpty: false } && image.Level >= FeatureLevel.Recoverable
+        && TargetOf(topic.Configs) is not null && topic.Configs.GetValueOrDefault(IdScope) != "partition";
 
     private static ConfigKey Key(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
         new() { Name = name, Type = type, Default = value, Check = check, Since = FeatureLevel.RecordAware, Doc = doc };

@@ -110,7 +110,7 @@ public static class TopicConfigs
             RestoredPartitions = topic.RestoredPartitions,
             SchemaChecks = SchemaConfigs.ChecksOf(topic.Configs),
             KeyIndex = keys,
-            Schedule = ScheduleConfigs.Parse(topic.Configs),
+            Schedule = ScheduleConfigs.Parse(topic.Configs, image.ConfigVersion),
             VersionedPartitions = keys == KeyIndexMode.Versions ? topic.Partitions.Length : 0,
         };
     }

@@ -30,7 +30,7 @@ internal static class TopicRules
     /// <summary>The client hears of the first rule that its change breaks.</summary>
     public static readonly IReadOnlyList<TopicRule> All =
     [
-        new(Create, "A schedule's target exists, is not internal, and has no schedule.target, schema validation or key.index=versions.",
+        new(Create, "A schedule's target is another topic, is not internal, and has no schedule.target, schema validation or versions.",
             ScheduleConfigs.RefuseTarget),
         new(Configure, "schedule.target and schedule.delay.ms never change.",
             change => ScheduleConfigs.RefuseChange(change.Before.Configs, change.Configs)),
@@ -45,6 +45,8 @@ internal static class TopicRules
             change => ScheduleConfigs.RefuseWithoutImplied(change.Configs)),
         new(SetConfigs, "schedule.delay.ms is not above schedule.max.delay.ms.",
             change => ScheduleConfigs.RefuseDelay(change.Configs)),
+        new(SetConfigs, "Below level 6, milliseconds in schedule.resume.at have no fraction.",
+            ScheduleConfigs.RefuseNewerTime),
         new(SetConfigs, "remote.storage.enable needs brokers with an object store.",
             RemoteConfigs.RefuseWithoutStore),
         new(Configure, "Turning off remote.storage.enable needs remote.log.delete.on.disable=true.",

@@ -97,6 +97,14 @@ public sealed class MetadataImage : ITopicCatalogue
     /// <summary>True once a topic comes from the store of another cluster, so that nodes need not search for one.</summary>
     internal bool HasRestoreSources { get; private init; }
 
+    /// <summary>
+    /// Of two images with different configs, the newer one has the higher value, on all nodes. The producer ids count because they jump in
+    /// a take-over, which may lose offsets.
+    /// </summary>
+    internal long ConfigVersion => ConfigOffset + NextProducerId;
+
+    private long ConfigOffset { get; init; }
+
     /// <summary>Applies a record that is not in the log yet.</summary>
     public MetadataImage Apply(MetadataRecord record) => Apply(record, KafkaOffset.Unknown);
 
@@ -109,12 +117,12 @@ public sealed class MetadataImage : ITopicCatalogue
     {
         ClusterFormed formed => new MetadataImage(this) { ClusterId = formed.ClusterId },
         LevelChanged changed => ChangeLevel(changed),
-        TopicCreated created => Create(created),
+        TopicCreated created => Create(created).ConfiguredAt(at),
         TopicRestored restored => Restore(restored),
         TopicDeleted deleted => Delete(deleted),
         PartitionsAdded added => AddPartitions(added),
         IsrChanged changed => ChangeIsr(changed),
-        ConfigChanged changed => ChangeConfig(changed),
+        ConfigChanged changed => ChangeConfig(changed).ConfiguredAt(at),
         ProducerIdsAllocated allocated => AllocateProducerIds(allocated),
         BrokerRegistered registered => new MetadataImage(this)
         {
@@ -157,6 +165,7 @@ public sealed class MetadataImage : ITopicCatalogue
         Version = from.Version + 1;
         ClusterId = from.ClusterId;
         Level = from.Level;
+        ConfigOffset = from.ConfigOffset;
         Topics = from.Topics;
         TopicsById = from.TopicsById;
         Brokers = from.Brokers;
@@ -349,4 +358,6 @@ public sealed class MetadataImage : ITopicCatalogue
             counts[partition.Replicas[0]] = counts.GetValueOrDefault(partition.Replicas[0]) + by;
         return counts.ToImmutable();
     }
+
+    private MetadataImage ConfiguredAt(KafkaOffset at) => new(this) { Version = Version, ConfigOffset = at.Value };
 }

@@ -6,27 +6,31 @@ namespace Chronik.Protocol.RecordBatches;
 /// <summary>
 /// Encodes copies of records with further headers, for <see cref="RecordBatchBuilder.AddEncoded"/>. All copies share one buffer.
 /// </summary>
-internal sealed class RecordCopier
+internal sealed class RecordCopier(int capacity = 256)
 {
-    private readonly ArrayBufferWriter<byte> _copies = new();
+    private readonly ArrayBufferWriter<byte> _copies = new(capacity);
     private readonly ArrayBufferWriter<byte> _headers = new();
     private int _start;
     private int _headerCount;
 
     public ReadOnlySpan<byte> this[Range copy] => _copies.WrittenSpan[copy];
 
-    /// <param name="dropped">The copy lacks the headers whose names begin so.</param>
-    public void Begin(in RecordView record, string dropped)
+    /// <summary>A missing key has the length -1, which is this byte.</summary>
+    public static bool HasKey(ReadOnlySpan<byte> copy) => copy[0] != 1;
+
+    /// <summary>Begins a copy without headers.</summary>
+    public void Begin(in RecordView record)
     {
         Put(_copies, record.Key, record.IsKeyNull);
         Put(_copies, record.Value, record.IsValueNull);
+    }
+
+    /// <param name="dropped">The copy lacks the headers whose names begin so.</param>
+    public void Begin(in RecordView record, string dropped)
+    {
+        Begin(record);
         foreach (RecordHeaderView header in record.Headers)
-        {
-            if (header.Key.Length >= dropped.Length && Ascii.Equals(header.Key[..dropped.Length], dropped)) continue;
-            Put(_headers, header.Key, isNull: false);
-            Put(_headers, header.Value, header.IsValueNull);
-            _headerCount++;
-        }
+            if (header.Key.Length < dropped.Length || !Ascii.Equals(header.Key[..dropped.Length], dropped)) AddHeader(header);
     }
 
     /// <summary>Begins a record without key and value.</summary>
@@ -44,6 +48,20 @@ internal sealed class RecordCopier
         number?.TryFormat(digits, out length, provider: System.Globalization.CultureInfo.InvariantCulture);
         PutText(name, []);
         PutText(text, digits[..length]);
+        _headerCount++;
+    }
+
+    public void AddHeader(string name, ReadOnlySpan<byte> value)
+    {
+        PutText(name, []);
+        Put(_headers, value, isNull: false);
+        _headerCount++;
+    }
+
+    public void AddHeader(in RecordHeaderView header)
+    {
+        Put(_headers, header.Key, isNull: false);
+        Put(_headers, header.Value, header.IsValueNull);
         _headerCount++;
     }
 

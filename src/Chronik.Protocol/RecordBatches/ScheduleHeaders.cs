@@ -17,10 +17,18 @@ internal ref struct ScheduleHeaders
 
     private static readonly string[] Names = [DeliverAt, Id, Cancel, CancelOffset];
 
+    private ReadOnlySpan<byte> _time;
+    private ReadOnlySpan<byte> _spentTime;
+    private ReadOnlySpan<byte> _spentId;
+    private SpentMark? _mark;
+
     public long? AtMs { get; private set; }
 
     /// <summary>The id that the record takes over or cancels; empty for none.</summary>
     public ReadOnlySpan<byte> NamedId { get; private set; }
+
+    /// <summary>The id by which the record can be cancelled. An id that it has only inherited from a delivery replaces nothing.</summary>
+    public readonly ReadOnlySpan<byte> OwnId => NamedId.IsEmpty ? _spentId : NamedId;
 
     public long? NamedOffset { get; private set; }
 
@@ -29,16 +37,27 @@ internal ref struct ScheduleHeaders
     /// <summary>Why the headers are not understood; null if they are.</summary>
     public string? Flaw { get; private set; }
 
+    /// <summary>The part of the headers that a leader below level 6 would not understand; null for none.</summary>
+    public readonly string? NewerPart => _mark is not null ? $"the header {SpentMark.Name}" : DeliveryTime.NewerPart(_time);
+
     public static ScheduleHeaders Read(in RecordView record)
     {
         ScheduleHeaders read = default;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (!Ascii.Equals(header.Key, SpentMark.Name)) continue;
+            read._mark = SpentMark.Parse(header.Value);
+            if (read._mark is null) return new() { Flaw = $"the header {SpentMark.Name} must stay as the broker has written it" };
+        }
+
         int seen = 0;
         foreach (RecordHeaderView header in record.Headers)
         {
             bool isOurs = header.Key.StartsWith("chronik.deliver"u8) || header.Key.StartsWith("chronik.schedule"u8);
-            if (!isOurs || Ascii.Equals(header.Key, Source)) continue;
+            if (!isOurs || IsOfBroker(header.Key)) continue;
             int index = IndexOf(header.Key);
             if (index < 0) return new() { Flaw = $"a header looks like one of {string.Join(", ", Names)}, but is none of them" };
+            if (read.TakeSpent(Names[index], header.Value)) continue;
             string? flaw = (seen & (1 << index)) != 0 ? "must appear once" : read.Take(Names[index], header.Value);
             if (flaw is not null) return new() { Flaw = $"the header {Names[index]} {flaw}" };
             seen |= 1 << index;
@@ -47,11 +66,63 @@ internal ref struct ScheduleHeaders
         return read.IsCancellation && !int.IsPow2(seen) ? new() { Flaw = "a cancellation must have no other header of schedules" } : read;
     }
 
+    /// <summary>Only for new records: stored ones may have such a header beside a right one, and keep their meaning.</summary>
+    public static string? FindMisspelling(in RecordView record)
+    {
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (IndexOf(header.Key) >= 0) continue;
+            foreach (string name in Names)
+                if (NearMiss.Of(header.Key, name)) return $"a header looks like {name}, but must be spelt exactly so";
+        }
+
+        return null;
+    }
+
+    /// <summary>Adds a record's headers to its delivered copy, with at most one time and one id.</summary>
+    public static void Copy(in RecordView record, RecordCopier copy, bool marksSpent)
+    {
+        ScheduleHeaders read = Read(record);
+        ReadOnlySpan<byte> time = read._time.IsEmpty ? read._spentTime : read._time;
+        ReadOnlySpan<byte> id = read.OwnId;
+        SpentMark mark = new(SpentMark.HashOf(time), SpentMark.HashOf(id));
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (IsOfBroker(header.Key)) continue;
+            if (Ascii.Equals(header.Key, DeliverAt) && !IsFirstMatch(header.Value, ref time)) continue;
+            if (Ascii.Equals(header.Key, Id) && !IsFirstMatch(header.Value, ref id)) continue;
+            copy.AddHeader(header);
+        }
+
+        if (marksSpent && mark != default) mark.AddTo(copy);
+    }
+
+    public readonly long DueMs(long appendedMs, long delayMs) => Math.Max(appendedMs, AtMs ?? appendedMs + delayMs);
+
+    private static bool IsFirstMatch(scoped ReadOnlySpan<byte> value, ref ReadOnlySpan<byte> wanted)
+    {
+        if (!value.SequenceEqual(wanted)) return false;
+        wanted = [];
+        return true;
+    }
+
+    private static bool IsOfBroker(ReadOnlySpan<byte> name) => Ascii.Equals(name, Source) || Ascii.Equals(name, SpentMark.Name);
+
     private static int IndexOf(ReadOnlySpan<byte> name)
     {
         for (int i = 0; i < Names.Length; i++)
             if (Ascii.Equals(name, Names[i])) return i;
         return -1;
+    }
+
+    /// <summary>A client that adds a header keeps the old one, so only the first one with the delivered value is spent.</summary>
+    private bool TakeSpent(string name, ReadOnlySpan<byte> value)
+    {
+        if (_mark is not { } mark || value.IsEmpty) return false;
+        if (name == DeliverAt && _spentTime.IsEmpty && SpentMark.HashOf(value) == mark.Time) _spentTime = value;
+        else if (name == Id && _spentId.IsEmpty && SpentMark.HashOf(value) == mark.Id) _spentId = value;
+        else return false;
+        return true;
     }
 
     private string? Take(string name, ReadOnlySpan<byte> value)
@@ -62,6 +133,7 @@ internal ref struct ScheduleHeaders
             case DeliverAt:
                 string? flaw = DeliveryTime.Parse(value, out long ms);
                 AtMs = ms;
+                _time = value;
                 return flaw;
             case CancelOffset:
                 NamedOffset = long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out long offset) ? offset : null;

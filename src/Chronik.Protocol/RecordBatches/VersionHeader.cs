@@ -24,4 +24,11 @@ internal static class VersionHeader
 
         return version;
     }
+
+    public static bool IsMisspelt(in RecordView record)
+    {
+        foreach (RecordHeaderView header in record.Headers)
+            if (NearMiss.Of(header.Key, Name)) return true;
+        return false;
+    }
 }

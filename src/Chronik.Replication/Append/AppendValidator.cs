@@ -93,6 +93,7 @@ internal sealed class AppendValidator(
             return machine.Producers.ValidateMarker(producer, request.IsRaised, request.Decision);
         }
 
+        if (request.IsMove && machine.Producers.HasFirstSequence(producer, out original)) return SequenceVerdict.Duplicate;
         SequenceVerdict verdict = machine.Producers.ValidateSequence(producer, out original);
         return verdict == SequenceVerdict.Append ? machine.Producers.ValidateTransaction(producer, request.ConfirmedAt) : verdict;
     }
@@ -114,7 +115,7 @@ internal sealed class AppendValidator(
         KafkaOffset next = baseOffset + records;
         if (group.Config.TimestampType == TimestampType.LogAppendTime)
         {
-            appendTime = group.Node.NowMs;
+            appendTime = Math.Max(group.Node.NowMs, request.NotBeforeMs);
             RecordBatchStamp.SetLogAppendTime(request.Batch.Span, appendTime);
             producer = producer with { TimestampMs = appendTime };
         }
@@ -138,7 +139,7 @@ internal sealed class AppendValidator(
         if (request.Acks == RequiredAcks.All && !followers.HasEnoughInSync)
             return (KafkaError.NotEnoughReplicas,
                 $"{followers.InSync.Length} replicas are in sync, {group.Config.MinInsyncReplicas} are needed (min.insync.replicas)");
-        if (!group.Node.Storage.HasRoom && !group.IsMetadata) // The metadata may use the reserve, so that topics can still be deleted.
+        if (!HasRoomFor(request))
             return (KafkaError.KafkaStorageError,
                 $"the disk's reserve is reached: {group.Node.Storage.FreeBytes} bytes are free (chronik.storage.reserve-bytes)");
         if (machine.Shortage is { } why) return (KafkaError.KafkaStorageError, $"earlier writes must finish first: {why}");
@@ -152,6 +153,14 @@ internal sealed class AppendValidator(
             return (KafkaError.NotEnoughReplicas,
                 $"{group.Node.Storage.Wal.QueueBytes} bytes wait for the write-ahead log (chronik.storage.wal-queue-bytes)");
         return null;
+    }
+
+    /// <summary>Writes that help to free the disk may use its reserve: deletions of topics, moves and cancellations.</summary>
+    private bool HasRoomFor(BatchAppend request)
+    {
+        if (group.Node.Storage.HasRoom || group.IsMetadata) return true;
+        if (request.IsMove && group.Node.Storage.HasRoomToMove) return true;
+        return group.Node.Storage.RoomToFollow > 0 && ScheduleRules.OnlyCancels(group, new RecordBatchView(request.Batch.Span));
     }
 
     private void AnswerUnappended(

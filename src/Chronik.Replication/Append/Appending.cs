@@ -55,6 +55,12 @@ public class BatchAppend(BufferSlice batch, RequiredAcks acks, IAppendSink? sink
     /// <summary>True if the producer may read the topic, so that a refusal may name a key's version.</summary>
     internal bool MayRead { get; init; }
 
+    /// <summary>True for a batch that a broker has made. Its repetition may lack cancelled records.</summary>
+    internal bool IsMove { get; init; }
+
+    /// <summary>With LogAppendTime, the earliest timestamp. It orders the batch after records that another leader's clock has stamped.</summary>
+    internal long NotBeforeMs { get; init; }
+
     internal void Answer(in AppendResult result) => sink?.Appended(slot, result);
 
     /// <summary>Answers with an error, and releases the batch.</summary>

@@ -139,6 +139,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         if (home != group.Name.Partition) return $"its key belongs in partition {home}. With librdkafka, set partitioner=murmur2_random";
         if (version == VersionHeader.Invalid) return $"{Header} must appear once, with a decimal number from 1 as text";
         if (version != VersionHeader.Missing) return acks == RequiredAcks.All ? null : $"{Header} needs acks=all";
+        if (VersionHeader.IsMisspelt(record)) return $"a header looks like {VersionHeader.Name}, but must be spelt exactly so";
         if (record.IsValueNull) return $"a tombstone needs {Header}";
         return group.Config.IsCompacted ? $"a compacted topic with key.index=versions needs {Header}" : null;
     }

@@ -22,10 +22,10 @@ internal sealed class LogScanner(GroupContext group, StateMachine machine, Scann
     /// <summary>Reads the batch that holds an offset, and some of those after it.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     /// <exception cref="UnreadableRecordsException">The reader has failed.</exception>
-    public void Step(KafkaOffset from)
+    public void Step(KafkaOffset from, KafkaOffset? to = null)
     {
         _bytesLeft = group.Node.ScanBytes;
-        machine.Log.WalkWhile(WantsMore, from, End, group.Node.ScanBytes, Read);
+        machine.Log.WalkWhile(WantsMore, from, to ?? End, group.Node.ScanBytes, Read);
     }
 
     private bool WantsMore() => _bytesLeft > 0;

@@ -113,12 +113,13 @@ internal sealed class ProducerState
         return kept > 0;
     }
 
-    public bool Find(int firstSequence, int lastSequence, out OriginalBatch original)
+    public bool Find(int firstSequence, int? lastSequence, out OriginalBatch original)
     {
         for (int i = _batches.Count - 1; i >= Math.Max(0, _batches.Count - ProducerStates.Window); i--)
         {
             Batch batch = _batches[i];
-            if (batch.FirstSequence != firstSequence || batch.LastSequence != lastSequence || batch.Epoch != Epoch) continue;
+            if (batch.FirstSequence != firstSequence || batch.Epoch != Epoch) continue;
+            if (lastSequence is not null && batch.LastSequence != lastSequence) continue;
             original = new OriginalBatch(batch.BaseOffset, batch.TimestampMs);
             return true;
         }

@@ -80,6 +80,13 @@ internal sealed class ProducerStates(int maxProducers)
         return batch.FirstSequence == SequenceAfter(known.LastSequence, 1) ? SequenceVerdict.Append : SequenceVerdict.OutOfOrder;
     }
 
+    /// <summary>True if a recent batch of the producer began with the same sequence, whatever its length.</summary>
+    internal bool HasFirstSequence(in ProducerBatch batch, out OriginalBatch original)
+    {
+        original = OriginalBatch.None;
+        return _producers.TryGetValue(batch.ProducerId, out ProducerState? known) && known.Find(batch.FirstSequence, null, out original);
+    }
+
     /// <summary>A batch that begins a transaction needs a coordinator's confirmation, and no marker since.</summary>
     /// <param name="confirmedAt">See <see cref="BatchAppend.ConfirmedAt"/>.</param>
     public SequenceVerdict ValidateTransaction(in ProducerBatch batch, KafkaOffset? confirmedAt)

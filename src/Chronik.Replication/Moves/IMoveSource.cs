@@ -13,6 +13,9 @@ internal interface IMoveSource
     /// <summary>True if the records are no longer wanted anywhere.</summary>
     bool IsGivenUp => false;
 
+    /// <summary>True while the source does not know all cancellations yet.</summary>
+    bool IsReading => false;
+
     /// <summary>Zero if records can be taken now; null if no time would change that.</summary>
     TimeSpan? DueIn();
 
@@ -22,6 +25,16 @@ internal interface IMoveSource
     /// <param name="newBatch">Begins the batch for a target that takes records.</param>
     /// <returns>The change, or why there is none.</returns>
     (MoveChange? Change, string? Problem) Take(Func<MoveTarget, MoveBatch> newBatch);
+
+    /// <summary>The open move without the records that were cancelled since; null if none is left.</summary>
+    RecordMove? Trim(RecordMove open) => IsGivenUp ? null : open;
+
+    /// <summary>Why the open move does not suit the target's present settings; null if it does.</summary>
+    string? FindObstacle(TopicConfig target) => null;
+
+    void MoveEnded()
+    {
+    }
 }
 
 /// <summary>What waits to be moved out of a partition.</summary>

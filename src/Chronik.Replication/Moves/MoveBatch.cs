@@ -4,8 +4,18 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication;
 
+/// <summary>The largest move: the target must take it, and it must be able to travel between nodes.</summary>
+/// <param name="OfTarget">Null while the target does not exist.</param>
+internal readonly record struct MoveLimit(string Target, int? OfTarget, int OfNodes)
+{
+    public int Bytes => Math.Min(OfTarget ?? OfNodes, OfNodes);
+
+    public override string ToString() =>
+        OfTarget <= OfNodes ? $"max.message.bytes of {Target} is {OfTarget}" : $"chronik.gateway.max-request-bytes is {OfNodes}";
+}
+
 /// <summary>Collects the records of one move. They get the present time, or the target's retention might delete them at once.</summary>
-internal sealed class MoveBatch(TopicPartition target, TopicConfig config, long nowMs, long producerId, int sequence)
+internal sealed class MoveBatch(TopicPartition target, TopicConfig config, int moveBytes, long nowMs, long producerId, int sequence)
 {
     public const int RecordsMax = 500;
 
@@ -26,15 +36,16 @@ internal sealed class MoveBatch(TopicPartition target, TopicConfig config, long 
     public int Count => _builder.Count;
 
     /// <summary>Why a record does not fit even alone.</summary>
-    public string Limit => $"max.message.bytes of {target.Topic} is {config.MaxMessageBytes}";
+    public MoveLimit Limit => new(target.Topic, config.MaxMessageBytes, moveBytes);
 
     /// <param name="source">The producer's codec. The copy keeps it, so that it stays about as small as what a quota has counted.</param>
-    public bool TryAdd(ReadOnlySpan<byte> record, CompressionType source)
+    /// <param name="excess">By how much a single record may pass the limit.</param>
+    public bool TryAdd(ReadOnlySpan<byte> record, CompressionType source, int excess = 0)
     {
-        int limit = Count == 0 ? config.MaxMessageBytes : Math.Min(BytesMax, config.MaxMessageBytes);
+        long limit = Count == 0 ? (long)Limit.Bytes + excess : Math.Min(BytesMax, Limit.Bytes);
         if (Overhead + _builder.RecordBytes + record.Length > limit) return false;
         _builder.AddEncoded(nowMs, record);
-        _builder.Compression = _demanded ?? source;
+        if (Count == 1 || source != CompressionType.None) _builder.Compression = _demanded ?? source;
         return true;
     }
 

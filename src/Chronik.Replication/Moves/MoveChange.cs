@@ -20,7 +20,8 @@ internal sealed record MoveChange(string Source, RecordMove? Open)
     /// <summary>No group has an empty id.</summary>
     public const string Schedule = "";
 
-    private const byte Version = 1;
+    private const byte Plain = 1;
+    private const byte Extended = 2; // From level 6 on, for a cursor that needs it.
 
     /// <summary>Null if the schedule's cursor stays.</summary>
     public ScheduleCursor? Cursor { get; init; }
@@ -31,26 +32,30 @@ internal sealed record MoveChange(string Source, RecordMove? Open)
     /// <exception cref="InvalidDataException">The payload has an unknown version.</exception>
     public static MoveChange ReadFrom(BinaryReader reader)
     {
-        if (reader.ReadByte() is not Version and var version)
-            throw new InvalidDataException($"an entry about moved records has format {version}; this version reads {Version}");
+        byte version = reader.ReadByte();
+        if (version is not (Plain or Extended))
+            throw new InvalidDataException($"an entry about moved records has format {version}; this version reads up to {Extended}");
         string source = reader.ReadString();
         RecordMove? open = reader.ReadBoolean()
             ? new RecordMove(new TopicPartition(reader.ReadString(), reader.ReadInt32()), reader.ReadBytes(reader.ReadInt32()))
             : null;
         return new MoveChange(source, open)
         {
-            Cursor = reader.ReadBoolean() ? ScheduleCursor.ReadFrom(reader) : null,
+            Cursor = reader.ReadBoolean() ? ScheduleCursor.ReadFrom(reader, version == Extended) : null,
             Finished = ShareStates.ReadRanges(reader),
         };
     }
 
     public static MoveChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
 
+    public static int LevelOf(ReadOnlySpan<byte> payload) => payload is [Extended, ..] ? FeatureLevel.Recoverable : FeatureLevel.RecordAware;
+
     public byte[] ToBytes()
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        writer.Write(Version);
+        bool isExtended = Cursor is { IsExtended: true };
+        writer.Write(isExtended ? Extended : Plain);
         writer.Write(Source);
         writer.Write(Open is not null);
         if (Open is not null)
@@ -62,7 +67,7 @@ internal sealed record MoveChange(string Source, RecordMove? Open)
         }
 
         writer.Write(Cursor is not null);
-        Cursor?.WriteTo(writer);
+        Cursor?.WriteTo(writer, isExtended);
         ShareStates.Write(writer, Finished);
         return bytes.ToArray();
     }

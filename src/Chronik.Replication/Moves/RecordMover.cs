@@ -14,12 +14,14 @@ namespace Chronik.Replication;
 ///   2. send that batch to the target's leader, until it is acknowledged
 ///   3. the next MoveChange ends the move
 /// </code>
-/// A new leader sends the open move again, and the target knows it by its producer id and sequence.
+/// A new leader sends the open move again, and the target knows it by its producer id and first sequence. Each retry follows
+/// the present settings, partitions and cancellations.
 /// </remarks>
 /// <param name="inherited">The move that an earlier leader has left open.</param>
 internal sealed class RecordMover(GroupContext group, IStepper raft, string name, IMoveSource source, RecordMove? inherited)
 {
     private const long FirstProducerId = 1L << 62; // The controller counts from 0.
+    private const string NoRoom = "the disk is full: moves may use a quarter of its reserve (chronik.storage.reserve-bytes)";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
@@ -27,6 +29,8 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     private Stage _stage = inherited is null ? Stage.Idle : group.Has(ReplicaFault.RenumberMove) ? Stage.Unnumbered : Stage.Committing;
     private LogIndex _openedAt;
     private long _failedAt;
+    private KafkaError _error; // Of the last attempt.
+    private bool _isFresh; // This leader has just made the open move, and has not changed it.
     private (TopicPartition Target, long Id, int Sequence)? _producer;
 
     private enum Stage
@@ -67,13 +71,14 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
                 return OpenNext();
             case Stage.Failed when group.Node.Time.GetElapsedTime(_failedAt) is var waited && waited < Pause:
                 return Pause - waited;
+            case Stage.Committing when IsReadyToSend && _isFresh:
+                return Send();
             case Stage.Failed:
             case Stage.Committing when IsReadyToSend:
-                return Send();
+                return source.IsReading ? Pause : Retry();
             case Stage.Unnumbered:
                 group.Effects.Log($"{group.Name}: {_open!.Target} may have lost some of {Subject}, as in a take-over");
-                Readdress(_open.Target);
-                return null;
+                return Revise(Renumbered());
             default:
                 return null;
         }
@@ -82,9 +87,11 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     public void Sent(RecordMove move, KafkaError error, string? message)
     {
         if (!ReferenceEquals(move, _open) || _stage != Stage.Sending) return;
+        _error = error;
         if (error == KafkaError.None || group.Has(ReplicaFault.DropRefusedMove))
         {
             (_stage, Problem) = (Stage.Written, null);
+            source.MoveEnded();
             group.Node.Meters.Moved(areLetters: name != MoveChange.Schedule, move.Records);
         }
         else if (error is KafkaError.OutOfOrderSequenceNumber or KafkaError.InvalidProducerEpoch) _stage = Stage.Unnumbered;
@@ -96,25 +103,29 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
         TimeSpan? due = source.DueIn();
         (MoveChange? change, Problem) = due == TimeSpan.Zero ? Take() : default;
         if (change is not null || _open is not null) Propose(change ?? new MoveChange(name, null));
+        if (change?.Open is { } move)
+        {
+            RecordBatchView batch = new(move.Batch);
+            (_isFresh, _producer) = (true, (move.Target, batch.ProducerId, ProducerStates.SequenceAfter(batch.LastSequence, 1)));
+        }
+
         return due == TimeSpan.Zero ? (change is null ? Pause : null) : due;
     }
 
-    private (MoveChange?, string?) Take() =>
-        group.Node.Storage.HasRoom ? source.Take(NewBatch) : (null, "the disk's reserve is reached (chronik.storage.reserve-bytes)");
+    private (MoveChange?, string?) Take() => group.Node.Storage.HasRoomToMove ? source.Take(NewBatch) : (null, NoRoom);
 
     private MoveBatch NewBatch(MoveTarget topic)
     {
         TopicPartition target = PartitionIn(topic);
         (_, long id, int sequence) = _producer is { } known && known.Target == target ? known : (target, NewProducerId(), 0);
-        return new MoveBatch(target, topic.Config!, group.Node.NowMs, id, sequence);
+        return new MoveBatch(target, topic.Config!, group.Node.Limits.MoveBytes, group.Node.NowMs, id, sequence);
     }
 
-    /// <summary>Opens the move again, with a new producer id. A former leader may also get here, but cannot commit that.</summary>
-    private void Readdress(TopicPartition target)
+    private RecordMove Renumbered()
     {
         byte[] batch = [.. _open!.Batch];
         RecordBatchStamp.SetFirstOfProducer(batch, NewProducerId());
-        Propose(new MoveChange(name, new RecordMove(target, batch)));
+        return _open with { Batch = batch };
     }
 
     /// <summary>Each leader uses its own producer id, so the target never mistakes a new batch for a duplicate.</summary>
@@ -127,37 +138,54 @@ internal sealed class RecordMover(GroupContext group, IStepper raft, string name
     private void Propose(MoveChange change)
     {
         (_open, _openedAt, _stage) = (change.Open, group.Core.LastIndex.Next, change.Open is null ? Stage.Idle : Stage.Committing);
-        if (_open is not null)
-        {
-            RecordBatchView batch = new(_open.Batch);
-            _producer = (_open.Target, batch.ProducerId, ProducerStates.SequenceAfter(batch.LastSequence, 1));
-        }
-
+        _error = KafkaError.None;
         BufferSlice payload = group.Node.Buffers.Copy(change.ToBytes());
         Invariant.Require(raft.Step(RaftInput.Propose([new ProposedEntry(EntryKind.Move, group.Core.NextOffset, payload)])));
         payload.Release();
     }
 
+    private TimeSpan? Retry()
+    {
+        RecordMove? rest = source.Trim(_open!);
+        if (rest is not null && _stage == Stage.Failed && FindSuccessor() is { } successor) rest = rest with { Target = successor };
+        if (!ReferenceEquals(rest, _open)) return Revise(rest);
+        return source.Find(_open!.Target.Topic).Config is { } config && source.FindObstacle(config) is { } why ? Fail(why) : Send();
+    }
+
+    /// <summary>
+    /// Replaces the open move. A former leader may also get here, but cannot commit that. The target may have either form of the move, so
+    /// the next one needs a new producer id.
+    /// </summary>
+    private TimeSpan? Revise(RecordMove? move)
+    {
+        if (move is not null && !group.Node.Storage.HasRoomToMove) return Fail(NoRoom);
+        (_isFresh, _producer) = (false, null);
+        if (move is null) source.MoveEnded();
+        Propose(new MoveChange(name, move));
+        return Pause;
+    }
+
     private TimeSpan? Send()
     {
-        if (source.Find(_open!.Target.Topic).Problem is { } problem)
-        {
-            if (source.IsGivenUp) Propose(new MoveChange(name, null));
-            else if (FindSuccessor() is { } successor) Readdress(PartitionIn(successor));
-            else Fail(problem);
-            return Pause;
-        }
-
+        if (source.Find(_open!.Target.Topic).Problem is { } problem) return Fail(problem);
         _stage = Stage.Sending;
         group.Effects.Send(_open);
         return null;
     }
 
-    /// <summary>The topic that an operator has named in place of one that refuses.</summary>
-    private MoveTarget? FindSuccessor() =>
-        source.Topic is { } topic && topic != _open!.Target.Topic && source.Find(topic) is { Problem: null } found ? found : null;
+    /// <summary>Another place for the open move: the operator has named another topic, or has created a smaller one.</summary>
+    private TopicPartition? FindSuccessor()
+    {
+        if (source.Topic is not { } topic || source.Find(topic) is not { Problem: null } found) return null;
+        bool isGone = _error == KafkaError.UnknownTopicOrPartition && _open!.Target.Partition >= found.Partitions;
+        return isGone || topic != _open!.Target.Topic ? PartitionIn(found) : null;
+    }
 
     private TopicPartition PartitionIn(MoveTarget topic) => new(topic.Topic, group.Name.Partition % topic.Partitions);
 
-    private void Fail(string problem) => (_stage, _failedAt, Problem) = (Stage.Failed, group.Node.Time.GetTimestamp(), problem);
+    private TimeSpan Fail(string problem)
+    {
+        (_stage, _failedAt, Problem) = (Stage.Failed, group.Node.Time.GetTimestamp(), problem);
+        return Pause;
+    }
 }

@@ -12,7 +12,7 @@ internal sealed class RecordMovers(
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UnreadablePause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(1);
+    private static readonly TimeSpan LongestTimer = TimeSpan.FromSeconds(10); // Timers do not notice when the clock is set.
 
     private readonly Dictionary<string, RecordMover> _movers = [];
     private ShareStates? _seenShares;
@@ -85,6 +85,13 @@ internal sealed class RecordMovers(
             ? new MoverStatus(one.Key, one.Value.Waiting, _failure ?? Schedule!.Problem ?? one.Value.Problem, Schedule!.Next(maxRecords))
             : new MoverStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, [])),
     ];
+
+    /// <summary>Null without a schedule.</summary>
+    public FoundIds? FindIds(IReadOnlyList<KeyId> ids)
+    {
+        if (Schedule is { IsReading: true } && _failure is null) Run();
+        return _failure is null ? Schedule?.FindIds(ids) : new([], _failure);
+    }
 
     public void End()
     {

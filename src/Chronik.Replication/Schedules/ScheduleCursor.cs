@@ -1,3 +1,5 @@
+using Chronik.Model;
+
 namespace Chronik.Replication;
 
 /// <summary>A record of a schedule. Records go by their due time, then by their offset.</summary>
@@ -6,23 +8,70 @@ internal readonly record struct WaitingRecord(long DueMs, long Offset) : ICompar
     public int CompareTo(WaitingRecord other) => DueMs != other.DueMs ? DueMs.CompareTo(other.DueMs) : Offset.CompareTo(other.Offset);
 }
 
-/// <summary>Says in 40 bytes which records of a schedule are delivered: those below the mark that do not come after the last one.</summary>
+/// <summary>Says which records of a schedule are delivered: those below the mark that do not come after the last one.</summary>
 /// <param name="Oldest">No record before this offset waits, so a new leader reads from here.</param>
 /// <param name="ResumedAtMs">The last schedule.resume.at that has taken effect.</param>
 internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last, long ResumedAtMs)
 {
     public static readonly ScheduleCursor Start = new(0, 0, default, 0);
 
-    public static ScheduleCursor ReadFrom(BinaryReader reader) =>
-        new(reader.ReadInt64(), reader.ReadInt64(), new WaitingRecord(reader.ReadInt64(), reader.ReadInt64()), reader.ReadInt64());
+    /// <summary>
+    /// An earlier cursor with a later time, as after a step of the clock or a long transaction. Its records are delivered too. It is
+    /// dropped when the deliveries reach its time.
+    /// </summary>
+    public ScheduleCursor? Ahead { get; init; }
+
+    /// <inheritdoc cref="ScheduleConfig.ResumeVersion"/>
+    public long ResumeVersion { get; init; }
+
+    /// <summary>The end of the log at the last resume. Before it, an id may have been used again after its record's delivery.</summary>
+    public long RepeatsTo { get; init; }
+
+    /// <summary>True if the cursor has a part that only level 6 stores.</summary>
+    public bool IsExtended => Ahead is not null || ResumeVersion != 0 || RepeatsTo != 0;
+
+    public static ScheduleCursor ReadFrom(BinaryReader reader, bool isExtended)
+    {
+        ScheduleCursor cursor =
+            new(reader.ReadInt64(), reader.ReadInt64(), new WaitingRecord(reader.ReadInt64(), reader.ReadInt64()), reader.ReadInt64());
+        return !isExtended ? cursor : cursor with
+        {
+            ResumeVersion = reader.ReadInt64(),
+            RepeatsTo = reader.ReadInt64(),
+            Ahead = reader.ReadBoolean() ? ReadFrom(reader, isExtended) : null,
+        };
+    }
 
     public bool HasPassed(WaitingRecord record) => record.CompareTo(Last) <= 0;
 
-    /// <summary>Makes the records wait again that were due from a time on.</summary>
-    public ScheduleCursor BackTo(long timeMs) => new(0, Mark, Last.DueMs < timeMs ? Last : new WaitingRecord(timeMs, -1), timeMs);
+    public bool IsDelivered(WaitingRecord record) => (record.Offset < Mark && HasPassed(record)) || Ahead?.IsDelivered(record) == true;
 
-    public void WriteTo(BinaryWriter writer)
+    /// <summary>False for the value that has taken effect, and for an older one, which a leader with late metadata sees.</summary>
+    public bool MustResume(ScheduleConfig config) => config.ResumeAtMs != 0 && config.ResumeAtMs != ResumedAtMs
+        && (config.ResumeVersion, config.ResumeAtMs).CompareTo((ResumeVersion, ResumedAtMs)) > 0;
+
+    /// <summary>Makes the records wait again that were due from schedule.resume.at on.</summary>
+    public ScheduleCursor Resume(ScheduleConfig config, long end) =>
+        BackTo(config.ResumeAtMs) with { Oldest = 0, ResumedAtMs = config.ResumeAtMs, ResumeVersion = config.ResumeVersion, RepeatsTo = end };
+
+    /// <summary>The cursor after a move.</summary>
+    public ScheduleCursor Advance(long oldest, long mark, WaitingRecord last)
+    {
+        ScheduleCursor? ahead = this;
+        while (ahead?.Last.CompareTo(last) <= 0) ahead = ahead.Ahead;
+        return this with { Oldest = oldest, Mark = mark, Last = last, Ahead = ahead };
+    }
+
+    public void WriteTo(BinaryWriter writer, bool isExtended)
     {
         foreach (long field in (ReadOnlySpan<long>)[Oldest, Mark, Last.DueMs, Last.Offset, ResumedAtMs]) writer.Write(field);
+        if (!isExtended) return;
+        writer.Write(ResumeVersion);
+        writer.Write(RepeatsTo);
+        writer.Write(Ahead is not null);
+        Ahead?.WriteTo(writer, isExtended);
     }
+
+    private ScheduleCursor BackTo(long timeMs) =>
+        Last.DueMs < timeMs ? this with { Ahead = Ahead?.BackTo(timeMs) } : this with { Last = new(timeMs, -1), Ahead = null };
 }

@@ -6,11 +6,15 @@ internal sealed class ScheduleMemory(long limit)
     public const string Key = "chronik.limits.schedule-memory";
 
     private const int HeldPercent = 90; // The rest is for small topics.
+    private const long CopiesMax = 256 << 20;
 
     private readonly Dictionary<Holder, long> _sizes = [];
     private readonly Lock _lock = new();
 
     public MemoryAccount Account { get; } = new(limit);
+
+    /// <summary>For <see cref="ReadyCopies"/>, in addition. They must not take the room of waiting records.</summary>
+    public MemoryAccount Copies { get; } = new(Math.Min(limit / 4, CopiesMax));
 
     public string Shortage => $"the node's waiting records use {Account.Used} of {limit} bytes ({Key})";
 
@@ -35,6 +39,9 @@ internal sealed class ScheduleMemory(long limit)
     {
         lock (_lock) return IsFull && bytes * _sizes.Count >= Account.Percent(HeldPercent);
     }
+
+    /// <summary>The bytes of copies for a partition of this size.</summary>
+    public long ShareOfCopies(long bytes) => (long)((double)Copies.Limit * bytes / Math.Max(bytes + 1, Account.Used));
 
     private void WakeLarge()
     {

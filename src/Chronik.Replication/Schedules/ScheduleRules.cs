@@ -8,7 +8,21 @@ internal static class ScheduleRules
 {
     private const int SourceBytes = 80; // The header that the copy gets, without the topic's name, and the lengths of the record's parts.
     private const double DayMs = TimeSpan.MillisecondsPerDay;
-    private const int Expansion = 16; // Each move of a record expands its whole batch again.
+    private const int Expansion = 16; // A move may expand a whole batch for one record.
+
+    /// <summary>By how much a record's copy is larger, at most.</summary>
+    public static int AddedBytes(string topic) => SourceBytes + topic.Length + SpentMark.Bytes;
+
+    /// <summary>How large a batch may be without its compression.</summary>
+    public static long ExpandedMax(TopicConfig config) => (long)Expansion * config.MaxMessageBytes;
+
+    public static bool OnlyCancels(GroupContext group, in RecordBatchView batch)
+    {
+        if (group.Config.Schedule is null || batch.IsControl) return false;
+        foreach (RecordView record in batch.BoundedRecords())
+            if (!ScheduleHeaders.Read(record).IsCancellation) return false;
+        return true;
+    }
 
     public static BatchRefusal? Check(GroupContext group, in RecordBatchView batch, Schedule? held)
     {
@@ -16,7 +30,9 @@ internal static class ScheduleRules
         TopicConfig? target = group.Node.Targets.ForSchedule(schedule.Target).Config;
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
         int added = MoveBatch.Overhead + SourceBytes + group.Name.Topic.Length;
-        long room = (long)Expansion * group.Config.MaxMessageBytes;
+        MoveLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.MoveBytes);
+        int level = group.Node.Level();
+        long room = ExpandedMax(group.Config);
         (int number, long memory) = (-1, 0);
         foreach (RecordView record in batch.BoundedRecords())
         {
@@ -25,16 +41,18 @@ internal static class ScheduleRules
             if (room < 0)
                 return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
-            if (headers.Flaw is { } flaw) return BatchRefusal.Of(number, flaw);
+            if ((headers.Flaw ?? ScheduleHeaders.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(number, flaw);
+            if (level < FeatureLevel.Recoverable && headers.NewerPart is { } part)
+                return BatchRefusal.Of(number, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}");
             if (headers.IsCancellation) continue;
             if (record.IsValueSkipped) return BatchRefusal.Of(number, record.WhySkipped);
-            memory += WaitingRecords.RecordBytes + (headers.NamedId.IsEmpty ? 0 : WaitingRecords.IdBytes);
+            memory += WaitingRecords.RecordBytes + (headers.OwnId.IsEmpty ? 0 : WaitingIds.RecordBytes);
             if (headers.AtMs > latestMs)
                 return BatchRefusal.Of(number, TooDistant(headers.AtMs.Value - group.Node.NowMs, schedule.MaxDelayMs));
             if (record.IsKeyNull && target is { IsCompacted: true })
                 return BatchRefusal.Of(number, $"{schedule.Target} is compacted, and needs a key");
-            if (record.Bytes + added > target?.MaxMessageBytes)
-                return BatchRefusal.Of(number, $"its copy has {record.Bytes + added} bytes, above {MaxBytes(schedule, target)}");
+            if (record.Bytes + added > limit.Bytes)
+                return BatchRefusal.Of(number, $"its copy has {record.Bytes + added} bytes, but {limit}");
         }
 
         return memory == 0 ? null : Shortage(group, held, memory);
@@ -52,7 +70,4 @@ internal static class ScheduleRules
 
     private static string TooDistant(double delayMs, long maxMs) => FormattableString.Invariant(
         $"it is due in {delayMs / DayMs:0.###} days, but schedule.max.delay.ms = {maxMs} ({maxMs / DayMs:0.###} days)");
-
-    private static string MaxBytes(ScheduleConfig schedule, TopicConfig target) =>
-        $"max.message.bytes = {target.MaxMessageBytes} of {schedule.Target}";
 }

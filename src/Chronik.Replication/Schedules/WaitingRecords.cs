@@ -3,8 +3,8 @@ namespace Chronik.Replication;
 /// <summary>The records that wait in a schedule, in the order of their delivery. It holds times, offsets and ids, but no content.</summary>
 /// <remarks>
 /// <para>
-/// A record is behind if the cursor had passed its time when it appeared, as at the end of a long transaction. Such records go first, by
-/// offset, because only the cursor's mark can tell them from delivered ones.
+/// Below level 6, a record is behind if the cursor had passed its time when it appeared, as at the end of a long transaction. Such records
+/// go first, by offset, because only the cursor's mark can tell them from delivered ones.
 /// </para>
 /// <para>
 /// When memory is short, the records from a horizon on are only counted. They stay in the log, and the schedule reads it again when it has
@@ -16,18 +16,18 @@ internal sealed class WaitingRecords
     /// <summary>With the unused places of the collections, on average.</summary>
     public const int RecordBytes = 96;
 
-    public const int IdBytes = 56;
-
     private const long BehindMs = -1; // Sorts the records that are behind before all others.
     private const int Slack = 256; // Unused places that are not worth a clean-up.
 
     private readonly Dictionary<long, KeyId> _idByOffset = []; // All records; default for those without an id.
-    private readonly Dictionary<KeyId, long> _offsetById = [];
+    private readonly List<NamedRecord> _found = [];
     private Queue<WaitingRecord> _behind = new(); // A removed record leaves the queues when it is met.
     private PriorityQueue<ValueTuple, WaitingRecord> _ahead = new();
     private long _oldest;
     private long? _oldestLeftOut;
     private (WaitingRecord Horizon, long ReadTo) _finished; // The records before both are delivered or cancelled.
+
+    public WaitingIds Ids { get; } = new();
 
     public int Count => _idByOffset.Count;
 
@@ -37,11 +37,12 @@ internal sealed class WaitingRecords
     /// <summary>The place of the first record that is left out; null if none is.</summary>
     public WaitingRecord? Horizon { get; private set; }
 
-    public long Bytes => ((long)RecordBytes * Count) + ((long)IdBytes * _offsetById.Count);
+    public long Bytes => ((long)RecordBytes * Count) + Ids.Bytes;
 
     /// <summary>Records must be added in the order of their offsets.</summary>
-    public void Add(WaitingRecord record, KeyId id, bool isBehind)
+    public void Add(in Instruction added, bool isBehind)
     {
+        WaitingRecord record = added.Place;
         WaitingRecord place = isBehind ? PlaceBehind(record) : record;
         if (record.Offset < _finished.ReadTo && place.CompareTo(_finished.Horizon) < 0) return;
         if (Horizon?.CompareTo(place) <= 0)
@@ -50,20 +51,32 @@ internal sealed class WaitingRecords
             return;
         }
 
-        _idByOffset.Add(record.Offset, id);
-        if (id != default) _offsetById[id] = record.Offset;
+        _idByOffset.Add(record.Offset, added.Id);
+        Ids.Add(added.Id, added.Named);
         if (isBehind) _behind.Enqueue(record);
         else _ahead.Enqueue(default, record);
     }
 
-    public void Remove(KeyId id)
+    public bool Contains(long offset) => _idByOffset.ContainsKey(offset);
+
+    /// <summary>Removes the records that a later one replaces or cancels.</summary>
+    /// <param name="sparesDue">A record that was due by then only loses its id: it was probably delivered, and is to be repeated.</param>
+    public void Obey(in Instruction later, bool sparesDue)
     {
-        if (_offsetById.TryGetValue(id, out long offset)) Remove(offset);
+        if (later.RemovedOffset is { } offset) Remove(offset);
+        if (!later.RemovesId) return;
+        _found.Clear();
+        Ids.Find(later.Id, _found);
+        foreach (NamedRecord record in _found)
+        {
+            if (sparesDue && record.DueMs <= later.AppendedMs) Ids.Remove(later.Id, record.Offset);
+            else Remove(record.Offset);
+        }
     }
 
     public void Remove(long offset)
     {
-        if (_idByOffset.Remove(offset, out KeyId id)) _offsetById.Remove(id);
+        if (_idByOffset.Remove(offset, out KeyId id) && id != default) Ids.Remove(id, offset);
         if (_behind.Count + _ahead.Count > (2 * Count) + Slack || _idByOffset.Capacity > (3L * Count) + Slack) Shrink();
     }
 
@@ -128,13 +141,13 @@ internal sealed class WaitingRecords
 
     private void CountLeftOut(long offset) => (LeftOut, _oldestLeftOut) = (LeftOut + 1, Math.Min(offset, _oldestLeftOut ?? offset));
 
-    private bool Waits(WaitingRecord record) => _idByOffset.ContainsKey(record.Offset);
+    private bool Waits(WaitingRecord record) => Contains(record.Offset);
 
     private void Shrink()
     {
         _behind = new(_behind.Where(Waits));
         _ahead = new(_ahead.UnorderedItems.Where(item => Waits(item.Priority)));
         _idByOffset.TrimExcess();
-        _offsetById.TrimExcess();
+        Ids.Shrink();
     }
 }

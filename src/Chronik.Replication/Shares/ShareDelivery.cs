@@ -109,7 +109,7 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         if (leads != _term)
         {
             Refuse(KafkaError.NotLeaderOrFollower);
-            _term = leads;
+            (_term, _log) = (leads, default);
             if (leads is not null)
                 foreach ((string id, ShareState state) in machine.Shares.Groups) _groups.Add(id, new GroupDelivery(id, state));
         }
@@ -124,7 +124,10 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
         if (_groups.Count == 0 || _log == (machine.LogStartOffset, machine.Log.NextOffset)) return;
         _log = (machine.LogStartOffset, machine.Log.NextOffset);
         foreach (GroupDelivery records in _groups.Values)
-            if (records.IsAwaited) Offer(records);
+        {
+            if (machine.Shares.WithDead.Contains(records.GroupId)) ForgetDeleted(records);
+            Offer(records);
+        }
     }
 
     /// <summary>Ends all deliveries. What was proposed may still be committed; the members ask the next leader.</summary>
@@ -284,14 +287,16 @@ internal sealed class ShareDelivery(GroupContext group, StateMachine machine, Le
     private void Offer(GroupDelivery records)
     {
         if (!records.IsAwaited || !group.Node.Storage.HasRoom) return;
-        if (records.Locks.MoveLogStart(machine.LogStartOffset))
-        {
-            records.SearchAgain();
-            if (machine.Shares.WithDead.Contains(records.GroupId)) ProposeSoon(records); // Deleted ones would hold up retention.
-        }
-
+        ForgetDeleted(records);
         KafkaOffset end = machine.Log.NextOffset;
         records.Offer(records.Locks.Terms.ReadsCommitted ? machine.Producers.Transactions.StableBelow(end) : end);
+    }
+
+    private void ForgetDeleted(GroupDelivery records)
+    {
+        if (!records.Locks.MoveLogStart(machine.LogStartOffset)) return;
+        records.SearchAgain();
+        if (machine.Shares.WithDead.Contains(records.GroupId)) ProposeSoon(records); // Deleted dead records would hold up retention.
     }
 
     private void ProposeSoon(GroupDelivery? changed = null)

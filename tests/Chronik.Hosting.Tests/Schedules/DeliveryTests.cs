@@ -24,8 +24,7 @@ public sealed class DeliveryTests(BrokerFixture chronik) : IClassFixture<BrokerF
     [Fact]
     public async Task Records_wait_for_a_missing_target_and_an_operator_can_repeat_them()
     {
-        await CreateAsync("lost", "-c retention.ms=-1");
-        await chronik.OutputAsync("topic delete lost");
+        await chronik.OutputAsync("topic create lost-later -c schedule.target=lost -c retention.ms=-1");
         await chronik.OutputAsync("produce lost-later", "a\nb\n");
         await chronik.Broker.CreateTopicAsync("lost");
         await ArrivesAsync("lost", "a\nb\n");
@@ -43,10 +42,11 @@ public sealed class DeliveryTests(BrokerFixture chronik) : IClassFixture<BrokerF
         await chronik.RefusedAsync("produce small-later -H chronik.deliverAt=1", "is none of them");
         await chronik.RefusedAsync($"produce small-later {Now} -H chronik.schedule.cancel=a", "no other header");
         await chronik.RefusedAsync("produce small-later", "needs a key");
-        await chronik.RefusedAsync("produce small-later -k k", "record 1 .* max.message.bytes = 500", $"fits\n{new string('x', 450)}\n");
+        await chronik.RefusedAsync("produce small-later -k k", "record 1 .*bytes of small is 500", $"fits\n{new string('x', 450)}\n");
         Assert.Equal("", await chronik.OutputAsync("consume small-later"));
 
-        await chronik.RefusedAsync("topic create x -c schedule.target=nowhere", "does not exist");
+        await chronik.RefusedAsync("topic create x -c schedule.target=x", "to itself");
+        await chronik.RefusedAsync("topic create x -c schedule.target=a/b", "Invalid value for configuration schedule.target");
         await chronik.RefusedAsync("topic create x -c schedule.target=__consumer_offsets", "is internal");
         await chronik.RefusedAsync("topic create x -c schedule.target=small-later", "has a schedule.target itself");
         await chronik.RefusedAsync("topic create x -c schedule.delay.ms=5", "needs schedule.target");

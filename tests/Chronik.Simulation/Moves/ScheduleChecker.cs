@@ -16,7 +16,7 @@ internal sealed class ScheduleChecker
     private readonly Group _group;
     private readonly Dictionary<long, Scheduled> _byOffset = [];
     private readonly Dictionary<string, Scheduled> _byId = [];
-    private readonly HashSet<long> _openTransactions = [];
+    private readonly Dictionary<string, long> _namedAtMs = []; // The latest timestamp with each id.
     private readonly List<long> _resumedAtMs = [];
     private long _uncertainTo; // After a take-over, the records before this offset may be missing or repeated.
 
@@ -28,6 +28,21 @@ internal sealed class ScheduleChecker
 
     /// <summary>The checker of the lost cluster from which the partition is restored, or null.</summary>
     public ScheduleChecker? Former { get; init; }
+
+    /// <summary>The checkers of the topic's other partitions.</summary>
+    public required Func<IEnumerable<ScheduleChecker>> Siblings { get; init; }
+
+    /// <summary>A write with this id begins in another partition. Returns the check for the moment of its acknowledgement.</summary>
+    public Action ExpectCancellation(string id)
+    {
+        Scheduled? record = _byId.GetValueOrDefault(id);
+        return () =>
+        {
+            if (record is not { IsCancelled: false } || record.DueMs <= _sim.Clocks.LatestMs || _byId.GetValueOrDefault(id) != record) return;
+            long offset = _byOffset.FirstOrDefault(one => ReferenceEquals(one.Value, record)).Key;
+            if (!IsOver(offset, record)) throw Violation(offset, "still waits after another partition has acknowledged its id");
+        };
+    }
 
     public void TakenOver() => _uncertainTo = _byOffset.Keys.DefaultIfEmpty(-1).Max() + 1;
 
@@ -88,32 +103,54 @@ internal sealed class ScheduleChecker
 
     private void Waits(in RecordBatchView batch)
     {
-        if (batch.IsControl) _openTransactions.Remove(batch.ProducerId);
         if (batch.IsControl || batch.RecordCount == 0) return;
-        if (batch.IsTransactional) _openTransactions.Add(batch.ProducerId);
         foreach (RecordView record in batch.Records())
         {
             string? id = Batches.Header(record, ScheduleHeaders.Id);
             string? cancelled = Batches.Header(record, ScheduleHeaders.Cancel);
-            if (_byId.Remove(id ?? cancelled ?? "", out Scheduled? old)) Cancel(old, isReplaced: id is not null);
+            if (long.TryParse(Batches.Header(record, ScheduleHeaders.CancelOffset), out long offset))
+            {
+                CancelForOtherPartition(offset);
+                continue;
+            }
+
+            if ((id ?? cancelled) is { } named) Name(named, batch.MaxTimestamp, isReplacement: id is not null);
             if (cancelled is not null) continue;
             bool hasTime = long.TryParse(Batches.Header(record, ScheduleHeaders.DeliverAt), out long atMs);
             long dueMs = hasTime ? Math.Max(atMs, batch.MaxTimestamp) : batch.MaxTimestamp + _group.FirstConfig.Schedule!.DelayMs;
-            Scheduled added = _byOffset[record.Offset.Value] = new(dueMs, [.. record.Key]);
+            Scheduled added = _byOffset[record.Offset.Value] = new(dueMs, [.. record.Key], id, batch.MaxTimestamp);
             if (id is not null) _byId[id] = added;
         }
     }
 
-    private void Cancel(Scheduled record, bool isReplaced)
+    private void Name(string id, long appendedMs, bool isReplacement)
     {
-        bool isOnlyReused = isReplaced && record.Arrivals.Count >= record.Owed;
-        if (isOnlyReused && _sim.Parameters.Known == KnownFault.ResumeReusedId) return;
-        (record.IsCancelled, record.IsCancelledInTime) = (true, _openTransactions.Count == 0 && _sim.Clocks.LatestMs < record.DueMs);
+        _namedAtMs[id] = Math.Max(appendedMs, _namedAtMs.GetValueOrDefault(id));
+        if (!_byId.Remove(id, out Scheduled? old)) return;
+        bool mayBeRepeated = isReplacement && old.DueMs <= appendedMs;
+        bool isOnlyReused = mayBeRepeated && old.Arrivals.Count >= old.Owed && _sim.Parameters.Level >= FeatureLevel.Recoverable;
+        if (!isOnlyReused) Cancel(old, isCertain: !mayBeRepeated);
+    }
+
+    /// <summary>Only brokers cancel by offset here, and only for a newer record with the same id.</summary>
+    private void CancelForOtherPartition(long offset)
+    {
+        if (!_byOffset.TryGetValue(offset, out Scheduled? record)) return;
+        bool hasCause = record.Id is { } id && Siblings().Any(other => other._namedAtMs.GetValueOrDefault(id) >= record.AppendedMs);
+        bool isUncertain = Former is not null || record.AppendedMs > _sim.Clocks.TrueMs + ClusterClock.ToleranceMs;
+        if (!hasCause && !isUncertain) throw Violation(offset, "is cancelled, although no newer record has its id");
+        Cancel(record, isCertain: true);
+    }
+
+    private void Cancel(Scheduled record, bool isCertain)
+    {
+        record.IsCancelled = true;
+        record.IsCancelledInTime |= isCertain && _sim.Clocks.LatestMs < record.DueMs;
     }
 
     private SimulationFailure Violation(long offset, string what) => new($"group {_group.Check.Name}: the record at {offset} {what}");
 
-    private sealed record Scheduled(long DueMs, byte[] Key)
+    private sealed record Scheduled(long DueMs, byte[] Key, string? Id, long AppendedMs)
     {
         public bool IsCancelled { get; set; }
 

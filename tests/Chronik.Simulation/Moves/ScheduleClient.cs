@@ -1,7 +1,10 @@
 using System.Text;
+using Chronik.Broker.Schedules;
 using Chronik.Metadata;
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
+using Chronik.Simulation.Services;
 using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Moves;
@@ -20,7 +23,8 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
     {
         sim.Topics.ForEach(group =>
         {
-            if (group.Topic == Topics.Later) _checkers[group] = new ScheduleChecker(sim, group) { Former = FormerOf(group) };
+            if (group.Topic != Topics.Later) return;
+            _checkers[group] = new ScheduleChecker(sim, group) { Former = FormerOf(group), Siblings = () => SiblingsOf(group) };
         });
         sim.Moves.Arrived += (source, target, in batch) =>
         {
@@ -64,20 +68,49 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
         ? null
         : sim.Former!.Clients<ScheduleClient>()._checkers.Single(one => one.Key.Id == group.Id).Value;
 
+    private IEnumerable<ScheduleChecker> SiblingsOf(Group group, int partitions = int.MaxValue) => _checkers
+        .Where(one => one.Key != group && one.Key.Id.Topic == group.Id.Topic && one.Key.Id.Partition < partitions).Select(one => one.Value);
+
+    private KeyValuePair<string, byte[]?> AnyTime() => Header(ScheduleHeaders.DeliverAt, sim.Clocks.TrueMs - 500 + random.Next(6_000));
+
     private void Write(ReplicaHost leader)
     {
         if (_stopped) return;
         sim.Builder.Clear();
-        KeyValuePair<string, byte[]?> at = Header(ScheduleHeaders.DeliverAt, sim.Clocks.TrueMs - 500 + random.Next(6_000));
+        int id = random.Next(30);
         KeyValuePair<string, byte[]?>[] headers = random.Next(4) switch
         {
-            0 => [Header(ScheduleHeaders.Cancel, random.Next(30))],
-            1 => [at],
-            _ => [at, Header(ScheduleHeaders.Id, random.Next(30))],
+            0 => [Header(ScheduleHeaders.Cancel, id)],
+            1 => [AnyTime()],
+            _ => [AnyTime(), Header(ScheduleHeaders.Id, id)],
         };
-        int bytes = random.Chance(0.02) ? Parameters.MaxMessageBytes - 150 - random.Next(500) : 100; // Around the limit of a copy.
+        int bytes = random.Chance(0.02) ? Parameters.MaxMessageBytes - 150 - random.Next(700) : 100; // Around the limits of a copy.
         leader.AddKeyedRecord(Key, new byte[bytes], headers);
-        Append(leader);
+        for (int more = random.Chance(0.05) ? 12 : 0; more > 0; more--) leader.AddKeyedRecord(Key, [], AnyTime()); // For ReadyCopies.
+        if (!TryWriteId(leader, $"{id}")) Append(leader);
+    }
+
+    /// <summary>Writes the batch as the gateway does if the other partitions may have its id.</summary>
+    private bool TryWriteId(ReplicaHost leader, string id)
+    {
+        (NodeServices node, Group group, byte[] batch) = (leader.Node.Services!, leader.Group, sim.Builder.Build());
+        MetadataImage image = node.Context.Metadata.Image;
+        if (!image.TopicsById.TryGetValue(group.Id.Topic, out TopicImage? topic) || !ScheduleConfigs.SharesIds(image, topic)) return false;
+        if (IdWrite.Of(node.Schedules, topic, group.Id.Partition, leader.View.Config, new(batch)) is not { } write) return false;
+        List<Action> checks = [.. SiblingsOf(group, topic.Partitions.Length).Select(other => other.ExpectCancellation(id))];
+        node.Tasks.Run(async () =>
+        {
+            await write.PrepareAsync();
+            if (leader.HasEnded || leader.IsHanging || _stopped) return;
+            leader.AppendBytes(batch, Finish, (bytes, sink) =>
+                new BatchAppend(bytes, RequiredAcks.All, sink, 0) { Unconfirmed = write.Delay, NotBeforeMs = write.NotBeforeMs });
+        });
+        return true;
+
+        void Finish(AppendResult appended) => node.Tasks.Run(async () =>
+        {
+            if ((await write.FinishAsync(appended)).Error == KafkaError.None) checks.ForEach(check => check());
+        });
     }
 
     /// <summary>A record for the distant future must not hold up one that is due.</summary>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Model;
 
@@ -33,6 +34,7 @@ internal sealed class NodeCalls(Simulation sim, SimRandom random)
     private async Task<object> AnswerAsync(NodeServices services, object request) => request switch
     {
         AppendMove move => await services.Moves.AppendHereAsync(move),
+        FindWaiting question => await services.Schedules.Search.FindHereAsync(question),
         AppendSchemas append => await services.SchemaLog.AppendHereAsync(append),
         _ => WithPlant(await services.SchemaLog.ReadHereAsync((ReadSchemas)request)),
     };
@@ -42,7 +44,7 @@ internal sealed class NodeCalls(Simulation sim, SimRandom random)
     private void Send(Node from, Node to, object message, Action<object> arrived)
     {
         byte[] bytes = JsonSerializer.SerializeToUtf8Bytes(message, message.GetType(), RpcJson.Wire);
-        if (bytes.Length > sim.Parameters.FrameBytes) return;
+        if (bytes.Length > MoveRouter.CallBytes(Parameters.MoveBytes)) return;
         if (message is AppendMove or MoveAppended) sim.Moves.MayKill(random.Chance(0.5) ? from : to);
         bool hasArrived = false;
         from.Contacts.Send(new Envelope { From = from.Id, To = to.Id, Call = Arrive });

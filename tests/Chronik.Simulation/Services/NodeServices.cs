@@ -3,6 +3,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
 using Chronik.Replication;
@@ -23,6 +24,7 @@ internal sealed class NodeServices : IDisposable
         Tasks = new NodeTasks(node);
         LeaderCalls leaders = new(node.Self, id => sim.Calls.LeaderOf(node, id), (to, request) => sim.Calls.AskAsync(node, to, request));
         Moves = new MoveRouter(Context, Partitions, leaders);
+        Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), Moves, time);
         SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
     }
 
@@ -37,6 +39,8 @@ internal sealed class NodeServices : IDisposable
     public NodeTasks Tasks { get; }
 
     public MoveRouter Moves { get; }
+
+    public ScheduleIds Schedules { get; }
 
     public SchemaLog SchemaLog { get; }
 

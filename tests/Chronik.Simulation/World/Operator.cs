@@ -25,7 +25,6 @@ internal sealed class Operator(Simulation sim, SimRandom random)
     private readonly TopicImage[] _topics = [.. sim.Topics.OfClients.Select(group => group.Topic).Distinct()
         .Where(name => !TopicNames.IsInternal(name)).Select(name => sim.Topics.First.Topics[name])];
 
-    private bool _hasResumed = sim.Former is not null;
     private bool _stopped;
 
     private MetadataImage Image => sim.Topics.Committed;
@@ -79,7 +78,7 @@ internal sealed class Operator(Simulation sim, SimRandom random)
             4 when first.Configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) == "compact,delete" =>
                 Setting(name, TopicConfigs.CleanupPolicy, random.Pick(["compact", "delete", "compact,delete"])),
             5 => Setting(ConfigResource.OfGroup(ShareClient.GroupId), DeadLetterConfigs.Topic, random.Pick(Topics.Letters)),
-            6 or 7 when !_hasResumed || sim.Parameters.Known == KnownFault.ResumeTwice => Resume(sim.Clocks.TrueMs - random.Next(20_000)),
+            6 or 7 when sim.Former is null => Resume(sim.Clocks.TrueMs - random.Next(20_000)),
             _ => Setting(name, key, value),
         };
     }
@@ -102,11 +101,7 @@ internal sealed class Operator(Simulation sim, SimRandom random)
     private bool LacksCursor(Group group) =>
         sim.Former!.Plan.Find(group.Id) is { Ranges.Count: > 0, Positions: null or { Schedule: null } };
 
-    private IncrementalAlterConfigs Resume(long timeMs)
-    {
-        _hasResumed = true;
-        return Setting(Topics.Later, ScheduleConfigs.ResumeAt, $"{timeMs}");
-    }
+    private static IncrementalAlterConfigs Resume(long timeMs) => Setting(Topics.Later, ScheduleConfigs.ResumeAt, $"{timeMs}");
 
     private CreatePartitions? AddPartition(string name) =>
         sim.Leader(0)!.Metadata!.Image.Topics.GetValueOrDefault(name) is { Partitions.Length: < PartitionsMax } topic
@@ -116,8 +111,7 @@ internal sealed class Operator(Simulation sim, SimRandom random)
     private CreateTopics CreateAgain(TopicImage first)
     {
         int former = sim.Groups.Last(group => group.Topic == first.Name).Id.Partition + 1;
-        bool mayShrink = first.Name == Topics.Later || sim.Parameters.Known == KnownFault.SmallerTarget;
-        IEnumerable<int> partitions = Enumerable.Range(0, mayShrink ? 1 + random.Next(former) : former);
+        IEnumerable<int> partitions = Enumerable.Range(0, 1 + random.Next(former));
         NewTopic topic = new()
         {
             Name = first.Name,

@@ -32,16 +32,4 @@ internal static class WorldRun
         plain = plain with { Duration = Math.Min(plain.Duration, (long)(6_000_000 / density)) }; // Many features cost much time.
         return Additions.Aggregate(plain, (run, add) => random.Chance(density) ? add(run) : run);
     }
-
-    /// <summary>A run with a known fault's event, and the features that it needs.</summary>
-    public static Parameters Draw(ulong seed, KnownFault fault)
-    {
-        Parameters run = RandomRun.Draw(seed) with { Known = fault };
-        Parameters schedule = run.WithFewRecords().WithSchedule().WithOperator() with { DeleteEvery = 0, RetentionEvery = 0 };
-        return fault switch
-        {
-            KnownFault.SmallerTarget => schedule with { Partitions = 2 },
-            _ => schedule with { OperatorEvery = 1_500_000, TransferEvery = 200_000, LagEvery = 1_000_000 },
-        };
-    }
 }

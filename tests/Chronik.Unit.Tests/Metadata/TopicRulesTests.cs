@@ -60,9 +60,10 @@ public sealed class TopicRulesTests
     [InlineData(Validates, "validates schemas")]
     [InlineData("key.index=versions", "has key.index=versions")]
     [InlineData("schedule.target=target", "has a schedule.target itself")]
-    public void Only_a_restored_schedule_may_lack_a_fit_target(string settings, string reason)
+    public void Only_a_restored_schedule_may_have_an_unfit_target(string settings, string reason)
     {
-        Refused(Create("later", "schedule.target=unfit"), KafkaError.InvalidConfig, "does not exist");
+        Granted(Create("early", "schedule.target=missing"));
+        Refused(Create("missing", settings), KafkaError.InvalidConfig, reason);
         Granted(Create("unfit", settings));
         Refused(Create("later", "schedule.target=unfit"), KafkaError.InvalidConfig, reason);
         Granted(Restore(("later", "schedule.target=unfit"), ("unfit", settings)));

@@ -52,6 +52,25 @@ public sealed class DeadLetterTests : MoveRig
         Assert.Equal(("other", "bad"), (move.Target.Topic, Assert.Single(ValuesOf(move))));
     }
 
+    [Fact]
+    public void An_open_move_leaves_a_topic_without_a_leader_for_the_new_one()
+    {
+        Reject();
+        AnswerMove(KafkaError.NotLeaderOrFollower);
+        _targets.Letters = new DeadLetterConfig("other", CopiesRecords: true);
+        Pass(1);
+        Assert.Equal("other", TakeMove().Target.Topic);
+    }
+
+    [Fact]
+    public void A_deleted_record_frees_retention_while_no_member_fetches()
+    {
+        _targets.Missing.Add(Target);
+        Reject();
+        DeleteBefore(2);
+        Assert.Equal(3, ApplyRetention());
+    }
+
     private void Reject()
     {
         List<KafkaError> answers = [];

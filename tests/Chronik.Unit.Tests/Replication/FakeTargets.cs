@@ -7,12 +7,14 @@ internal sealed class FakeTargets : IMoveTargets
 {
     public HashSet<string> Missing { get; } = [];
 
+    public TopicConfig Config { get; set; } = GroupContext.UntilConfigured with { IsCompacted = false };
+
     /// <summary>The setting of every share group.</summary>
     public DeadLetterConfig? Letters { get; set; }
 
     public MoveTarget ForSchedule(string topic) => Missing.Contains(topic)
         ? MoveTarget.Refusing(topic, "does not exist")
-        : new MoveTarget(topic, Partitions: 1, GroupContext.UntilConfigured with { IsCompacted = false }, null);
+        : new MoveTarget(topic, Partitions: 1, Config, null);
 
     public MoveTarget ForLetters(string topic) => ForSchedule(topic);
 

@@ -100,8 +100,8 @@ public sealed class RecordMoverTests : MoveRig
     [InlineData(true)]
     public void A_snapshot_brings_the_open_move_and_the_cursor(bool isLogAhead)
     {
-        RecordMove open = new(new TopicPartition(Target, 0), Record("key", "open").Build());
-        ScheduleCursor cursor = new(Oldest: 1, Mark: 1, new WaitingRecord(1_000, 0), ResumedAtMs: 0);
+        RecordMove open = new(new TopicPartition(Target, 0), Record("key", "open", $"{ScheduleHeaders.Source}=t-0@0").Build());
+        ScheduleCursor cursor = new(Oldest: 1, Mark: 1, new WaitingRecord(1_000, 0), ResumedAtMs: 0) { RepeatsTo = 1 };
         MoveStates moves = MoveStates.Empty.With(new MoveChange(MoveChange.Schedule, open) { Cursor = cursor });
         Start(Self, Other, Third);
         InstallSnapshot(StateParts.Empty with { Moves = moves }, isLogAhead ? [.. Batch(0), .. Batch(1)] : Batch(0));

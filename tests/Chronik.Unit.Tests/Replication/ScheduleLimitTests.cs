@@ -1,3 +1,4 @@
+using System.Text;
 using Chronik.Model;
 using Chronik.Protocol.Compression;
 using Chronik.Protocol.RecordBatches;
@@ -94,5 +95,35 @@ public sealed class ScheduleLimitTests : MoveRig
         Produce(batch);
         RecordMove move = TakeMove();
         Assert.Equal((codec, length), (new RecordBatchView(move.Batch).Compression, Assert.Single(ValuesOf(move)).Length));
+    }
+
+    [Fact]
+    public void Mixed_times_fill_their_moves_although_only_a_part_of_the_copies_fits()
+    {
+        const int Records = 1_000;
+        (Limits, ScanBytes) = (new() { ScheduleMemory = 600_000 }, 2_000);
+        Config = Config with { Schedule = Config.Schedule! with { MaxRecords = Records } };
+        LeadAlone();
+        foreach (int[] times in Enumerable.Range(0, Records).Select(i => i * 371 % Records).Chunk(100))
+        {
+            RecordBatchBuilder batch = new() { Compression = CompressionType.Gzip };
+            foreach (int due in times)
+                batch.Add(NowMs, null, Text(due), KeyValuePair.Create(ScheduleHeaders.DeliverAt, (byte[]?)Text(NowMs + 60_000 + due)));
+            Produce(batch);
+        }
+
+        Pass(61);
+        List<List<string>> moves = [];
+        while (_outside.Moves.Count > 0)
+        {
+            Assert.InRange(Node.ScheduleMemory.Copies.Used, 0, Limits.ScheduleMemory / 4);
+            moves.Add(ValuesOf(AnswerMove(KafkaError.None)));
+        }
+
+        Assert.Equal(Enumerable.Range(0, Records).Select(due => $"{due}"), moves.SelectMany(values => values));
+        Assert.InRange(moves.Count, 2, 20);
+        Assert.Equal(0, Node.ScheduleMemory.Copies.Used);
+
+        static byte[] Text(long number) => Encoding.ASCII.GetBytes($"{number}");
     }
 }

@@ -67,6 +67,19 @@ public sealed class ScheduleTests : MoveRig
     }
 
     [Fact]
+    public void An_open_transaction_hides_no_acknowledged_cancellation_and_its_own_do_not_count_yet()
+    {
+        LeadAlone();
+        Write("a", In(10), $"{ScheduleHeaders.Id}=a");
+        Write("b", In(10), $"{ScheduleHeaders.Id}=b");
+        BeginTransaction(Record("key", "-", $"{ScheduleHeaders.Cancel}=b"));
+        Write("-", $"{ScheduleHeaders.Cancel}=a");
+        Assert.Equal(["b"], DeliverAfter(10));
+        EndTransaction(isCommit: false);
+        Assert.Empty(DeliverAfter(1));
+    }
+
+    [Fact]
     public void A_new_leader_delivers_only_what_still_waits()
     {
         LeadAlone();

@@ -70,14 +70,21 @@ internal sealed class PositionUpload(
         ShareStarts = sources.Shares.Groups.IsEmpty ? null : new(
             sources.Shares.Groups.ToDictionary(group => group.Key, group => sources.IsCopied ? group.Value.Start.Value : 0),
             StringComparer.Ordinal),
-        Schedule = sources.Cursor is { } cursor ? new(cursor.Oldest, cursor.Mark, cursor.Last.DueMs, cursor.Last.Offset) : null,
+        Schedule = Describe(sources.Cursor),
         End = sources.End,
         Epoch = sources.Epoch,
     };
 
-    /// <summary>A move that gets another producer id or target keeps its records.</summary>
+    private static StoredCursor? Describe(ScheduleCursor? cursor) =>
+        cursor is null ? null : new(cursor.Oldest, cursor.Mark, cursor.Last.DueMs, cursor.Last.Offset)
+        {
+            Ahead = Describe(cursor.Ahead),
+            RepeatsTo = cursor.RepeatsTo > cursor.Oldest ? cursor.RepeatsTo : null,
+        };
+
+    /// <summary>A move keeps its time when it gets another producer id or target, or loses cancelled records.</summary>
     private static bool IsSame(RecordMove one, RecordMove other) =>
-        one.Batch.AsSpan(RecordBatchView.HeaderSize).SequenceEqual(other.Batch.AsSpan(RecordBatchView.HeaderSize));
+        new RecordBatchView(one.Batch).MaxTimestamp == new RecordBatchView(other.Batch).MaxTimestamp;
 
     private static IEnumerable<string> GroupsOf(StoredPositions positions) => positions.ShareStarts?.Keys.AsEnumerable() ?? [];
 

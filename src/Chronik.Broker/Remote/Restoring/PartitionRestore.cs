@@ -94,9 +94,7 @@ internal sealed class PartitionRestore(
     {
         if (node.Level < FeatureLevel.Recoverable) return change;
         long end = _plan.End.Value;
-        ScheduleCursor? cursor = _plan.Positions?.Schedule is { } stored
-            ? new(Math.Min(stored.Oldest, end), Math.Min(stored.Mark, end), new WaitingRecord(stored.LastDueMs, stored.LastOffset), 0)
-            : null;
+        ScheduleCursor? cursor = CursorOf(_plan.Positions?.Schedule, end);
         return change with
         {
             ShareStarts =
@@ -107,6 +105,13 @@ internal sealed class PartitionRestore(
             Cursor = _ranges.Count == 0 && partition.Published.Config.Schedule is not null ? ScheduleCursor.Start : cursor,
         };
     }
+
+    private static ScheduleCursor? CursorOf(StoredCursor? stored, long end) =>
+        stored is null ? null : new(Math.Min(stored.Oldest, end), Math.Min(stored.Mark, end), new(stored.LastDueMs, stored.LastOffset), 0)
+        {
+            Ahead = CursorOf(stored.Ahead, end),
+            RepeatsTo = Math.Min(stored.RepeatsTo ?? 0, end),
+        };
 
     private bool TryChange(RemoteLogChange change, Func<PartitionView, bool> isApplied) =>
         replicas.ChangeRemoteLog(partition, change, cancellation) && replicas.Await(partition, isApplied, CommitTimeout, cancellation);

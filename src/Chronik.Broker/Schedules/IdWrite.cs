@@ -1,0 +1,163 @@
+using Chronik.Broker.Coordinators;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Schedules;
+
+/// <summary>The services of a node that an <see cref="IdWrite"/> needs.</summary>
+internal sealed record ScheduleIds(IdSearch Search, MoveRouter Moves, TimeProvider Time);
+
+/// <summary>Makes the replacements and cancellations of one batch hold in the schedule's other partitions.</summary>
+/// <remarks>
+/// <code>
+///   1. find the records with the batch's ids in the other partitions
+///   2. append the batch, with a later timestamp than theirs
+///   3. find them again, and cancel the older of each pair by its offset; then answer
+/// </code>
+/// All writers order records by timestamp and partition, and a repeated batch keeps its timestamp. So two records never cancel each other.
+/// </remarks>
+internal sealed class IdWrite
+{
+    private const string Advice = $"If all writers choose the same partition for an id, set {ScheduleConfigs.IdScope}=partition";
+    private const int CancellationsInBatch = 100;
+    private const long SkewMaxMs = 120_000;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryTime = TimeSpan.FromSeconds(3); // Longer than an election.
+
+    private readonly ScheduleIds _node;
+    private readonly PartitionId _partition;
+    private readonly int _partitionCount;
+    private readonly bool _isTransactional;
+    private readonly List<Instruction> _records; // Their offsets count from the batch's start.
+
+    private IdWrite(ScheduleIds node, TopicImage topic, int partition, bool isTransactional, List<Instruction> records) =>
+        (_node, _partition, _partitionCount, _isTransactional, _records) =
+        (node, new PartitionId(topic.Id, partition), topic.Partitions.Length, isTransactional, records);
+
+    /// <summary>Why the client must send the batch again; null if it may be appended.</summary>
+    public string? Delay { get; private set; } = "the other partitions are not searched for the batch's ids yet";
+
+    public BatchRefusal? Refusal { get; private set; }
+
+    /// <inheritdoc cref="BatchAppend.NotBeforeMs"/>
+    public long NotBeforeMs { get; private set; }
+
+    private long NowMs => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Null for a batch that names no id, or that the schedule will refuse for its size.</summary>
+    public static IdWrite? Of(ScheduleIds node, TopicImage topic, int partition, TopicConfig config, in RecordBatchView batch)
+    {
+        KeyHash hash = Instruction.HashOf(topic.Id);
+        List<Instruction> records = [];
+        (long room, int number) = (ScheduleRules.ExpandedMax(config), 0);
+        foreach (RecordView record in batch.BoundedRecords())
+        {
+            room -= record.Bytes;
+            if (room < 0) return null;
+            if (Instruction.Read(record, hash) is { RemovesId: true } one) records.Add(one with { Place = new(0, number) });
+            number++;
+        }
+
+        return records.Count == 0 ? null : new IdWrite(node, topic, partition, batch.IsTransactional, records);
+    }
+
+    public async Task PrepareAsync()
+    {
+        string? problem = await RetryAsync(TryPrepareAsync);
+        Delay = problem is null ? null : $"an id may wait in another partition, which cannot be searched: {problem}. {Advice}";
+    }
+
+    /// <summary>Returns the answer for the client.</summary>
+    public async Task<AppendResult> FinishAsync(AppendResult appended)
+    {
+        if (appended.Error != KafkaError.None || _isTransactional) return appended;
+        if (await RetryAsync(() => TryCancelAsync(appended)) is not { } problem) return appended;
+        return appended with
+        {
+            Error = KafkaError.NotEnoughReplicasAfterAppend, // Every client retries this error.
+            Message = $"the batch is written, but a record with one of its ids may still wait in {problem}",
+        };
+    }
+
+    private async Task<string?> RetryAsync(Func<Task<string?>> attempt)
+    {
+        long begunAt = _node.Time.GetTimestamp();
+        while (await attempt() is { } problem)
+        {
+            if (_node.Time.GetElapsedTime(begunAt) > RetryTime) return problem;
+            await Task.Delay(Pause, _node.Time);
+        }
+
+        return null;
+    }
+
+    private async Task<string?> TryPrepareAsync()
+    {
+        (IEnumerable<(Instruction Own, FoundId Other)> pairs, string? problem) = await FindPairsAsync();
+        foreach ((Instruction own, FoundId other) in pairs)
+        {
+            NotBeforeMs = Math.Max(NotBeforeMs, TimeOf(other) + 1);
+            if (!_isTransactional) continue;
+            Refusal ??= BatchRefusal.Of(
+                (int)own.Place.Offset,
+                $"its id waits in partition {other.Partition}. Write the record to that partition, or outside of a transaction");
+        }
+
+        return problem;
+    }
+
+    private async Task<string?> TryCancelAsync(AppendResult appended)
+    {
+        (IEnumerable<(Instruction Own, FoundId Other)> pairs, string? problem) = await FindPairsAsync();
+        HashSet<(int Partition, long Offset)> older = [];
+        foreach ((Instruction own, FoundId other) in pairs)
+        {
+            bool isOtherOlder = (TimeOf(other), other.Partition).CompareTo((appended.LogAppendTimeMs, _partition.Partition)) < 0;
+            if (isOtherOlder) older.Add((other.Partition, other.Record.Offset));
+            else if (other.Record.Replaces && !own.IsCancellation)
+                older.Add((_partition.Partition, appended.BaseOffset.Value + own.Place.Offset));
+        }
+
+        List<Task<string?>> sent = [.. older.GroupBy(one => one.Partition, one => one.Offset).Select(CancelAsync)];
+        foreach (Task<string?> one in sent) problem = await one ?? problem;
+        return problem;
+    }
+
+    /// <summary>Records with different keys may have the same id, if they are in different partitions.</summary>
+    private async Task<(IEnumerable<(Instruction Own, FoundId Other)> Pairs, string? Problem)> FindPairsAsync()
+    {
+        KeyId[] ids = [.. _records.Select(one => one.Id).Distinct(WaitingIds.Comparer)];
+        FoundIds found = await _node.Search.FindAsync(_partition, _partitionCount, ids);
+        IEnumerable<(Instruction Own, FoundId Other)> pairs = Enumerable.Reverse(_records).DistinctBy(own => (own.Id, own.Key))
+            .Join(found.Records, own => own.Id, other => ids[other.Id], (own, other) => (Own: own, Other: other), WaitingIds.Comparer)
+            .Where(pair => pair.Own.Key == 0 || pair.Other.Record.Key == 0 || pair.Own.Key == pair.Other.Record.Key);
+        return (pairs, found.Problem);
+    }
+
+    /// <summary>A timestamp in the distant future is from before the clock was set back.</summary>
+    private long TimeOf(FoundId other) => other.Record.AppendedMs > NowMs + SkewMaxMs ? 0 : other.Record.AppendedMs;
+
+    private async Task<string?> CancelAsync(IGrouping<int, long> offsets)
+    {
+        foreach (long[] some in offsets.Chunk(CancellationsInBatch))
+        {
+            RecordBatchBuilder batch = new();
+            RecordCopier records = new();
+            foreach (long offset in some)
+            {
+                records.BeginEmpty();
+                records.AddHeader(ScheduleHeaders.CancelOffset, "", offset);
+                batch.AddEncoded(NowMs, records[records.End()]);
+            }
+
+            MoveAppended answer = await _node.Moves.AppendAsync(new PartitionId(_partition.Topic, offsets.Key), batch.Build());
+            if (answer.Error != KafkaError.None) return $"partition {offsets.Key}: {answer.Message ?? answer.Error.ToString()}";
+        }
+
+        return null;
+    }
+}

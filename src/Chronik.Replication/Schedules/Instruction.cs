@@ -1,0 +1,33 @@
+using System.Buffers.Binary;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>What one record of a schedule asks for. Ids and keys are hashed alike in all partitions of the topic.</summary>
+/// <param name="Id">Default for none.</param>
+/// <param name="Key">0 without a key or an id.</param>
+/// <param name="RemovesId">True if earlier records with the id are replaced or cancelled.</param>
+internal readonly record struct Instruction(
+    WaitingRecord Place, long AppendedMs, KeyId Id, uint Key, bool RemovesId, long? RemovedOffset, bool IsCancellation)
+{
+    public bool Removes => RemovesId || RemovedOffset is not null;
+
+    public NamedRecord Named => new(Place.Offset, Place.DueMs, AppendedMs, Key, RemovesId);
+
+    public static KeyHash HashOf(TopicId topic)
+    {
+        Span<byte> id = topic.Value.ToByteArray();
+        return new KeyHash(BinaryPrimitives.ReadUInt64LittleEndian(id), BinaryPrimitives.ReadUInt64LittleEndian(id[sizeof(ulong)..]));
+    }
+
+    public static Instruction Read(in RecordView record, KeyHash hash, long appendedMs = 0, long delayMs = 0)
+    {
+        ScheduleHeaders headers = ScheduleHeaders.Read(record);
+        (ulong low, ulong high) = headers.OwnId.IsEmpty ? default : hash.Compute(headers.OwnId);
+        uint key = headers.OwnId.IsEmpty || record.Key.IsEmpty ? 0 : Math.Max(1, (uint)hash.Compute(record.Key).Low);
+        WaitingRecord place = new(headers.DueMs(appendedMs, delayMs), record.Offset.Value);
+        return new(place, appendedMs, new KeyId(low, high), key, !headers.NamedId.IsEmpty, headers.NamedOffset, headers.IsCancellation);
+    }
+}

@@ -1,0 +1,97 @@
+using System.Globalization;
+using System.Text;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>The records in a schedule's open move. They can still be cancelled while the target does not take them.</summary>
+/// <param name="readTo">The cancellations before this offset were known when the move was made.</param>
+internal sealed class MovingRecords(RecordMove move, KeyHash hash, long readTo)
+{
+    private readonly List<NamedRecord> _found = [];
+
+    /// <summary>Each with the time of the move.</summary>
+    public IEnumerable<WaitingRecord> All => Index.Offsets.Select(offset => new WaitingRecord(TimeMs, offset));
+
+    private long TimeMs => new RecordBatchView(move.Batch).MaxTimestamp;
+
+    /// <summary>Most moves end before a cancellation or a question needs this.</summary>
+    private Contents Index => field ??= Read();
+
+    public void Find(KeyId id, List<NamedRecord> found)
+    {
+        _found.Clear();
+        Index.Ids.Find(id, _found);
+        foreach (NamedRecord record in _found)
+            if (Index.Offsets.Contains(record.Offset)) found.Add(record);
+    }
+
+    public void Obey(in Instruction later)
+    {
+        long offset = later.Place.Offset;
+        if (offset < readTo) return;
+        if (later.RemovedOffset < offset) Index.Offsets.Remove(later.RemovedOffset.Value);
+        _found.Clear();
+        if (later.RemovesId) Index.Ids.Find(later.Id, _found);
+        foreach (NamedRecord record in _found)
+            if (record.Offset < offset) Index.Offsets.Remove(record.Offset);
+    }
+
+    /// <summary>The offset of a record that a compacted target would not keep; null for none.</summary>
+    public long? FindKeyless() => Index.Keyless.Where(Index.Offsets.Contains).Cast<long?>().FirstOrDefault();
+
+    /// <summary>The move without its cancelled records; null if none is left. It keeps its producer id and first sequence.</summary>
+    public RecordMove? Trim(RecordMove open)
+    {
+        if (Index.Offsets.Count == open.Records) return open;
+        if (Index.Offsets.Count == 0) return null;
+        RecordBatchView batch = new(open.Batch);
+        RecordBatchBuilder rest = new()
+        {
+            ProducerId = batch.ProducerId,
+            ProducerEpoch = batch.ProducerEpoch,
+            BaseSequence = batch.BaseSequence,
+            Compression = batch.Compression,
+        };
+        RecordCopier copies = new();
+        foreach (RecordView copy in batch.BoundedRecords())
+        {
+            if (!Index.Offsets.Contains(SourceOf(copy))) continue;
+            if (copy.IsValueSkipped) return open;
+            copies.Begin(copy);
+            foreach (RecordHeaderView header in copy.Headers) copies.AddHeader(header);
+            rest.AddEncoded(batch.MaxTimestamp, copies[copies.End()]);
+        }
+
+        return open with { Batch = rest.Build() };
+    }
+
+    private static long SourceOf(in RecordView copy)
+    {
+        foreach (RecordHeaderView header in copy.Headers)
+        {
+            if (Ascii.Equals(header.Key, ScheduleHeaders.Source))
+                return long.Parse(header.Value[(header.Value.LastIndexOf((byte)'@') + 1)..], CultureInfo.InvariantCulture);
+        }
+
+        throw new InvalidDataException($"a record of an open move lacks the header {ScheduleHeaders.Source}");
+    }
+
+    private Contents Read()
+    {
+        Contents contents = new([], [], new());
+        foreach (RecordView copy in new RecordBatchView(move.Batch).BoundedRecords())
+        {
+            Instruction record = Instruction.Read(copy, hash, TimeMs);
+            long offset = SourceOf(copy);
+            contents.Offsets.Add(offset);
+            contents.Ids.Add(record.Id, record.Named with { Offset = offset, Replaces = false });
+            if (copy.IsKeyNull) contents.Keyless.Add(offset);
+        }
+
+        return contents;
+    }
+
+    private sealed record Contents(HashSet<long> Offsets, List<long> Keyless, WaitingIds Ids);
+}

@@ -1,0 +1,176 @@
+using Chronik.Model;
+using Chronik.Protocol.Compression;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>
+/// Copies of the records that are due next, so that a move need not expand a whole batch for each of its records. As in a merge sort, each
+/// batch gives one run at a time: as many of its next records as the memory allows. Only speed depends on these copies.
+/// </summary>
+internal sealed class ReadyCopies(GroupContext group, StateMachine machine, WaitingRecords waiting, bool marksSpent)
+{
+    private const int RecordsMin = 8; // A smaller batch is cheap to read again.
+    private const int EntryBytes = 56;
+    private const int SpareBatches = 1_024;
+    private const long LeadMs = 15_000; // Longer than the movers' timer.
+    private const long FarthestMs = TimeSpan.MillisecondsPerHour;
+
+    private readonly string _source = $"{group.Name}@";
+    private readonly Dictionary<long, (Run Run, Range Range)> _copies = [];
+    private readonly PriorityQueue<Run, WaitingRecord> _runs = new(); // By their last record.
+    private readonly List<(WaitingRecord Place, int Bytes)> _candidates = [];
+    private PriorityQueue<ValueTuple, WaitingRecord> _batches = new(); // The first record of each batch that is in no run yet.
+    private long _bytes;
+    private long _readBytes;
+
+    private long Share => group.Node.ScheduleMemory.ShareOfCopies(waiting.Bytes);
+
+    /// <summary>Notes a batch by its first waiting record.</summary>
+    public void Add(WaitingRecord first, int records)
+    {
+        if (records < RecordsMin) return;
+        if (_batches.Count > (2 * waiting.Count) + SpareBatches)
+            _batches = new(_batches.UnorderedItems.Where(one => waiting.Contains(one.Priority.Offset)));
+        _batches.Enqueue(default, first);
+    }
+
+    public Range Make(in RecordView record, RecordCopier copies)
+    {
+        copies.Begin(record);
+        ScheduleHeaders.Copy(record, copies, marksSpent);
+        copies.AddHeader(ScheduleHeaders.Source, _source, record.Offset.Value);
+        return copies.End();
+    }
+
+    /// <summary>Frees the delivered runs, and reads one batch before its time. True if it has read one.</summary>
+    public bool Prepare(long nowMs)
+    {
+        _readBytes = 0;
+        Free(waiting.Next(1) is [var first] ? first : null);
+        if (!_batches.TryPeek(out _, out WaitingRecord next) || next.DueMs > nowMs + LeadMs || _bytes >= Share * 2 / 3) return false;
+        ReadRun(nowMs);
+        return true;
+    }
+
+    /// <summary>Reads the runs that begin up to a record. False if this step has read enough.</summary>
+    public bool TryReach(WaitingRecord record, long nowMs)
+    {
+        while (_batches.TryPeek(out _, out WaitingRecord next) && next.CompareTo(record) <= 0)
+        {
+            if (_readBytes > 4L * group.Node.ScanBytes) return false;
+            ReadRun(nowMs);
+        }
+
+        return true;
+    }
+
+    public bool TryFind(long offset, out ReadOnlySpan<byte> copy, out CompressionType codec)
+    {
+        bool has = _copies.TryGetValue(offset, out (Run Run, Range Range) found);
+        copy = has ? found.Run.Copies[found.Range] : [];
+        codec = has ? found.Run.Codec : default;
+        return has;
+    }
+
+    public void End() => Free(before: null);
+
+    private void Free(WaitingRecord? before)
+    {
+        while (_runs.TryPeek(out Run? run, out WaitingRecord last) && !(before?.CompareTo(last) <= 0))
+        {
+            _runs.Dequeue();
+            foreach (long offset in run.Offsets) _copies.Remove(offset);
+            Count(-run.Bytes);
+        }
+
+        if (_copies.Capacity > (4L * _copies.Count) + MoveBatch.RecordsMax) _copies.TrimExcess();
+        if (_runs.Count == 0 && _candidates.Capacity > MoveBatch.RecordsMax) _candidates.TrimExcess();
+    }
+
+    private void Count(long bytes)
+    {
+        _bytes += bytes;
+        group.Node.ScheduleMemory.Copies.Add(group.Name.Topic, bytes);
+    }
+
+    private void ReadRun(long nowMs)
+    {
+        _batches.TryDequeue(out _, out WaitingRecord first);
+        bool isWanted = first.Offset >= machine.Log.LogStartOffset.Value;
+        machine.Log.WalkWhile(() => isWanted, new KafkaOffset(first.Offset), machine.Log.NextOffset, maxBytes: 1, (in batch) =>
+        {
+            isWanted = false;
+            try
+            {
+                ListCandidates(batch, first);
+                int count = CountRun(nowMs + FarthestMs);
+                if (count > 0) Copy(batch, count);
+                int next = Math.Max(count, 1); // A record without room is read by its move.
+                if (next < _candidates.Count) _batches.Enqueue(default, _candidates[next].Place);
+            }
+            catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))
+            {
+                throw new UnreadableRecordsException(batch.BaseOffset, failure);
+            }
+            finally
+            {
+                _candidates.Clear();
+            }
+        });
+    }
+
+    private void ListCandidates(in RecordBatchView batch, WaitingRecord first)
+    {
+        int added = ScheduleRules.AddedBytes(group.Name.Topic);
+        foreach (RecordView record in batch.BoundedRecords())
+        {
+            _readBytes += record.Bytes;
+            if (record.IsValueSkipped || !waiting.Contains(record.Offset.Value)) continue;
+            long dueMs = ScheduleHeaders.Read(record).DueMs(batch.MaxTimestamp, group.Config.Schedule!.DelayMs);
+            WaitingRecord place = new(dueMs, record.Offset.Value);
+            if (place.CompareTo(first) >= 0) _candidates.Add((place, record.Bytes + added));
+        }
+
+        _candidates.Sort((one, other) => one.Place.CompareTo(other.Place));
+    }
+
+    /// <summary>One run of each batch fills a third of the share. A run is longer if no other batch is needed before its end.</summary>
+    private int CountRun(long untilMs)
+    {
+        MemoryAccount account = group.Node.ScheduleMemory.Copies;
+        long room = Math.Min(Share - _bytes, account.Limit - account.Used);
+        long fair = Share / 3 * _candidates.Count / Math.Max(1, waiting.Count);
+        bool hasOther = _batches.TryPeek(out _, out WaitingRecord other);
+        (int count, long bytes) = (0, 0);
+        foreach ((WaitingRecord place, int size) in _candidates)
+        {
+            bytes += size + EntryBytes;
+            if (bytes > room || place.DueMs > untilMs) break;
+            if (bytes > fair && hasOther && place.CompareTo(other) > 0) break;
+            count++;
+        }
+
+        return count;
+    }
+
+    private void Copy(in RecordBatchView batch, int count)
+    {
+        int bytes = _candidates.Take(count).Sum(one => one.Bytes);
+        long[] offsets = [.. _candidates.Take(count).Select(one => one.Place.Offset)];
+        Array.Sort(offsets);
+        Run run = new(new RecordCopier(bytes), offsets, batch.Compression, bytes + ((long)EntryBytes * count));
+        _runs.Enqueue(run, _candidates[count - 1].Place);
+        Count(run.Bytes);
+        int next = 0;
+        foreach (RecordView record in batch.BoundedRecords())
+        {
+            if (record.Offset.Value != offsets[next]) continue;
+            if (!record.IsValueSkipped) _copies[offsets[next]] = (run, Make(record, run.Copies));
+            if (++next == count) return;
+        }
+    }
+
+    private sealed record Run(RecordCopier Copies, long[] Offsets, CompressionType Codec, long Bytes);
+}

@@ -1,0 +1,184 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>Reads a schedule's log into the records that still wait, within the node's memory, and keeps the cursor.</summary>
+internal sealed class ScheduleReader
+{
+    private const int UncountedBytesMax = 64 << 10;
+
+    private static readonly TimeSpan RecountAfter = TimeSpan.FromMinutes(10);
+
+    private readonly GroupContext _group;
+    private readonly StateMachine _machine;
+    private readonly LogScanner _scanner;
+    private readonly ScheduleMemory.Holder _holder;
+    private readonly KeyHash _hash;
+    private KafkaOffset _read; // The records before it are in Waiting, or are over.
+    private bool _isExtended; // The cursor may have the parts of level 6.
+    private long _countedBytes;
+    private long _halvedAt;
+
+    public ScheduleReader(GroupContext group, StateMachine machine)
+    {
+        (_group, _machine, _hash) = (group, machine, Instruction.HashOf(group.Id.Topic));
+        _scanner = new LogScanner(group, machine, Read);
+        _holder = new(group.Name.Topic, () => group.Effects.Schedule(ReplicaTask.MoveRecords));
+        Tail = new UnstableTail(group, machine, later => Obey(later));
+        Copies = new ReadyCopies(group, machine, Waiting, marksSpent: false);
+    }
+
+    public WaitingRecords Waiting { get; private set; } = new();
+
+    public ReadyCopies Copies { get; private set; }
+
+    public UnstableTail Tail { get; }
+
+    /// <summary>Null without an open move.</summary>
+    public MovingRecords? Moving { get; set; }
+
+    /// <summary>With the proposed moves. Null until the first read.</summary>
+    public ScheduleCursor? Cursor { get; private set; }
+
+    public long Oldest => Waiting.FindOldest() ?? _read.Value;
+
+    public bool HasReadAll => Cursor is not null && HasReadStable && Tail.IsRead;
+
+    public bool AwaitsResume => HasLostCursor && Cursor is null && (Config.ResumeAtMs == 0 || Config.ResumeAtMs > _group.Node.ExpiryMs);
+
+    private ScheduleConfig Config => _group.Config.Schedule!;
+
+    private bool HasNewestLevel => _group.Node.Level() >= FeatureLevel.Recoverable;
+
+    private bool HasReadStable => _read >= _scanner.End;
+
+    private bool HasLostCursor => _machine.Moves.Cursor is null && _group.Name.Partition < _group.Config.RestoredPartitions;
+
+    private bool HasReachedHorizon => Waiting is { LeftOut: > 0, Count: 0 } && HasReadStable;
+
+    /// <summary>The records that are left out may fit by now, or be replaced.</summary>
+    private bool ShouldRecount => Waiting.LeftOut > 0 && HasReadStable && _group.Node.Time.GetElapsedTime(_halvedAt) > RecountAfter;
+
+    /// <summary>Reads a part of the new records. True if there are more.</summary>
+    /// <exception cref="StorageException">The log cannot be read.</exception>
+    public bool ReadOn()
+    {
+        if (AwaitsResume) return false;
+        if (Cursor is null) Begin();
+        if (Cursor!.MustResume(Config)) ReadAgain(Cursor.Resume(Config, _scanner.End.Value));
+        if (HasNewestLevel && !_isExtended) ReadAgain(Cursor);
+        if (Oldest < _machine.Log.LogStartOffset.Value) ReadAgain(Cursor); // An operator has deleted waiting records.
+        if (HasReachedHorizon) ReadAgain(Cursor, Waiting.FromHorizon(_read.Value));
+        else if (ShouldRecount) ReadAgain(Cursor);
+        try
+        {
+            _scanner.Step(_read);
+        }
+        catch (UnreadableRecordsException failure) when (failure.IsOutOfMemory)
+        {
+            ReadAgain(Cursor);
+            throw;
+        }
+
+        if (HasReadStable) Tail.ReadOn();
+        FitMemory();
+        return !HasReadStable || HasReachedHorizon || Tail is { IsRead: false, IsFull: false };
+    }
+
+    /// <summary>Takes the next records out for their move. Returns the cursor to store with it.</summary>
+    public ScheduleCursor Take(List<WaitingRecord> records, RecordMove move)
+    {
+        foreach (WaitingRecord record in records) Waiting.Remove(record.Offset);
+        Moving = new MovingRecords(move, _hash, _read.Value);
+        WaitingRecord last = IsBehind(records[^1]) ? Cursor!.Last : records[^1];
+        Cursor = Cursor!.Advance(Oldest, Waiting.FindBehind() ?? _read.Value, last);
+        return _isExtended ? Cursor : Cursor with { ResumeVersion = 0, RepeatsTo = 0 };
+    }
+
+    public void End()
+    {
+        CountMemory(0);
+        Copies.End();
+        Tail.End();
+    }
+
+    private void Begin()
+    {
+        ScheduleCursor allDueSoFar = new(0, _scanner.End.Value, new WaitingRecord(_group.Node.ExpiryMs, -1), 0);
+        ScheduleCursor cursor = HasLostCursor ? allDueSoFar : _machine.Moves.Cursor ?? ScheduleCursor.Start;
+        if (_machine.Moves.Open.TryGetValue(MoveChange.Schedule, out RecordMove? open)) Moving = new(open, _hash, cursor.Mark);
+        _isExtended = cursor.IsExtended; // This node may hear of the level late.
+        ReadAgain(cursor);
+    }
+
+    private void ReadAgain(ScheduleCursor cursor, WaitingRecords? into = null)
+    {
+        (Cursor, Waiting, _read) = (cursor, into ?? new(), new KafkaOffset(Math.Max(cursor.Oldest, _machine.Log.LogStartOffset.Value)));
+        _isExtended |= HasNewestLevel && into is null; // A horizon holds only for the order in which it was drawn.
+        Copies.End();
+        Copies = new ReadyCopies(_group, _machine, Waiting, marksSpent: _isExtended);
+    }
+
+    private bool IsBehind(WaitingRecord record) => !_isExtended && Cursor!.HasPassed(record);
+
+    private void FitMemory()
+    {
+        CountMemory(Waiting.Bytes);
+        while (Waiting.Count > 1 && _group.Node.ScheduleMemory.IsTooMuch(_countedBytes))
+        {
+            Waiting.Halve();
+            _halvedAt = _group.Node.Time.GetTimestamp();
+            CountMemory(Waiting.Bytes);
+        }
+    }
+
+    private void CountMemory(long bytes)
+    {
+        _group.Node.ScheduleMemory.Resize(_holder, bytes);
+        _countedBytes = bytes;
+    }
+
+    /// <summary>Returns the size of the records without compression.</summary>
+    private long Read(in RecordBatchView batch, bool isVisible)
+    {
+        long bytes = 0;
+        WaitingRecord? first = null;
+        if (isVisible || (_group.Has(ReplicaFault.DeliverAborted) && !batch.IsControl))
+        {
+            foreach (RecordView record in batch.BoundedRecords())
+            {
+                bytes += record.Bytes;
+                if (record.Offset < _read) continue;
+                Instruction read = Instruction.Read(record, _hash, batch.MaxTimestamp, Config.DelayMs);
+                if (Add(read) && !(first?.DueMs <= read.Place.DueMs)) first = read.Place;
+                _read = record.Offset + 1;
+                if (Waiting.Bytes - _countedBytes > UncountedBytesMax) FitMemory();
+            }
+        }
+
+        if (first is not null) Copies.Add(first.Value, batch.RecordCount);
+        _read = batch.NextOffset;
+        return bytes;
+    }
+
+    /// <summary>True if the record waits.</summary>
+    private bool Add(in Instruction record)
+    {
+        int held = Waiting.Count;
+        Obey(record);
+        if (record.IsCancellation && Waiting.Count == held) Waiting.AssumeOneCancelled();
+        bool isDelivered = _group.Has(ReplicaFault.SkipBehind) ? Cursor!.HasPassed(record.Place) : Cursor!.IsDelivered(record.Place);
+        if (record.IsCancellation || isDelivered || Tail.Removes(record.Id, record.Place.Offset)) return false;
+        Waiting.Add(record, IsBehind(record.Place));
+        return true;
+    }
+
+    private void Obey(in Instruction later)
+    {
+        if (!later.Removes) return;
+        Waiting.Obey(later, sparesDue: !later.IsCancellation && later.Place.Offset < Cursor!.RepeatsTo);
+        Moving?.Obey(later);
+    }
+}

@@ -1,0 +1,99 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+
+namespace Chronik.Replication;
+
+/// <summary>
+/// The ids and cancellations behind an open transaction. Those records cannot be delivered yet. But a cancellation outside of
+/// transactions is acknowledged, and so counts at once.
+/// </summary>
+/// <param name="obey">Gets each record that removes earlier ones for certain.</param>
+internal sealed class UnstableTail(GroupContext group, StateMachine machine, Action<Instruction> obey)
+{
+    private const int EntryBytes = 200;
+    private const int AlwaysAllowed = 5_000; // Entries, even if other partitions have filled the memory.
+
+    private readonly KeyHash _hash = Instruction.HashOf(group.Id.Topic);
+    private readonly Queue<(long Offset, KeyId Id, long? RemovedOffset)> _entries = new();
+    private readonly Dictionary<KeyId, long> _removedAt = new(WaitingIds.Comparer);
+    private readonly HashSet<long> _removedOffsets = [];
+    private KafkaOffset _read;
+    private int _counted;
+
+    public WaitingIds Ids { get; } = new();
+
+    public bool IsRead => Next >= machine.Log.NextOffset;
+
+    public bool IsFull => _entries.Count > AlwaysAllowed && group.Node.ScheduleMemory.Account.IsFull;
+
+    private KafkaOffset Next => new(Math.Max(_read.Value, Math.Max(Scanner.End.Value, machine.Log.LogStartOffset.Value)));
+
+    private LogScanner Scanner => field ??= new(group, machine, Read);
+
+    public bool Removes(KeyId id, long offset) => _removedOffsets.Contains(offset) || _removedAt.GetValueOrDefault(id) > offset;
+
+    /// <summary>Reads a part of the new records. Call it when all stable records are read.</summary>
+    public void ReadOn()
+    {
+        Forget(Scanner.End.Value);
+        if (!IsRead && !IsFull) Scanner.Step(_read = Next, machine.Log.NextOffset);
+        CountMemory(_entries.Count);
+    }
+
+    public void End() => CountMemory(0);
+
+    private void Forget(long before)
+    {
+        while (_entries.TryPeek(out (long Offset, KeyId Id, long? RemovedOffset) entry) && entry.Offset < before)
+        {
+            _entries.Dequeue();
+            Ids.Remove(entry.Id, entry.Offset);
+            if (_removedAt.GetValueOrDefault(entry.Id) == entry.Offset) _removedAt.Remove(entry.Id);
+            if (entry.RemovedOffset is { } removed) _removedOffsets.Remove(removed);
+        }
+
+        if (_entries.Count > 0 || _entries.Capacity <= AlwaysAllowed) return;
+        _entries.TrimExcess();
+        _removedAt.TrimExcess();
+        _removedOffsets.TrimExcess();
+        Ids.Shrink();
+    }
+
+    private void CountMemory(int entries)
+    {
+        group.Node.ScheduleMemory.Account.Add(group.Name.Topic, (long)EntryBytes * (entries - _counted));
+        _counted = entries;
+    }
+
+    private long Read(in RecordBatchView batch, bool isVisible)
+    {
+        long bytes = 0;
+        if (isVisible)
+        {
+            foreach (RecordView record in batch.BoundedRecords())
+            {
+                bytes += record.Bytes;
+                if (record.Offset < _read) continue;
+                Add(Instruction.Read(record, _hash, batch.MaxTimestamp), isCertain: !batch.IsTransactional);
+                _read = record.Offset + 1;
+            }
+        }
+
+        _read = batch.NextOffset;
+        return bytes;
+    }
+
+    private void Add(in Instruction record, bool isCertain)
+    {
+        long offset = record.Place.Offset;
+        long? removed = isCertain && record.RemovedOffset < offset ? record.RemovedOffset : null;
+        if (record.Id == default && removed is null) return;
+        _entries.Enqueue((offset, record.Id, removed));
+        if (!record.IsCancellation) Ids.Add(record.Id, record.Named with { Replaces = isCertain && record.RemovesId });
+        if (!isCertain) return;
+        if (record.RemovesId) _removedAt[record.Id] = offset;
+        if (removed is not null) _removedOffsets.Add(removed.Value);
+        obey(record);
+    }
+}
