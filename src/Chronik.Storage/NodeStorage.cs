@@ -178,8 +178,11 @@ public sealed class NodeStorage : IDisposable
     /// </summary>
     public long RoomToFollow => _space.RoomToFollow;
 
-    /// <summary>Scheduled records and dead letters may use a quarter of the reserve, because retention waits for their delivery.</summary>
-    internal bool HasRoomToMove => _space.HasRoomToMove;
+    /// <summary>Scheduled records and dead letters may use 3/8 of the reserve, because retention waits for their delivery.</summary>
+    internal bool HasRoomToMove => RoomToFollow > _options.ReserveBytes / 8;
+
+    /// <summary>Cancellations may use a quarter of the reserve, so that they leave room for deliveries.</summary>
+    internal bool HasRoomToCancel => RoomToFollow > _options.ReserveBytes / 4;
 
     /// <summary>Raised with the new value when <see cref="HasRoom"/> has changed, on the thread that read it.</summary>
     public event Action<bool>? RoomChanged

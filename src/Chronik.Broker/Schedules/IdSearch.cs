@@ -20,16 +20,18 @@ internal sealed class IdSearch(LocalPartitions partitions, LeaderCalls leaders)
     public async Task<FoundIds> FindAsync(PartitionId except, int partitionCount, KeyId[] ids)
     {
         List<FoundId> found = [];
+        long clockMs = 0;
         IEnumerable<IGrouping<NodeId, int>> byNode = Enumerable.Range(0, partitionCount).Where(number => number != except.Partition)
             .GroupBy(number => leaders.LeaderOf(new PartitionId(except.Topic, number)));
         foreach ((int call, KeyId[] some) in ids.Chunk(IdsInCall).Index())
         {
             FoundIds answer = await JoinAsync(byNode.Select(led => AskAsync(new FindWaiting(except.Topic.Value, [.. led], some))));
             if (answer.Problem is not null) return answer;
+            clockMs = Math.Max(clockMs, answer.ClockMs);
             found.AddRange(answer.Records.Select(one => one with { Id = (call * IdsInCall) + one.Id }));
         }
 
-        return new(found);
+        return new(found) { ClockMs = clockMs };
     }
 
     public async Task<WaitingFound> FindHereAsync(FindWaiting question) =>
@@ -38,14 +40,16 @@ internal sealed class IdSearch(LocalPartitions partitions, LeaderCalls leaders)
     private static async Task<FoundIds> JoinAsync(IEnumerable<Task<FoundIds>> asked)
     {
         List<FoundId> found = [];
+        long clockMs = 0;
         foreach (Task<FoundIds> one in asked.ToList())
         {
             FoundIds answer = await one;
             if (answer.Problem is not null) return answer;
+            clockMs = Math.Max(clockMs, answer.ClockMs);
             found.AddRange(answer.Records);
         }
 
-        return new(found);
+        return new(found) { ClockMs = clockMs };
     }
 
     private static FoundIds From(int partition, FoundIds answer) =>

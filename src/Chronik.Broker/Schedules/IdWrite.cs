@@ -14,7 +14,7 @@ internal sealed record ScheduleIds(IdSearch Search, MoveRouter Moves, TimeProvid
 /// <remarks>
 /// <code>
 ///   1. find the records with the batch's ids in the other partitions
-///   2. append the batch, with a later timestamp than theirs
+///   2. append the batch, with a later timestamp than theirs, and not behind their leaders' clocks
 ///   3. find them again, and cancel the older of each pair by its offset; then answer
 /// </code>
 /// All writers order records by timestamp and partition, and a repeated batch keeps its timestamp. So two records never cancel each other.
@@ -46,6 +46,8 @@ internal sealed class IdWrite
     /// <inheritdoc cref="BatchAppend.NotBeforeMs"/>
     public long NotBeforeMs { get; private set; }
 
+    private KeyId[] Ids => field ??= [.. _records.Select(one => one.Id).Distinct(WaitingIds.Comparer)];
+
     private long NowMs => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Null for a batch that names no id, or that the schedule will refuse for its size.</summary>
@@ -74,8 +76,12 @@ internal sealed class IdWrite
     /// <summary>Returns the answer for the client.</summary>
     public async Task<AppendResult> FinishAsync(AppendResult appended)
     {
-        if (appended.Error != KafkaError.None || _isTransactional) return appended;
-        if (await RetryAsync(() => TryCancelAsync(appended)) is not { } problem) return appended;
+        if (appended.Error != KafkaError.None) return appended;
+
+        // A transaction cannot cancel elsewhere. If another write has overlapped with its own, the error makes the client abort.
+        string? problem = await RetryAsync(_isTransactional ? TryPrepareAsync : () => TryCancelAsync(appended));
+        if (Refusal is not null) return appended with { Error = Refusal.Error, Message = Refusal.Message };
+        if (problem is null) return appended;
         return appended with
         {
             Error = KafkaError.NotEnoughReplicasAfterAppend, // Every client retries this error.
@@ -97,26 +103,29 @@ internal sealed class IdWrite
 
     private async Task<string?> TryPrepareAsync()
     {
-        (IEnumerable<(Instruction Own, FoundId Other)> pairs, string? problem) = await FindPairsAsync();
-        foreach ((Instruction own, FoundId other) in pairs)
+        FoundIds found = await FindAsync();
+        NotBeforeMs = Plausible(found.ClockMs);
+        foreach ((Instruction own, FoundId other) in PairsOf(found))
         {
-            NotBeforeMs = Math.Max(NotBeforeMs, TimeOf(other) + 1);
+            NotBeforeMs = Math.Max(NotBeforeMs, Plausible(other.Record.AppendedMs) + 1);
             if (!_isTransactional) continue;
             Refusal ??= BatchRefusal.Of(
                 (int)own.Place.Offset,
                 $"its id waits in partition {other.Partition}. Write the record to that partition, or outside of a transaction");
         }
 
-        return problem;
+        return found.Problem;
     }
 
     private async Task<string?> TryCancelAsync(AppendResult appended)
     {
-        (IEnumerable<(Instruction Own, FoundId Other)> pairs, string? problem) = await FindPairsAsync();
+        FoundIds found = await FindAsync();
+        string? problem = found.Problem;
         HashSet<(int Partition, long Offset)> older = [];
-        foreach ((Instruction own, FoundId other) in pairs)
+        foreach ((Instruction own, FoundId other) in PairsOf(found))
         {
-            bool isOtherOlder = (TimeOf(other), other.Partition).CompareTo((appended.LogAppendTimeMs, _partition.Partition)) < 0;
+            long otherMs = Plausible(other.Record.AppendedMs);
+            bool isOtherOlder = (otherMs, other.Partition).CompareTo((appended.LogAppendTimeMs, _partition.Partition)) < 0;
             if (isOtherOlder) older.Add((other.Partition, other.Record.Offset));
             else if (other.Record.Replaces && !own.IsCancellation)
                 older.Add((_partition.Partition, appended.BaseOffset.Value + own.Place.Offset));
@@ -127,19 +136,16 @@ internal sealed class IdWrite
         return problem;
     }
 
+    private Task<FoundIds> FindAsync() => _node.Search.FindAsync(_partition, _partitionCount, Ids);
+
     /// <summary>Records with different keys may have the same id, if they are in different partitions.</summary>
-    private async Task<(IEnumerable<(Instruction Own, FoundId Other)> Pairs, string? Problem)> FindPairsAsync()
-    {
-        KeyId[] ids = [.. _records.Select(one => one.Id).Distinct(WaitingIds.Comparer)];
-        FoundIds found = await _node.Search.FindAsync(_partition, _partitionCount, ids);
-        IEnumerable<(Instruction Own, FoundId Other)> pairs = Enumerable.Reverse(_records).DistinctBy(own => (own.Id, own.Key))
-            .Join(found.Records, own => own.Id, other => ids[other.Id], (own, other) => (Own: own, Other: other), WaitingIds.Comparer)
-            .Where(pair => pair.Own.Key == 0 || pair.Other.Record.Key == 0 || pair.Own.Key == pair.Other.Record.Key);
-        return (pairs, found.Problem);
-    }
+    private IEnumerable<(Instruction Own, FoundId Other)> PairsOf(FoundIds found) => Enumerable.Reverse(_records)
+        .DistinctBy(own => (own.Id, own.Key))
+        .Join(found.Records, own => own.Id, other => Ids[other.Id], (own, other) => (Own: own, Other: other), WaitingIds.Comparer)
+        .Where(pair => pair.Own.Key == 0 || pair.Other.Record.Key == 0 || pair.Own.Key == pair.Other.Record.Key);
 
     /// <summary>A timestamp in the distant future is from before the clock was set back.</summary>
-    private long TimeOf(FoundId other) => other.Record.AppendedMs > NowMs + SkewMaxMs ? 0 : other.Record.AppendedMs;
+    private long Plausible(long timeMs) => timeMs > NowMs + SkewMaxMs ? 0 : timeMs;
 
     private async Task<string?> CancelAsync(IGrouping<int, long> offsets)
     {

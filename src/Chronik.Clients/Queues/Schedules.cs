@@ -53,7 +53,7 @@ internal static class Schedules
         return new(all.Sum(one => one.Waiting), [.. rows.OrderBy(row => row.Due)], [.. problems]);
     }
 
-    /// <param name="partition">Null for all: the producer has chosen the partition, and an id counts only there.</param>
+    /// <param name="partition">Null for all, because an id may hold only within its partition.</param>
     public static async Task CancelIdAsync(KafkaCluster cluster, string topic, int? partition, string id)
     {
         await RequireAsync(cluster, topic);
@@ -87,7 +87,10 @@ internal static class Schedules
     {
         MetadataResponse.MetadataResponseTopic described = await cluster.TopicAsync(topic);
         Producer producer = await Producer.OpenAsync(cluster, described, CompressionType.None);
-        NewRecord cancellation = new(Key: null, Value: null, [new(header, Encoding.UTF8.GetBytes(value))], Timestamp: null);
+
+        // Without a key, a cancellation would also remove the records of all keys in the other partitions.
+        ReadOnlyMemory<byte>? key = partitions is null ? null : new ReadOnlyMemory<byte>?(Encoding.UTF8.GetBytes(header));
+        NewRecord cancellation = new(key, Value: null, [new(header, Encoding.UTF8.GetBytes(value))], Timestamp: null);
         foreach (int partition in described.Choose(partitions)) await producer.AddAsync(cancellation, partition);
         await producer.FlushAsync();
     }

@@ -12,6 +12,16 @@ internal sealed class AppendValidator(
     private readonly RaftCore _core = group.Core;
     private readonly DeferredProducers _deferred = new();
 
+    /// <summary>Why the partition would refuse a cancellation for some time; null if it takes one.</summary>
+    public string? WhyNoCancellation => WhyTooFewInSync ?? (group.Node.Storage.HasRoomToMove ? null : NoRoom);
+
+    private string? WhyTooFewInSync => followers.HasEnoughInSync
+        ? null
+        : $"{followers.InSync.Length} replicas are in sync, {group.Config.MinInsyncReplicas} are needed (min.insync.replicas)";
+
+    private string NoRoom =>
+        $"the disk's reserve is reached: {group.Node.Storage.FreeBytes} bytes are free (chronik.storage.reserve-bytes)";
+
     /// <summary>Null unless the topic has key.index=versions.</summary>
     private KeyVersions? Versions => group.Config.KeyIndex == KeyIndexMode.Versions ? field ??= new(group, machine) : null;
 
@@ -136,12 +146,8 @@ internal sealed class AppendValidator(
             return (KafkaError.OffsetOutOfRange, $"another writer has taken offset {expected}");
         if (request.Unconfirmed is { } unconfirmed) return (KafkaError.NotEnoughReplicas, unconfirmed); // Every client retries this error.
         if (Versions?.Delay(proposal.NextOffset) is { } delay) return (KafkaError.NotEnoughReplicas, delay);
-        if (request.Acks == RequiredAcks.All && !followers.HasEnoughInSync)
-            return (KafkaError.NotEnoughReplicas,
-                $"{followers.InSync.Length} replicas are in sync, {group.Config.MinInsyncReplicas} are needed (min.insync.replicas)");
-        if (!HasRoomFor(request))
-            return (KafkaError.KafkaStorageError,
-                $"the disk's reserve is reached: {group.Node.Storage.FreeBytes} bytes are free (chronik.storage.reserve-bytes)");
+        if (request.Acks == RequiredAcks.All && WhyTooFewInSync is { } few) return (KafkaError.NotEnoughReplicas, few);
+        if (!HasRoomFor(request)) return (KafkaError.KafkaStorageError, NoRoom);
         if (machine.Shortage is { } why) return (KafkaError.KafkaStorageError, $"earlier writes must finish first: {why}");
         if (machine.Log.Prepare() is { } shortage) return (KafkaError.KafkaStorageError, shortage);
         long inflight = held.Bytes + proposal.Bytes;
@@ -160,7 +166,7 @@ internal sealed class AppendValidator(
     {
         if (group.Node.Storage.HasRoom || group.IsMetadata) return true;
         if (request.IsMove && group.Node.Storage.HasRoomToMove) return true;
-        return group.Node.Storage.RoomToFollow > 0 && ScheduleRules.OnlyCancels(group, new RecordBatchView(request.Batch.Span));
+        return group.Node.Storage.HasRoomToCancel && ScheduleRules.OnlyCancels(group, new RecordBatchView(request.Batch.Span));
     }
 
     private void AnswerUnappended(

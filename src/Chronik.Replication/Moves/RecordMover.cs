@@ -21,7 +21,7 @@ namespace Chronik.Replication;
 internal sealed class RecordMover(GroupContext group, IStepper raft, string name, IMoveSource source, RecordMove? inherited)
 {
     private const long FirstProducerId = 1L << 62; // The controller counts from 0.
-    private const string NoRoom = "the disk is full: moves may use a quarter of its reserve (chronik.storage.reserve-bytes)";
+    private const string NoRoom = "the disk is full: moves may use 3/8 of its reserve (chronik.storage.reserve-bytes)";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 

@@ -90,7 +90,14 @@ internal sealed class RecordMovers(
     public FoundIds? FindIds(IReadOnlyList<KeyId> ids)
     {
         if (Schedule is { IsReading: true } && _failure is null) Run();
-        return _failure is null ? Schedule?.FindIds(ids) : new([], _failure);
+        try
+        {
+            return _failure is null ? Schedule?.FindIds(ids) : new([], _failure);
+        }
+        catch (StorageException failure) when (failure.IsDamage || failure.IsShortage)
+        {
+            return new([], failure.Message);
+        }
     }
 
     public void End()

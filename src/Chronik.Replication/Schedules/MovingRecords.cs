@@ -19,12 +19,13 @@ internal sealed class MovingRecords(RecordMove move, KeyHash hash, long readTo)
     /// <summary>Most moves end before a cancellation or a question needs this.</summary>
     private Contents Index => field ??= Read();
 
-    public void Find(KeyId id, List<NamedRecord> found)
+    /// <exception cref="StorageException">The log cannot be read.</exception>
+    public void Find(KeyId id, PartitionLog log, List<NamedRecord> found)
     {
         _found.Clear();
         Index.Ids.Find(id, _found);
         foreach (NamedRecord record in _found)
-            if (Index.Offsets.Contains(record.Offset)) found.Add(record);
+            if (Index.Offsets.Contains(record.Offset)) found.Add(record with { AppendedMs = AppendTimeOf(record.Offset, log) });
     }
 
     public void Obey(in Instruction later)
@@ -65,6 +66,14 @@ internal sealed class MovingRecords(RecordMove move, KeyHash hash, long readTo)
         }
 
         return open with { Batch = rest.Build() };
+    }
+
+    /// <summary>0 for a deleted record.</summary>
+    private static long AppendTimeOf(long offset, PartitionLog log)
+    {
+        long? timeMs = offset < log.LogStartOffset.Value ? 0 : null;
+        log.WalkWhile(() => timeMs is null, new(offset), log.NextOffset, maxBytes: 1, (in batch) => timeMs ??= batch.MaxTimestamp);
+        return timeMs ?? 0;
     }
 
     private static long SourceOf(in RecordView copy)

@@ -27,6 +27,8 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
 
     private long Share => group.Node.ScheduleMemory.ShareOfCopies(waiting.Bytes);
 
+    private long Room => Math.Min(Share - _bytes, group.Node.ScheduleMemory.Copies.Limit - group.Node.ScheduleMemory.Copies.Used);
+
     /// <summary>Notes a batch by its first waiting record.</summary>
     public void Add(WaitingRecord first, int records)
     {
@@ -49,7 +51,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
     {
         _readBytes = 0;
         Free(waiting.Next(1) is [var first] ? first : null);
-        if (!_batches.TryPeek(out _, out WaitingRecord next) || next.DueMs > nowMs + LeadMs || _bytes >= Share * 2 / 3) return false;
+        if (!_batches.TryPeek(out _, out WaitingRecord next) || next.DueMs > nowMs + LeadMs || Room <= Share / 3) return false;
         ReadRun(nowMs);
         return true;
     }
@@ -107,7 +109,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
                 ListCandidates(batch, first);
                 int count = CountRun(nowMs + FarthestMs);
                 if (count > 0) Copy(batch, count);
-                int next = Math.Max(count, 1); // A record without room is read by its move.
+                int next = count > 0 || IsOnlyDistant(nowMs) ? count : MoveBatch.RecordsMax; // Their moves read the records without room.
                 if (next < _candidates.Count) _batches.Enqueue(default, _candidates[next].Place);
             }
             catch (Exception failure) when (UnreadableRecordsException.IsCause(failure))
@@ -120,6 +122,8 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
             }
         });
     }
+
+    private bool IsOnlyDistant(long nowMs) => _candidates is [var first, ..] && first.Place.DueMs > nowMs + FarthestMs;
 
     private void ListCandidates(in RecordBatchView batch, WaitingRecord first)
     {
@@ -139,16 +143,16 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
     /// <summary>One run of each batch fills a third of the share. A run is longer if no other batch is needed before its end.</summary>
     private int CountRun(long untilMs)
     {
-        MemoryAccount account = group.Node.ScheduleMemory.Copies;
-        long room = Math.Min(Share - _bytes, account.Limit - account.Used);
+        long room = Room;
         long fair = Share / 3 * _candidates.Count / Math.Max(1, waiting.Count);
         bool hasOther = _batches.TryPeek(out _, out WaitingRecord other);
         (int count, long bytes) = (0, 0);
         foreach ((WaitingRecord place, int size) in _candidates)
         {
             bytes += size + EntryBytes;
-            if (bytes > room || place.DueMs > untilMs) break;
-            if (bytes > fair && hasOther && place.CompareTo(other) > 0) break;
+            if (bytes > room) return count < RecordsMin ? 0 : count;
+            if (place.DueMs > untilMs) break;
+            if (count > 0 && bytes > fair && hasOther && place.CompareTo(other) > 0) break;
             count++;
         }
 

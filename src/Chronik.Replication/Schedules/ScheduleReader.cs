@@ -9,8 +9,6 @@ internal sealed class ScheduleReader
 {
     private const int UncountedBytesMax = 64 << 10;
 
-    private static readonly TimeSpan RecountAfter = TimeSpan.FromMinutes(10);
-
     private readonly GroupContext _group;
     private readonly StateMachine _machine;
     private readonly LogScanner _scanner;
@@ -61,6 +59,11 @@ internal sealed class ScheduleReader
     /// <summary>The records that are left out may fit by now, or be replaced.</summary>
     private bool ShouldRecount => Waiting.LeftOut > 0 && HasReadStable && _group.Node.Time.GetElapsedTime(_halvedAt) > RecountAfter;
 
+    private TimeSpan RecountAfter => WouldAllFit ? TimeSpan.FromSeconds(10) : TimeSpan.FromMinutes(10);
+
+    private bool WouldAllFit => _group.Node.ScheduleMemory.Account.Admits(
+        _group.Name.Topic, Waiting.LeftOut * (WaitingRecords.RecordBytes + WaitingIds.RecordBytes));
+
     /// <summary>Reads a part of the new records. True if there are more.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public bool ReadOn()
@@ -82,7 +85,7 @@ internal sealed class ScheduleReader
             throw;
         }
 
-        if (HasReadStable) Tail.ReadOn();
+        Tail.ReadOn(_read);
         FitMemory();
         return !HasReadStable || HasReachedHorizon || Tail is { IsRead: false, IsFull: false };
     }

@@ -25,7 +25,7 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 
     public bool IsRead => Next >= machine.Log.NextOffset;
 
-    public bool IsFull => _entries.Count > AlwaysAllowed && group.Node.ScheduleMemory.Account.IsFull;
+    public bool IsFull => _entries.Count > AlwaysAllowed && !group.Node.ScheduleMemory.Account.Admits(group.Name.Topic, 0);
 
     private KafkaOffset Next => new(Math.Max(_read.Value, Math.Max(Scanner.End.Value, machine.Log.LogStartOffset.Value)));
 
@@ -33,11 +33,11 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 
     public bool Removes(KeyId id, long offset) => _removedOffsets.Contains(offset) || _removedAt.GetValueOrDefault(id) > offset;
 
-    /// <summary>Reads a part of the new records. Call it when all stable records are read.</summary>
-    public void ReadOn()
+    /// <summary>Reads a part of the new records. It waits until all stable records are read.</summary>
+    public void ReadOn(KafkaOffset stableReadTo)
     {
-        Forget(Scanner.End.Value);
-        if (!IsRead && !IsFull) Scanner.Step(_read = Next, machine.Log.NextOffset);
+        Forget(stableReadTo.Value);
+        if (stableReadTo >= Scanner.End && !IsRead && !IsFull) Scanner.Step(_read = Next, machine.Log.NextOffset);
         CountMemory(_entries.Count);
     }
 

@@ -14,6 +14,9 @@ internal readonly record struct FoundId(int Id, int Partition, NamedRecord Recor
 internal sealed record FoundIds(IReadOnlyList<FoundId> Records, string? Problem = null)
 {
     public static readonly FoundIds NoLeader = new([], "no leader answers");
+
+    /// <summary>The latest time on the clocks of the leaders that were asked.</summary>
+    public long ClockMs { get; init; }
 }
 
 /// <summary>Finds waiting records by their id. Several have the same id only if they have inherited it, or are repeated.</summary>

@@ -48,9 +48,6 @@ internal sealed class DiskSpace(StorageOptions options, IDisk disk, TimeProvider
     /// <summary>See <see cref="NodeStorage.RoomToFollow"/>.</summary>
     public long RoomToFollow => Math.Max(0, FreeBytes - (options.ReserveBytes / 2));
 
-    /// <summary>See <see cref="NodeStorage.HasRoomToMove"/>.</summary>
-    public bool HasRoomToMove => RoomToFollow > options.ReserveBytes / 4;
-
     /// <summary>Creates the ballast if it is missing and the disk is filling up.</summary>
     public void MakeBallast()
     {

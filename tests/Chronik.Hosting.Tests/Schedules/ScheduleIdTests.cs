@@ -36,6 +36,16 @@ public sealed class ScheduleIdTests(BrokerFixture chronik) : IClassFixture<Broke
     }
 
     [Fact]
+    public async Task The_command_for_one_partition_keeps_the_record_of_another_key()
+    {
+        await CreateAsync("one", "-p 2");
+        await WriteAsync(_producer, "one", 0, "anna", "id");
+        await WriteAsync(_producer, "one", 1, "ben", "id");
+        await chronik.OutputAsync("schedule cancel one --id x -p 0");
+        await WaitsInAsync("one", "1");
+    }
+
+    [Fact]
     public async Task Of_writes_at_the_same_time_exactly_one_waits()
     {
         await CreateAsync("race", "-p 4");

@@ -77,7 +77,8 @@ internal sealed class Operator(Simulation sim, SimRandom random)
             3 => Setting(name, TopicConfigs.RetentionBytes, $"{random.Logarithmic(1 << 10, 64 << 10)}"),
             4 when first.Configs.GetValueOrDefault(TopicConfigs.CleanupPolicy) == "compact,delete" =>
                 Setting(name, TopicConfigs.CleanupPolicy, random.Pick(["compact", "delete", "compact,delete"])),
-            5 => Setting(ConfigResource.OfGroup(ShareClient.GroupId), DeadLetterConfigs.Topic, random.Pick(Topics.Letters)),
+            5 when sim.Parameters.HasLetters =>
+                Setting(ConfigResource.OfGroup(ShareClient.GroupId), DeadLetterConfigs.Topic, random.Pick(Topics.Letters)),
             6 or 7 when sim.Former is null => Resume(sim.Clocks.TrueMs - random.Next(20_000)),
             _ => Setting(name, key, value),
         };
