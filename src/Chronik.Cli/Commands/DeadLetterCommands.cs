@@ -3,14 +3,22 @@ using Chronik.Clients;
 
 namespace Chronik.Cli;
 
-/// <summary><c>chronik dead-letter</c>: lists the dead letters of share groups, and sends their records back.</summary>
+/// <param name="Group">Empty for letters that name no group.</param>
+internal sealed record LetterCount(string Group, int Open);
+
+/// <summary><c>chronik dead-letter</c>: lists and counts dead letters, sends their records back, and dismisses them.</summary>
 internal sealed class DeadLetterCommands(Runner run)
 {
     private readonly Argument<string> _topic = run.Topic<string>("TOPIC");
     private readonly PlaceOptions _place = new();
     private readonly Option<string?> _from = new("--from") { Description = $"Only from here on: {Position.Forms}", HelpName = "POSITION" };
-    private readonly Option<bool> _all = new("--all") { Description = "All letters up to the present end" };
-    private readonly Option<bool> _dry = new("--dry-run") { Description = "Say what would be sent, but send nothing" };
+    private readonly Option<string?> _group = new("--group", "-g") { Description = "Only the letters of this group", HelpName = "GROUP" };
+    private readonly Option<bool> _all = new("--all") { Description = "All open letters up to the present end" };
+    private readonly Option<bool> _handled = new("--handled") { Description = "Also list letters that were sent back or dismissed" };
+    private readonly Option<bool> _again = new("--again") { Description = "Also send letters that were sent back or dismissed" };
+    private readonly Option<bool> _overwrite = new("--overwrite") { Description = "Send a record also if its key has a newer value" };
+    private readonly Option<bool> _dismiss = new("--dismiss-refused") { Description = "Dismiss the letters that cannot be sent" };
+    private readonly Option<bool> _dry = new("--dry-run") { Description = "Say what would happen, but change nothing" };
     private readonly Option<string[]> _trust = new("--trust")
     {
         Description = "Send letters to this topic also if the cluster cannot confirm them; may be repeated",
@@ -19,46 +27,91 @@ internal sealed class DeadLetterCommands(Runner run)
 
     public Command Create()
     {
-        Command list = new("list", "Lists the letters in a topic: origin, group, deliveries and cause") { _topic, _place.Partition, _from };
+        Command list = new("list", "Lists the open letters in a topic: origin, group, deliveries and cause")
+        {
+            _topic, _group, _place.Partition, _from, _handled,
+        };
+        Command count = new("count", "Counts the open letters in a topic, by group") { _topic, _group, _place.Partition, _from };
         Command resend = new("resend", $"Sends the records of letters back to their partitions. {LetterResend.Consequences}")
         {
-            _topic, _place.Partition, _place.Offset, _all, _from, _trust, _dry, run.Yes,
+            _topic, _place.Partition, _place.Offset, _all, _from, _group, _again, _overwrite, _dismiss, _trust, _dry, run.Yes,
+        };
+        Command dismiss = new("dismiss", "Marks letters as handled, without sending them")
+        {
+            _topic, _place.Partition, _place.Offset, _all, _from, _group, _dry, run.Yes,
         };
         run.Set(list, ListAsync);
+        run.Set(count, CountAsync);
         run.Set(resend, ResendAsync);
-        return new("dead-letter", "Lists the records that share groups gave up on, and sends them back") { list, resend };
+        run.Set(dismiss, DismissAsync);
+        return new("dead-letter", "Lists the records that groups gave up on, and sends them back") { list, count, resend, dismiss };
     }
-
-    private Task<LetterResend> SendAsync(Session session, LetterRange range, bool isDry) =>
-        LetterResend.RunAsync(session.Cluster, range, isDry, session.Get(_trust) ?? []);
 
     private Task<LetterRange> RangeAsync(Session session) => LetterRange.FromAsync(
         session.Cluster, session.Get(_topic), Position.Parse(session.Get(_from) ?? "start", DateTimeOffset.Now),
         session.Get(_place.Partition));
 
+    private async IAsyncEnumerable<DeadLetter> ReadAsync(Session session, bool includesHandled)
+    {
+        LetterChoice choice = new(await RangeAsync(session), session.Get(_group), includesHandled);
+        LetterMarks marks = await LetterMarks.ReadAsync(session.Cluster, choice.Topic);
+        if (marks.Doubt is { } doubt) session.Note(doubt);
+        (bool hasRecords, bool hasLetters) = (false, !marks.IsEmpty);
+        await foreach (DeadLetter letter in choice.ReadAsync(session.Cluster, marks))
+        {
+            (hasRecords, hasLetters) = (true, hasLetters || letter.Origin is not null);
+            yield return letter;
+        }
+
+        if (hasRecords && !hasLetters)
+            throw new CommandException($"{choice.Topic} has no letters. Name the group's errors.deadletterqueue.topic.name");
+    }
+
     private async Task ListAsync(Session session)
     {
-        IReadOnlyList<DeadLetter> all = await (await RangeAsync(session))
-            .ReadAsync(session.Cluster, (partition, in _, in record) => DeadLetter.Read(partition, record))
-            .SelectMany(page => page).ToListAsync(session.Stop);
-        if (all.Count > 0 && all.All(letter => letter.Origin is null))
-            throw new CommandException($"{session.Get(_topic)} has no letters. Name the group's errors.deadletterqueue.topic.name");
+        bool hasState = session.Get(_handled);
+        IReadOnlyList<DeadLetter> all = await ReadAsync(session, hasState).ToListAsync(session.Stop);
         session.Show(all, Json.Default.IReadOnlyListDeadLetter, letters =>
         {
-            Table table = new("TIME", "PARTITION", "OFFSET", "ORIGIN", "GROUP", "DELIVERIES", "CAUSE");
+            Table table = new(["TIME", "PARTITION", "OFFSET", "ORIGIN", "GROUP", "DELIVERIES", .. State("STATE"), "CAUSE"]);
             foreach (DeadLetter letter in letters)
             {
-                table.Add(
+                table.Add([
                     LocalTime.Format(letter.Timestamp, session.Terminal.IsOutputRead), $"{letter.Partition}", $"{letter.Offset}",
                     RecordPrinter.Cell(letter.Origin?.ToString()), RecordPrinter.Cell(letter.Group), WholeNumbers.Text(letter.Deliveries),
-                    RecordPrinter.Cell(letter.Cause));
+                    .. State(letter.IsHandled ? "handled" : "open"), RecordPrinter.Cell(letter.Cause)]);
             }
 
             return table;
         });
+
+        string[] State(string cell) => hasState ? [cell] : [];
     }
 
-    private async Task ResendAsync(Session session)
+    private async Task CountAsync(Session session)
+    {
+        IReadOnlyList<LetterCount> all = await ReadAsync(session, includesHandled: false).CountBy(letter => letter.Group ?? "")
+            .Select(one => new LetterCount(one.Key, one.Value)).OrderBy(one => one.Group, StringComparer.Ordinal).ToListAsync(session.Stop);
+        session.Show(all, Json.Default.IReadOnlyListLetterCount, counts =>
+        {
+            Table table = new("GROUP", "OPEN");
+            foreach (LetterCount one in counts) table.Add(RecordPrinter.Cell(one.Group.Length > 0 ? one.Group : null), $"{one.Open}");
+            return table;
+        });
+    }
+
+    private Task ResendAsync(Session session)
+    {
+        ResendOptions options = new(session.Get(_trust) ?? [], session.Get(_overwrite), session.Get(_dismiss));
+        return HandleAsync(session, ("Send", "Would send", "Sent"), (choice, isDry) =>
+            LetterResend.RunAsync(session.Cluster, choice with { IncludesHandled = session.Get(_again) }, options, isDry));
+    }
+
+    private Task DismissAsync(Session session) => HandleAsync(
+        session, ("Dismiss", "Would dismiss", "Dismissed"), (choice, isDry) => LetterDismissal.RunAsync(session.Cluster, choice, isDry));
+
+    private async Task HandleAsync(
+        Session session, (string Ask, string Dry, string Done) verb, Func<LetterChoice, bool, Task<LetterOutcome>> handle)
     {
         bool isMany = session.Get(_all) || session.Get(_from) is not null;
         LetterRange range = (_place.PlaceOf(session), isMany) switch
@@ -67,15 +120,19 @@ internal sealed class DeadLetterCommands(Runner run)
             ((int partition, long offset), false) => LetterRange.One(session.Get(_topic), partition, offset),
             _ => throw CommandException.Usage("name either one letter with --partition and --offset, or many with --all or --from"),
         };
-        LetterResend result = await SendAsync(session, range, isDry: true);
-        if (!session.Get(_dry))
+        LetterChoice choice = new(range, session.Get(_group));
+        LetterOutcome outcome = await handle(choice, true);
+        if (!session.Get(_dry) && outcome.Summary is not null)
         {
-            session.Confirm($"{LetterResend.Consequences}\nSend {result.Summary}?");
-            result = await SendAsync(session, range, isDry: false);
+            session.Confirm(string.Join('\n', [outcome.Consequences, .. outcome.Warnings, $"{verb.Ask} {outcome.Summary}?"]));
+            outcome = await handle(choice, false);
         }
 
-        session.Say($"{(session.Get(_dry) ? "Would send" : "Sent")} {result.Summary}.\n{LetterResend.Consequences}");
+        session.Say(outcome.Summary is null
+            ? choice.NoneOpen
+            : $"{(session.Get(_dry) ? verb.Dry : verb.Done)} {outcome.Summary}.\n{outcome.Consequences}");
+        foreach (string warning in outcome.Warnings) session.Note(warning);
         await session.Terminal.Text.FlushAsync(session.Stop);
-        CommandException.ThrowIfAny(result.Refusals);
+        CommandException.ThrowIfAny(outcome.Refusals);
     }
 }

@@ -31,4 +31,5 @@ internal sealed record KeyedPlace(int Partition, long Offset, string? Key);
 [JsonSerializable(typeof(FollowLine))]
 [JsonSerializable(typeof(WaitingList<KeyedPlace>))]
 [JsonSerializable(typeof(IReadOnlyList<DeadLetter>))]
+[JsonSerializable(typeof(IReadOnlyList<LetterCount>))]
 internal sealed partial class Json : JsonSerializerContext;

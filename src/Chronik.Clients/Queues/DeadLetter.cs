@@ -11,19 +11,49 @@ internal sealed record LetterOrigin(string Topic, int Partition, long Offset)
 
 /// <summary>What the headers of a dead letter say. Any producer can write to its topic, so each of them may be missing.</summary>
 /// <param name="Timestamp">In milliseconds since 1970.</param>
-/// <param name="HasCopy">True if the letter has the record's key, value and headers.</param>
+/// <param name="HasCopy">True if the letter has the record's key and value.</param>
 internal sealed record DeadLetter(
     int Partition, long Offset, long Timestamp, LetterOrigin? Origin, string? Group, long? Deliveries, string? Cause, bool HasCopy)
 {
-    public static DeadLetter Read(int partition, in RecordView record) => new(
-        partition, record.Offset.Value, record.Timestamp, OriginOf(record), record.HeaderText(DeadLetterHeaders.Group),
-        NumberOf(record, DeadLetterHeaders.DeliveryCount), record.HeaderText(DeadLetterHeaders.Message),
-        record.HeaderText(DeadLetterHeaders.Copied) == "true");
+    /// <summary>True if the letter was sent back or dismissed. Only lists set this.</summary>
+    public bool IsHandled { get; init; }
 
-    private static LetterOrigin? OriginOf(in RecordView record) =>
-        record.HeaderText(DeadLetterHeaders.Topic) is { Length: > 0 } topic
-        && NumberOf(record, DeadLetterHeaders.Partition) is <= int.MaxValue and long partition
-        && NumberOf(record, DeadLetterHeaders.Offset) is { } offset
+    /// <summary>True if the copy has all headers. Kafka copies none, and a subscription leaves out Chronik's own.</summary>
+    internal bool IsWhole { get; private init; }
+
+    internal bool IsOfSubscription { get; private init; }
+
+    public static DeadLetter Read(int partition, in RecordView record)
+    {
+        LetterOrigin? origin = OriginOf(record, DeadLetterHeaders.Topic, DeadLetterHeaders.Partition, DeadLetterHeaders.Offset);
+        if (origin is null && ReadOfSubscription(partition, record) is { } letter) return letter;
+        string? cause = record.HeaderText(DeadLetterHeaders.Message);
+        if (record.HeaderText(DeadLetterHeaders.Remark) is { } remark) cause = $"{cause} {remark}";
+
+        // Kafka does not say whether it has copied the record. A letter without a copy has neither key nor value.
+        string? copied = record.HeaderText(DeadLetterHeaders.Copied);
+        bool hasCopy = copied is null ? origin is not null && !(record.IsKeyNull && record.IsValueNull) : copied == "true";
+        (string? group, long? deliveries) = (record.HeaderText(DeadLetterHeaders.Group), NumberOf(record, DeadLetterHeaders.DeliveryCount));
+        return new(partition, record.Offset.Value, record.Timestamp, origin, group, deliveries, cause, hasCopy)
+        {
+            IsWhole = copied == "true",
+        };
+    }
+
+    private static DeadLetter? ReadOfSubscription(int partition, in RecordView record)
+    {
+        LetterOrigin? origin = OriginOf(record, SubscriptionHeaders.Topic, SubscriptionHeaders.Partition, SubscriptionHeaders.Offset);
+        return origin is null ? null : new(
+            partition, record.Offset.Value, record.Timestamp, origin, record.HeaderText(SubscriptionHeaders.Group),
+            NumberOf(record, SubscriptionHeaders.Attempts), record.HeaderText(SubscriptionHeaders.Error), HasCopy: true)
+        {
+            IsOfSubscription = true,
+        };
+    }
+
+    private static LetterOrigin? OriginOf(in RecordView record, string topicHeader, string partitionHeader, string offsetHeader) =>
+        record.HeaderText(topicHeader) is { Length: > 0 } topic
+        && NumberOf(record, partitionHeader) is <= int.MaxValue and long partition && NumberOf(record, offsetHeader) is { } offset
             ? new LetterOrigin(topic, (int)partition, offset)
             : null;
 

@@ -16,6 +16,8 @@ internal sealed class LetterMarks(Guid topicId)
     /// <summary>Null unless the caller may not see the marks.</summary>
     public string? Doubt { get; private set; }
 
+    public bool IsEmpty => _partitions.Values.All(one => one.IsEmpty);
+
     public PartitionMarks this[int partition] => _partitions.GetValueOrDefault(partition) ?? (_partitions[partition] = new(topicId));
 
     public static string GroupOf(string topic) => GroupPrefix + topic;

@@ -13,9 +13,10 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
 {
     private const int GroupsMax = 100; // Each forged letter can name another one.
 
-    private readonly Dictionary<string, (IReadOnlyList<LagRow> Reads, string? Doubt)> _groups = [];
+    private readonly Dictionary<(string Group, bool NeedsSetting), (IReadOnlyList<LagRow> Reads, string? Doubt)> _groups = [];
     private readonly Dictionary<string, string?> _strangers = []; // By origin.
     private IReadOnlyList<AclRule> _rules = []; // Empty if the caller may not see them.
+    private bool _seesRules;
     private bool? _hasAcls;
 
     /// <summary>Without ACLs, every producer can write to the origin anyway.</summary>
@@ -29,13 +30,17 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         if (original is not { } record) return $"there is no record {origin} to compare it with.";
         if (letter.HasCopy && !AreEqual(content, record)) return $"its copy differs from the record {origin}.";
         if (letter.Group is not { Length: > 0 and <= 1_000 } group) return "its headers name no group.";
-        if (!_groups.ContainsKey(group))
+
+        // The group of a subscription has no setting for its letters, so only the ACLs can vouch for the letter's producer.
+        if (letter.IsOfSubscription && !_seesRules) return "checking the letter of a subscription needs Describe on the cluster.";
+        (string, bool NeedsSetting) key = (group, !letter.IsOfSubscription);
+        if (!_groups.ContainsKey(key))
         {
             if (_groups.Count == GroupsMax) _groups.Clear();
-            _groups[group] = await ReadGroupAsync(group);
+            _groups[key] = await ReadGroupAsync(group, key.NeedsSetting);
         }
 
-        (IReadOnlyList<LagRow> reads, string? doubt) = _groups[group];
+        (IReadOnlyList<LagRow> reads, string? doubt) = _groups[key];
         if (!reads.Any(row => row.Topic == origin.Topic && row.Partition == origin.Partition && row.Committed is not null))
             return doubt ?? $"the group {group} does not read {origin.Topic}-{origin.Partition}.";
         if (!_strangers.TryGetValue(origin.Topic, out string? stranger)) _strangers[origin.Topic] = stranger = StrangerTo(origin.Topic);
@@ -69,12 +74,12 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         .Where(new AclFilter(AclResourceType.Topic, name, AclPatternType.Match).Matches)
         .Where(rule => rule.Operation == operation || rule.Operation == AclOperation.All);
 
-    private async Task<(IReadOnlyList<LagRow>, string?)> ReadGroupAsync(string group)
+    private async Task<(IReadOnlyList<LagRow>, string?)> ReadGroupAsync(string group, bool needsSetting)
     {
         try
         {
             IReadOnlyList<SettingRow> settings = await new SettingsOwner(ConfigResourceKind.Group, group).ReadAsync(cluster);
-            if (!settings.Any(one => one.Name == DeadLetterConfigs.Topic && one.Value == topic))
+            if (needsSetting && !settings.Any(one => one.Name == DeadLetterConfigs.Topic && one.Value == topic))
                 return ([], $"the group {group} does not put its letters into {topic}.");
             return ((await GroupDescription.OfAsync(cluster, group)).Partitions, null);
         }
@@ -90,6 +95,7 @@ internal sealed class LetterProof(KafkaCluster cluster, string topic, IReadOnlyC
         try
         {
             _rules = await AclChanges.ListAsync(cluster, new AclFilter(AclResourceType.Topic));
+            _seesRules = true;
             return true;
         }
         catch (ClientException e) when (!e.IsTemporary)

@@ -3,9 +3,13 @@ namespace Chronik.Clients;
 /// <summary>Some dead letters of a topic. The ends are fixed, so a record that fails again is not sent back without end.</summary>
 internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, long From, long End)> Parts)
 {
+    /// <summary>True if the user has named one letter.</summary>
+    public bool IsOne { get; private init; }
+
     public long Length => Parts.Sum(part => Math.Max(0, part.End - part.From));
 
-    public static LetterRange One(string topic, int partition, long offset) => new(topic, [(partition, offset, offset + 1)]);
+    public static LetterRange One(string topic, int partition, long offset) =>
+        new(topic, [(partition, offset, offset + 1)]) { IsOne = true };
 
     /// <summary>From a position to the present end.</summary>
     /// <param name="partition">Null for all.</param>
@@ -22,8 +26,7 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, l
     public LetterRange Newest(long count)
     {
         List<(int, long, long)> kept = [];
-        LetterRange[] partitions =
-            [.. Parts.GroupBy(part => part.Partition, (_, same) => new LetterRange(Topic, [.. same])).OrderBy(one => one.Length)];
+        LetterRange[] partitions = [.. ByPartition().OrderBy(one => one.Length)];
         for (int i = 0; i < partitions.Length; i++)
         {
             long share = count / (partitions.Length - i);
@@ -35,10 +38,30 @@ internal sealed record LetterRange(string Topic, IReadOnlyList<(int Partition, l
             }
         }
 
-        return new(Topic, kept);
+        return new(Topic, [.. kept.Order()]);
     }
+
+    /// <summary>Splits the range from its end, so that a reader who stops early has seen the newest letters of each partition.</summary>
+    /// <param name="first">The offsets of each partition in the first round. Each further round has twice as many.</param>
+    public IEnumerable<LetterRange> Backwards(long first)
+    {
+        LetterRange rest = this;
+        for (long count = first; rest.Length > 0; count *= 2)
+        {
+            LetterRange round = new(Topic, [.. rest.ByPartition().SelectMany(one => one.Newest(count).Parts)]);
+            yield return round;
+            Dictionary<int, long> starts = round.Parts.DistinctBy(one => one.Partition).ToDictionary(one => one.Partition, one => one.From);
+            rest = rest.Before(starts.GetValueOrDefault);
+        }
+    }
+
+    /// <param name="endOf">Returns the new end of a partition.</param>
+    public LetterRange Before(Func<int, long> endOf) =>
+        new(Topic, [.. Parts.Select(part => part with { End = Math.Min(part.End, endOf(part.Partition)) })]);
 
     /// <summary>Reads one partition after the other, in pages.</summary>
     public IAsyncEnumerable<List<T>> ReadAsync<T>(KafkaCluster cluster, RecordMapper<T> map) => Parts.ToAsyncEnumerable()
         .SelectMany(part => new PartitionReader<T>(cluster, Topic, part.Partition, map).RangeAsync(part.From, part.End));
+
+    private IEnumerable<LetterRange> ByPartition() => Parts.GroupBy(part => part.Partition, (_, same) => new LetterRange(Topic, [.. same]));
 }

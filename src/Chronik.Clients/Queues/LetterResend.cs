@@ -1,159 +1,132 @@
-using Chronik.Model;
-using Chronik.Protocol.Compression;
-using Chronik.Protocol.Messages;
-using Chronik.Protocol.RecordBatches;
-
 namespace Chronik.Clients;
 
-/// <summary>Writes the records of dead letters to their original partitions again, with the permissions of the caller.</summary>
-/// <remarks>A letter whose record cannot be found, or that may be forged, is skipped. A failure to write ends the run.</remarks>
-internal sealed class LetterResend
+/// <param name="Trusted">The origins whose letters need no <see cref="LetterProof"/>.</param>
+/// <param name="Overwrites">True to send a record also if its key has a newer value.</param>
+/// <param name="DismissesRefused">True to mark the letters that cannot be sent, too.</param>
+internal sealed record ResendOptions(IReadOnlyCollection<string> Trusted, bool Overwrites = false, bool DismissesRefused = false);
+
+/// <summary>Writes the records of dead letters to their original partitions again, and then marks the letters as handled.</summary>
+/// <remarks>A refused letter is named and stays open. A broker that does not answer ends the run.</remarks>
+internal sealed class LetterResend(KafkaCluster cluster, MarkEditor editor, LetterChoice choice, ResendOptions options, bool isDry)
 {
     public const string Consequences =
-        "Every group reads such a record again, not only the one that failed. The letter stays, so sending it twice writes two records.";
+        "Every group reads such a record again, not only the one that failed. So it is sent once, however many letters are about it.";
 
-    private const int LettersAtOnce = 64; // Their records are in memory together.
-    private const int BytesAtOnce = 8 << 20;
-    private const int CausesMax = 10;
+    private const int LettersAtOnce = 64; // A crash leaves at most so many records sent without a mark.
 
-    private readonly KafkaCluster _cluster;
-    private readonly LetterProof _proof;
-    private readonly bool _isDry;
-    private readonly Dictionary<string, MetadataResponse.MetadataResponseTopic> _topics = [];
-    private readonly Dictionary<string, Producer> _producers = [];
-    private readonly SortedSet<string> _targets = new(StringComparer.Ordinal);
-    private readonly List<string> _causes = [];
-    private long _sent;
-    private long _skipped;
+    private readonly LetterOriginals _originals = new(cluster, new LetterProof(cluster, choice.Topic, options.Trusted));
+    private readonly NewerValues _newer = new(cluster, options.Overwrites, editor.RenewAsync);
+    private readonly ParcelWriter _writer = new(cluster);
+    private readonly ResendTally _tally = new();
+    private long _sentAndMarked;
 
-    private LetterResend(KafkaCluster cluster, LetterProof proof, bool isDry) => (_cluster, _proof, _isDry) = (cluster, proof, isDry);
-
-    public IReadOnlyCollection<string> Targets => _targets;
-
-    /// <summary>Such as "2 records back to orders". Names all topics, because the headers of letters can name any topic.</summary>
-    public string Summary => $"{Words.Count(_sent, "record")} back to {string.Join(", ", _targets)}";
-
-    /// <summary>Why letters are skipped.</summary>
-    public IReadOnlyList<string> Refusals =>
-        _skipped > CausesMax ? [.. _causes, $"In all, {Words.Count(_skipped, "letter")} cannot be sent back."] : _causes;
+    private bool MayMark => editor.Denial is null;
 
     /// <param name="isDry">True to find the records, but write nothing.</param>
-    /// <param name="trusted">The origins whose letters need no <see cref="LetterProof"/>.</param>
-    /// <exception cref="ClientException">No letter can be sent back, or a broker refuses.</exception>
-    public static async Task<LetterResend> RunAsync(KafkaCluster cluster, LetterRange range, bool isDry, params string[] trusted)
+    /// <exception cref="ClientException">Every letter is refused, someone else handles the letters, or a broker fails.</exception>
+    public static async Task<LetterOutcome> RunAsync(KafkaCluster cluster, LetterChoice choice, ResendOptions options, bool isDry)
     {
-        LetterResend run = new(cluster, new LetterProof(cluster, range.Topic, trusted), isDry);
+        await using MarkEditor editor = await MarkEditor.OpenAsync(cluster, choice.Topic, isDry);
+        if (options.DismissesRefused) editor.RequirePermission();
+        await choice.RequireNamedAsync(cluster, editor.Marks);
+        return await new LetterResend(cluster, editor, choice, options, isDry).RunAsync();
+    }
+
+    private async Task<LetterOutcome> RunAsync()
+    {
         try
         {
-            await foreach (List<Item> page in range.ReadAsync(cluster, Read))
-                foreach (Item[] some in page.Chunk(LettersAtOnce))
-                    await run.SendAsync(some);
+            foreach ((int partition, long from, long end) in choice.Range.Parts) await WalkAsync(partition, from, end);
+            if (!isDry) await MarkTwinsAsync();
         }
-        catch (ClientException e) when (run._producers.Count > 0)
+        catch (ClientException e) when (!isDry)
         {
-            string doubt = run._producers.Values.Sum(one => one.Doubtful) is > 0 and int more ? $"; {more} more may be written or not" : "";
-            string message = $"{e.Message.TrimEnd('.')}. Records written: {run._producers.Values.Sum(one => one.Written)}{doubt}.";
+            await MarkTwinsAsync().Quietly(); // Often only one origin has failed, and the next run must not repeat the others.
+            string open = _tally.Sent > _sentAndMarked ? $"; the letters of {_tally.Sent - _sentAndMarked} may still be open" : "";
+            string doubt = _writer.Doubtful > 0 ? $"; {_writer.Doubtful} more may be written or not" : "";
+            string message = $"{e.Message.TrimEnd('.')}. Records written: {_tally.Sent}{open}{doubt}.";
             throw new ClientException(message) { Error = e.Error, IsTemporary = e.IsTemporary };
         }
 
-        if (run._sent > 0) return run;
-        throw new ClientException(run._skipped > 0 ? string.Join('\n', run.Refusals) : $"{range.Topic} has no such dead letter.");
-
-        static Item Read(int partition, in RecordBatchView batch, in RecordView record) => record.WhyTooLarge() is { } limit
-            ? new(DeadLetter.Read(partition, record), default) { Obstacle = $"{limit}." }
-            : new(DeadLetter.Read(partition, record), record.CopyWithout(DeadLetterHeaders.Prefix));
+        List<string> warnings = [.. _newer.Warnings];
+        if (!MayMark) warnings.Add($"The letters stay open, so a second run sends them again. {editor.Denial}");
+        return _tally.Finish(warnings, options.DismissesRefused).RequireSome();
     }
 
-    private async Task SendAsync(Item[] items)
+    private async Task WalkAsync(int partition, long from, long end)
     {
-        foreach (IGrouping<LetterOrigin?, Item> same in items.GroupBy(one => one.Letter.Origin is { } at ? at with { Offset = 0 } : null))
+        MarkWalk walk = new(editor.Marks[partition], from);
+        LetterRange range = (choice with { Range = new(choice.Topic, [(partition, from, end)]) }).ToRead(editor.Marks);
+        await foreach (List<Parcel> page in range.ReadAsync(cluster, Parcel.Read))
         {
-            if (same.Key is { } origin) await SendAsync(origin, [.. same]);
-            else Skip(same, "its headers name no origin.");
+            foreach (Parcel[] some in page.Chunk(LettersAtOnce))
+            {
+                if (await TryHandleAsync(walk, some)) continue;
+                _tally.Problems.Add(
+                    $"The rest of partition {partition} is not sent: {PartitionMarks.Full} "
+                    + "`chronik dead-letter resend` with --dismiss-refused does that as it goes.");
+                return;
+            }
+        }
+    }
+
+    /// <summary>Returns false if a letter's mark would not fit. That must be known before its record is sent.</summary>
+    private async Task<bool> TryHandleAsync(MarkWalk walk, Parcel[] parcels)
+    {
+        await editor.RenewAsync();
+        Parcel[] chosen = [.. parcels.Where(one => choice.Includes(one.Letter, editor.Marks))];
+        if (MayMark && chosen.Length > 0 && !(parcels is [var only] ? walk.HasRoomFor(only.Letter) : walk.HasRoomFor(chosen.Length)))
+        {
+            int half = parcels.Length / 2;
+            return half > 0 && await TryHandleAsync(walk, parcels[..half]) && await TryHandleAsync(walk, parcels[half..]);
         }
 
-        foreach (Producer producer in _producers.Values) await producer.FlushAsync();
+        foreach (IEnumerable<Parcel> same in chosen.Where(one => one.Refusal is null).GroupBy(one => one.Origin with { Offset = 0 }))
+            await SendAsync([.. same]);
+        Parcel[] refused = [.. chosen.Where(one => !one.IsWritten && !_tally.HasSent(one))];
+        foreach (Parcel one in refused) _tally.AddRefused(one.Letter, one.Refusal ?? "its record was refused for another letter.");
+        if (MayMark)
+        {
+            HashSet<Parcel> handled = [.. options.DismissesRefused ? chosen : chosen.Except(refused)];
+            foreach (Parcel one in parcels) walk.Pass(one.Letter, handled.Contains(one));
+            if (handled.Count > 0) await editor.SaveAsync(parcels[0].Letter.Partition);
+            _sentAndMarked = _tally.Sent;
+        }
+
+        if (_tally.IsFull) await MarkTwinsAsync();
+        return true;
     }
 
-    private async Task SendAsync(LetterOrigin origin, Item[] items)
+    /// <param name="parcels">All from one partition.</param>
+    private async Task SendAsync(Parcel[] parcels)
     {
-        if (await FindRecordsAsync(origin, items) is { } records)
+        if (!await _originals.TryFillAsync(parcels))
         {
-            await WriteAsync(origin, records);
+            foreach (Parcel[] half in parcels.Chunk((parcels.Length + 1) / 2)) await SendAsync(half);
             return;
         }
 
-        foreach (Item[] half in items.Chunk((items.Length + 1) / 2)) await SendAsync(half);
-    }
-
-    /// <summary>Null if the original records of several letters do not fit into memory together.</summary>
-    private async Task<List<NewRecord>?> FindRecordsAsync(LetterOrigin origin, Item[] items)
-    {
-        long bytes = 0;
-        bool needsProof = await _proof.IsNeededAsync(origin);
-        Dictionary<long, NewRecord> originals;
+        await _newer.CheckAsync(parcels[0].Origin.Topic, parcels);
+        Parcel[] due = [.. parcels.Where(one => one.Refusal is null && !_tally.HasSent(one)).DistinctBy(one => (one.Origin, one.Print))];
+        await editor.RenewAsync();
         try
         {
-            if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await _cluster.TopicAsync(origin.Topic);
-            _topics[origin.Topic].Choose([origin.Partition]);
-            PartitionReader<NewRecord> reader = new(_cluster, origin.Topic, origin.Partition, (_, in _, in record) => Copy(record));
-            originals = await reader.PickAsync(
-                items.Where(one => needsProof || !one.Letter.HasCopy).Select(one => one.Letter.Origin!.Offset));
+            if (isDry) Array.ForEach(due, one => one.IsWritten = true);
+            else await _writer.WriteAsync(due);
         }
-        catch (ClientException e) when (!e.IsTemporary)
+        finally
         {
-            bool lacksRead = needsProof && e.Error == KafkaError.TopicAuthorizationFailed && _topics.ContainsKey(origin.Topic);
-            Skip(items, lacksRead ? $"checking it needs Read on {origin.Topic}. {_proof.WayOut(origin)}" : e.Message);
-            return [];
+            foreach (Parcel one in due.Where(one => one.IsWritten)) _tally.AddSent(one);
         }
 
-        if (AreTooLarge()) return null;
-        List<NewRecord> records = [];
-        foreach (Item item in items)
-        {
-            NewRecord? original = originals.TryGetValue(item.Letter.Origin!.Offset, out NewRecord found) ? found : null;
-            if (item.Obstacle is { } obstacle) Skip([item], obstacle);
-            else if ((item.Letter.HasCopy ? item.Content : original) is not { } record)
-                Skip([item], $"it has no copy of the record, and {item.Letter.Origin} is deleted.");
-            else if (needsProof && await _proof.DoubtAsync(item.Letter, item.Content, original) is { } doubt)
-                Skip([item], $"{doubt} {_proof.WayOut(origin)}");
-            else records.Add(record);
-        }
-
-        return records;
-
-        bool AreTooLarge() => bytes > BytesAtOnce && items.Length > 1;
-
-        NewRecord Copy(in RecordView record)
-        {
-            bytes += record.CopyBytes();
-            if (AreTooLarge()) return default;
-            if (record.WhyTooLarge() is { } limit) throw new ClientException($"{limit}.");
-            return record.CopyWithout(DeadLetterHeaders.Prefix);
-        }
+        foreach (Parcel one in parcels) one.DropRecord();
     }
 
-    private async Task WriteAsync(LetterOrigin origin, List<NewRecord> records)
+    /// <summary>Marks all other letters about the sent records, because their groups get these records too.</summary>
+    private async Task MarkTwinsAsync()
     {
-        if (records.Count == 0) return;
-        _sent += records.Count;
-        _targets.Add(origin.Topic);
-        if (_isDry) return;
-        if (!_producers.TryGetValue(origin.Topic, out Producer? producer))
-            _producers[origin.Topic] = producer = await Producer.OpenAsync(_cluster, _topics[origin.Topic], CompressionType.None);
-        foreach (NewRecord record in records) await producer.AddAsync(record, origin.Partition);
-    }
-
-    private void Skip(IEnumerable<Item> items, string cause)
-    {
-        foreach ((DeadLetter letter, _) in items)
-            if (++_skipped <= CausesMax)
-                _causes.Add($"The letter {letter.Partition}@{letter.Offset} cannot be sent back: {Harmless.Line(cause)}");
-    }
-
-    private sealed record Item(DeadLetter Letter, NewRecord Content)
-    {
-        /// <summary>Why the letter has no content here; null if it has.</summary>
-        public string? Obstacle { get; init; }
+        if (MayMark && await editor.SweepAsync(range: null, _tally.HasSent) is (_, > 0 and long left))
+            _tally.Problems.Add($"{Words.Count(left, "other letter")} about the sent records cannot be marked: {PartitionMarks.Full}");
+        _tally.ForgetRecords();
     }
 }

@@ -10,6 +10,7 @@ namespace Chronik.Clients;
 internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, long> ByGroup, bool IsPartial, string? Doubt)
 {
     private const int LettersMax = 10_000;
+    private const int FirstRound = 500;
     private const int BytesMax = 16 << 20;
     private const short ConfigsVersion = 2;
     private const int TopicsAtOnce = 500;
@@ -18,13 +19,17 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
 
     /// <summary>Reads at most the newest 10,000 letters, or about 16 MiB. Reads none if all are handled.</summary>
     /// <exception cref="ClientException">The topic is missing, a partition has no leader, or the caller lacks Read.</exception>
-    public static async Task<OpenLetters> CountAsync(KafkaCluster cluster, string topic)
+    public static async Task<OpenLetters> CountAsync(KafkaCluster cluster, string topic) =>
+        await CountAsync(cluster, await LetterRange.FromAsync(cluster, topic, Position.Start), await LetterMarks.ReadAsync(cluster, topic));
+
+    /// <inheritdoc cref="CountAsync(KafkaCluster, string)"/>
+    public static async Task<OpenLetters> CountAsync(KafkaCluster cluster, LetterRange range, LetterMarks marks)
     {
-        LetterMarks marks = await LetterMarks.ReadAsync(cluster, topic);
-        LetterRange all = marks.Narrow(await LetterRange.FromAsync(cluster, topic, Position.Start));
+        LetterRange all = marks.Narrow(range);
+        LetterRange newest = new(range.Topic, [.. all.Newest(LettersMax).Backwards(FirstRound).SelectMany(round => round.Parts)]);
         SortedDictionary<string, long> counts = new(StringComparer.Ordinal);
         long bytes = 0;
-        await foreach (List<DeadLetter> page in all.Newest(LettersMax).ReadAsync(cluster, (partition, in _, in record) =>
+        await foreach (List<DeadLetter> page in newest.ReadAsync(cluster, (partition, in _, in record) =>
         {
             bytes += record.Bytes;
             return DeadLetter.Read(partition, record);
@@ -35,7 +40,7 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
             if (bytes > BytesMax) break;
         }
 
-        return new(topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Doubt);
+        return new(range.Topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Doubt);
     }
 
     /// <summary>The topics that consent to letters, of those whose settings the caller may see.</summary>

@@ -10,6 +10,8 @@ internal sealed class PartitionMarks(Guid topicId)
     /// <summary>The default of offset.metadata.max.bytes.</summary>
     public const int TextMax = 4096;
 
+    public const string Full = "too many open letters lie between handled ones. Send or dismiss the oldest open letters first.";
+
     private const string Version = "1";
     private const int KeysMax = 1_000;
 
@@ -18,6 +20,8 @@ internal sealed class PartitionMarks(Guid topicId)
 
     /// <summary>The offsets that have no open letter of any group, so that readers can skip them.</summary>
     public OffsetSet All { get; private set; } = new();
+
+    public bool IsEmpty => All.IsEmpty && _groups.Count == 0;
 
     /// <summary>Null if the text is not understood. The marks of an earlier topic with the same name are dropped.</summary>
     /// <param name="text">Empty after a reset of the group: then all letters before the committed offset are handled.</param>
@@ -41,11 +45,14 @@ internal sealed class PartitionMarks(Guid topicId)
         return marks;
     }
 
-    public bool Has(DeadLetter letter) =>
-        All.Contains(letter.Offset) || (_groups.Count > 0 && _groups.GetValueOrDefault(KeyOf(letter))?.Contains(letter.Offset) == true);
+    public bool Has(DeadLetter letter) => All.Contains(letter.Offset) || OfGroup(letter)?.Contains(letter.Offset) == true;
 
-    /// <summary>The offsets that have no open letter of this letter's group.</summary>
-    public OffsetSet OfGroup(DeadLetter letter) => _groups.GetValueOrDefault(KeyOf(letter)) ?? (_groups[KeyOf(letter)] = new());
+    /// <summary>The offsets that have no open letter of this letter's group; null for none.</summary>
+    public OffsetSet? OfGroup(DeadLetter letter) => _groups.GetValueOrDefault(KeyOf(letter));
+
+    /// <summary>Marks a letter, and those of its group from an offset up to it.</summary>
+    public void AddForGroup(DeadLetter letter, long from) =>
+        (OfGroup(letter) ?? (_groups[KeyOf(letter)] = new())).Add(from, letter.Offset + 1);
 
     /// <summary>A short name for the letter's group, whose own name may be longer than all marks.</summary>
     public string KeyOf(DeadLetter letter)

@@ -13,4 +13,11 @@ internal static class DeadLetterHeaders
 
     /// <summary>Not in Kafka. "true" if the letter has the record's key, value and headers, any of which may be missing anyway.</summary>
     public const string Copied = Prefix + "copied";
+
+    /// <summary>Not in Kafka. Why the letter has no copy, although its group asks for one.</summary>
+    public const string Remark = Prefix + "remark";
+
+    // Kafka's two values of Message. Programs compare them for equality.
+    public const string Rejected = "Offset rejected by client.";
+    public const string DeliveredTooOften = "Offset delivery count exceeded the threshold.";
 }

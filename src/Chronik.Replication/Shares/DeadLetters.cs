@@ -80,13 +80,14 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
 
     private Range End(RecordCopier letter, ShareRange record, string? remark)
     {
-        string cause = record.Death == ShareDeath.Rejected ? "Rejected by a member." : "Reached share.delivery.count.limit.";
+        string cause = record.Death == ShareDeath.Rejected ? DeadLetterHeaders.Rejected : DeadLetterHeaders.DeliveredTooOften;
         letter.AddHeader(DeadLetterHeaders.Topic, group.Name.Topic);
         letter.AddHeader(DeadLetterHeaders.Partition, "", group.Name.Partition);
         letter.AddHeader(DeadLetterHeaders.Offset, "", record.First.Value);
         letter.AddHeader(DeadLetterHeaders.Group, groupId);
         letter.AddHeader(DeadLetterHeaders.DeliveryCount, "", record.Deliveries);
-        letter.AddHeader(DeadLetterHeaders.Message, cause + remark);
+        letter.AddHeader(DeadLetterHeaders.Message, cause);
+        if (remark is not null) letter.AddHeader(DeadLetterHeaders.Remark, remark.TrimStart());
         return letter.End();
     }
 }

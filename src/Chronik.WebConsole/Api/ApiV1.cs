@@ -20,7 +20,7 @@ internal static class ApiV1
 
     public static IReadOnlyList<ApiRoute> Routes { get; } =
         [.. OfCluster(), .. AccessRoutes.Create(), .. OfTopics(), .. RecordRoutes.Create(), .. GroupRoutes.Create(),
-            KeysApi.Route(), .. QueuesApi.Routes(), .. SchemasApi.Routes()];
+            KeysApi.Route(), .. QueuesApi.Routes(), .. LettersApi.Routes(), .. SchemasApi.Routes()];
 
     public static ApiParameter Order(string orders) => new("order", "string", orders);
 

@@ -1,4 +1,4 @@
-// Two tabs of a topic: the records that wait for their time, and dead letters.
+// The tab of a topic with the records that wait for their time.
 import { useState } from './hooks.js';
 import { html } from './html.js';
 import { link } from './address.js';
@@ -6,22 +6,20 @@ import { topicPath, usePolled } from './api.js';
 import { ChangeDialog } from './change.js';
 import { moment, plural } from './format.js';
 import { codeCell, placeOfRecord } from './keys.js';
-import { Loaded, say, Soft, Table } from './parts.js';
+import { Loaded, say, Table } from './parts.js';
 
 /** @typedef {{partition: number, offset: number}} Place */
 /** @typedef {import('./keys.js').Row & {key: import('./keys.js').Shown | null}} Content */
 /** @typedef {{due: number, id?: string, record: Content}} WaitingRow */
-/** @typedef {{origin?: Place & {topic: string}, group?: string, deliveries?: number, cause?: string, hasCopy: boolean}} Letter */
-/** @typedef {{letter: Letter, record: Content}} LetterRow */
 
 /** @type {(topic: string, place: Place, text: string) => unknown} */
-const recordAnchor = (topic, place, text) => html`<a href=${link(['topics', topic], { open: placeOfRecord(place) })}>${text}</a>`;
+export const recordAnchor = (topic, place, text) => html`<a href=${link(['topics', topic], { open: placeOfRecord(place) })}>${text}</a>`;
 
 /** @param {{record: Place}} row */
-const placeOfRow = row => placeOfRecord(row.record);
+export const placeOfRow = row => placeOfRecord(row.record);
 
 /** @type {(verb: string, place: Place, choose: (path: string) => void) => unknown} */
-const rowButton = (verb, place, choose) => html`
+export const rowButton = (verb, place, choose) => html`
   <button aria-label="${verb} ${placeOfRecord(place)}" onClick=${() => choose(`/${place.partition}/${place.offset}`)}>${verb}</button>`;
 
 /**
@@ -37,24 +35,6 @@ const waitingColumns = (topic, choose) => [
   { title: 'Key', cell: row => codeCell(row.record.key) },
   { title: 'Value', cell: row => codeCell(row.record.value) },
   choose && { title: 'Action', kind: 'plain', cell: row => rowButton('Cancel', row.record, choose) },
-];
-
-/**
- * @param {string} topic
- * @param {(path: string) => void} choose
- * @returns {{title: string, kind?: string, cell: (row: LetterRow) => unknown}[]}
- */
-const letterColumns = (topic, choose) => [
-  { title: 'Time', kind: 'plain', cell: row => recordAnchor(topic, row.record, moment(row.record.timestamp)) },
-  {
-    title: 'Origin',
-    cell: ({ letter: { origin } }) => origin ? recordAnchor(origin.topic, origin, `${origin.topic}-${placeOfRecord(origin)}`) : '–',
-  },
-  { title: 'Group', cell: ({ letter: { group } }) => group ? html`<a href=${link(['groups', group])}>${group}</a>` : '–' },
-  { title: 'Deliveries', kind: 'n', cell: row => row.letter.deliveries ?? '–' },
-  { title: 'Cause', cell: row => row.letter.cause ?? '–' },
-  { title: 'Value', cell: row => codeCell(row.record.value) ?? html`<${Soft}>${row.letter.hasCopy ? 'tombstone' : 'not copied'}<//>` },
-  { title: 'Action', kind: 'plain', cell: row => row.letter.origin && rowButton('Send back', row.record, choose) },
 ];
 
 /** @param {{topic: string, target: string, mayCancel: boolean}} props */
@@ -76,22 +56,4 @@ export function Waiting({ topic, target, mayCancel }) {
     ${chosen !== null && html`
       <${ChangeDialog} title="Cancel a waiting record" verb="Do not deliver" requestOf=${() => ({ method: 'DELETE', path: path + chosen })}
         onDone=${() => say('The cancellation is written.')} onClose=${() => choose(null)} />`}`;
-}
-
-/** @param {{topic: string}} props */
-export function DeadLetters({ topic }) {
-  const path = `${topicPath(topic)}/dead-letters`;
-  const answer = usePolled(path);
-  // The path of one letter; empty for all.
-  const [chosen, choose] = useState(/** @type {string | null} */ (null));
-  return html`
-    <${Loaded} of=${answer}>${(/** @type {{rows: LetterRow[], hasMore: boolean}} */ data) => html`
-      ${data.rows.length > 0 && html`<div class="tools"><button onClick=${() => choose('')}>Send all back</button></div>`}
-      <${Table} name="Dead letters" rows=${data.rows} keyOf=${placeOfRow} columns=${letterColumns(topic, choose)}
-        nothing="There is no dead letter. If letters cannot be written, the page of their group says why." />
-      ${data.hasMore && html`<p class="soft">These are the newest letters. The tab Records has all.</p>`}`}
-    <//>
-    ${chosen !== null && html`
-      <${ChangeDialog} title="Send back" verb="Send" requestOf=${() => ({ method: 'POST', path: `${path}${chosen}/resend`, body: {} })}
-        onDone=${() => say('Sent back. The letters stay in this topic.')} onClose=${() => choose(null)} />`}`;
 }

@@ -4,6 +4,7 @@ import { html } from './html.js';
 import { linkWith, setParams } from './address.js';
 import { ColumnsDialog } from './columns.js';
 import { bytes, count, fromField, moment, plural, toField, zone } from './format.js';
+import { LettersLink } from './letters.js';
 import { Command, Problem, Soft, useDraft } from './parts.js';
 import { Code, FormatChoice, Marks, RecordDrawer } from './record.js';
 import { ExportDialog } from './recordExport.js';
@@ -217,6 +218,7 @@ export function Records({ topic, params, session, send }) {
       <p class="notice warn">
         Records are missing: no leader answers for ${where}.
       </p>`}
+    <${LettersLink} topic=${topic.name} records=${records} />
     ${records.length > 0 && html`<${List} ...${{ topic, records, columns, params }} />`}
     ${!records.length && !search.isRunning && progress && html`<${Nothing} ...${{ topic, params, session, send, progress, hint }} />`}
     ${(records.length > 0 || search.isRunning || params.filter || params.columns || progress?.left > 0)

@@ -7,9 +7,10 @@ import { ChangeDialog, Field, Opener } from './change.js';
 import { bytes, known, number, plural } from './format.js';
 import { GroupTable } from './groups.js';
 import { Keys } from './keys.js';
+import { DeadLetters } from './letters.js';
 import { TopicPartitions } from './partitions.js';
 import { Heading, Loaded, Pager, say } from './parts.js';
-import { DeadLetters, Waiting } from './queues.js';
+import { Waiting } from './queues.js';
 import { Records } from './records.js';
 import { SendDialog } from './send.js';
 import { Settings } from './settings.js';
@@ -45,7 +46,8 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
   const send = topic && may('Write') && !topic.isInternal ? setDraft : null;
   const tabs = () => [
     ['', 'Records'], answer.data.keyIndex !== 'off' && ['keys', 'Keys'],
-    answer.data.scheduleTarget && ['waiting', 'Waiting'], answer.data.takesDeadLetters && ['dead-letters', 'Dead letters'],
+    answer.data.scheduleTarget && ['waiting', 'Waiting'],
+    (answer.data.takesDeadLetters || tab === 'dead-letters') && ['dead-letters', 'Dead letters'],
     ['partitions', 'Partitions'], ['groups', 'Groups'], ['settings', 'Settings'],
   ].filter(Boolean).map(([part, title]) =>
     html`<a href=${link(['topics', name, part].filter(Boolean))} aria-current=${tab === part ? 'page' : null}>${title}</a>`);
@@ -57,7 +59,7 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
   const content = () => {
     if (tab === 'keys') return html`<${Keys} topic=${name} hasVersions=${answer.data.keyIndex === 'versions'} params=${params} />`;
     if (tab === 'waiting') return html`<${Waiting} topic=${name} target=${answer.data.scheduleTarget} mayCancel=${may('Write')} />`;
-    if (tab === 'dead-letters') return html`<${DeadLetters} topic=${name} />`;
+    if (tab === 'dead-letters') return html`<${DeadLetters} key=${name} topic=${name} params=${params} />`;
     if (tab === 'groups') return html`<${Readers} name=${name} params=${params} />`;
     if (tab === 'settings') return html`<${Settings} topic=${topic} may=${may} params=${params} />`;
     if (tab === 'partitions') {

@@ -50,7 +50,8 @@ public sealed class LetterAccessTests(SecuredFixture broker)
         await broker.OutputAsync("produce large", values);
         for (int offset = 0; offset < 10; offset++)
             await broker.OutputAsync(
-                string.Join(" -H __dlq.errors.", "produce dlq.large", "topic=large", "partition=0", $"offset={offset}"), "-");
+                string.Join(" -H __dlq.errors.", "produce dlq.large", "topic=large", "partition=0", $"offset={offset}", "copied=false"),
+                "-");
         await broker.OutputAsync("dead-letter resend dlq.large --all --trust large");
         Assert.Equal(values + values, await broker.OutputAsync("consume large"));
     }
@@ -79,7 +80,7 @@ public sealed class LetterAccessTests(SecuredFixture broker)
         await broker.OutputAsync("acl allow ivy --operation Read --topic wages");
         await RefusedAsync("--trust wages");
         await broker.OutputAsync("dead-letter resend dlq.ivy -p 0 -o 0 --trust wages");
-        Assert.Equal("pay\npay\npay\nmore\n", await broker.OutputAsync("consume wages"));
+        Assert.Equal("pay\npay\nmore\n", await broker.OutputAsync("consume wages"));
 
         Task RefusedAsync(string reason) => broker.FailsAsync("dead-letter resend dlq.ivy --all --trust other", 1, reason);
 

@@ -40,7 +40,7 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
     {
         await PrepareAsync(name, copies);
         await RejectAsync(name);
-        await UntilAsync($"dead-letter list dlq.{name}", $"\t0\t0\t{name}-1@0\t{name}\t1\tRejected");
+        await UntilAsync($"dead-letter list dlq.{name}", $"\t0\t0\t{name}-1@0\t{name}\t1\tOffset rejected");
         string original = (await RunAsync($"consume {name} -p 1 -K : --headers"))[2..^1];
         Assert.StartsWith("2 ", await RunAsync($"dead-letter resend dlq.{name}"));
         Assert.StartsWith("0 Would send 1 record", await RunAsync($"dead-letter resend dlq.{name} --all --dry-run"));
@@ -49,7 +49,7 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
         Assert.Equal($"0 {original}{original}|", await RunAsync($"consume {name} -p 1 -K : --headers"));
 
         await RunAsync($"topic empty {name}");
-        Assert.Matches(copies ? "^0 Sent 1 record" : "^1 .*no copy", await RunAsync($"dead-letter resend dlq.{name} -p 0 -o 0"));
+        Assert.Matches(copies ? "^0 Sent 1 record" : "^1 .*no copy", await RunAsync($"dead-letter resend dlq.{name} -p 0 -o 0 --again"));
         string missing = $"topics/dlq.{name}/dead-letters/0/9/resend";
         Assert.Contains("no such dead letter", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", missing, new { }));
     }
@@ -82,7 +82,7 @@ public sealed class QueueBrowserTests(ConsoleBroker broker)
 
         await tab.GoAsync("#/topics/dlq.parcels");
         await tab.ClickAsync("Dead letters");
-        await tab.ShowsAsync("parcels-1@0", "Rejected", "broken");
+        await tab.ShowsAsync("parcels-1@0", "Offset rejected", "broken");
         Assert.Empty(await tab.FindingsAsync());
         await tab.ClickAsync("Send back 0@0");
         await tab.ShowsAsync("Send 1 record back to parcels", "Every group");

@@ -1,0 +1,44 @@
+namespace Chronik.Clients;
+
+/// <summary>Finds the last values of keys in a topic without an index. Reads it once, and then only its new records.</summary>
+/// <param name="onPage">Runs between the pages of a long read.</param>
+internal sealed class LastValues(KafkaCluster cluster, string topic, Func<Task> onPage)
+{
+    private const int KeysMax = 250_000; // A topic with more keys is read again for each question.
+
+    private readonly Dictionary<long, (int Partition, long Timestamp, long Value)> _last = [];
+    private readonly Dictionary<int, long> _readUpTo = [];
+
+    public string Topic => topic;
+
+    /// <summary>Keys and values are parts of a <see cref="Fingerprint"/>. Of several partitions, the latest timestamp counts.</summary>
+    public async Task<Dictionary<long, long>> FindAsync(HashSet<long> keys)
+    {
+        if (_last.Count >= KeysMax)
+        {
+            _last.Clear();
+            _readUpTo.Clear();
+        }
+
+        foreach ((int partition, long start, long end) in (await LetterRange.FromAsync(cluster, topic, Position.Start)).Parts)
+        {
+            PartitionReader<(Fingerprint, long)> reader =
+                new(cluster, topic, partition, (_, in _, in record) => (Fingerprint.Of(record), record.Timestamp));
+            await foreach (List<(Fingerprint, long)> page in reader.RangeAsync(_readUpTo.GetValueOrDefault(partition, start), end))
+            {
+                await onPage();
+                foreach (((long key, long value), long timestamp) in page)
+                {
+                    bool isKept = _last.TryGetValue(key, out (int Partition, long Timestamp, long Value) known)
+                        ? known.Partition == partition || known.Timestamp <= timestamp
+                        : _last.Count < KeysMax || keys.Contains(key);
+                    if (isKept) _last[key] = (partition, timestamp, value);
+                }
+            }
+
+            _readUpTo[partition] = end;
+        }
+
+        return keys.Where(_last.ContainsKey).ToDictionary(key => key, key => _last[key].Value);
+    }
+}

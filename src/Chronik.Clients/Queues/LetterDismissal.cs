@@ -1,0 +1,20 @@
+namespace Chronik.Clients;
+
+/// <summary>Marks dead letters as handled, without sending their records.</summary>
+internal static class LetterDismissal
+{
+    private const string Consequences = "A dismissed letter counts as handled for everybody. It stays in its topic until it expires.";
+
+    /// <exception cref="ClientException">The caller may not mark letters, or someone else handles them.</exception>
+    public static async Task<LetterOutcome> RunAsync(KafkaCluster cluster, LetterChoice choice, bool isDry)
+    {
+        await using MarkEditor editor = await MarkEditor.OpenAsync(cluster, choice.Topic, isDry);
+        editor.RequirePermission();
+        await choice.RequireNamedAsync(cluster, editor.Marks);
+        (long marked, long left) = await editor.SweepAsync(choice.Range, (letter, in _) => choice.Includes(letter, editor.Marks));
+        if (!isDry) await editor.SweepAsync(range: null, (_, in _) => false); // Joins the new marks with those outside the range.
+        string[] refusals = left > 0 ? [$"{Words.Count(left, "letter")} cannot be dismissed: {PartitionMarks.Full}"] : [];
+        return new LetterOutcome(marked > 0 ? $"{Words.Count(marked, "letter")} of {choice.Topic}" : null, Consequences, [], refusals)
+            .RequireSome();
+    }
+}

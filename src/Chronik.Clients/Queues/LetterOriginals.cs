@@ -1,0 +1,63 @@
+using Chronik.Model;
+using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Clients;
+
+/// <summary>Chooses what to send for a letter: its copy or the original record. Refuses letters that may be forged.</summary>
+internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
+{
+    private const int BytesAtOnce = 8 << 20;
+
+    private readonly Dictionary<string, MetadataResponse.MetadataResponseTopic> _topics = [];
+
+    /// <summary>Returns false, and changes nothing, if the original records of several letters do not fit into memory together.</summary>
+    /// <param name="parcels">All from one partition.</param>
+    public async Task<bool> TryFillAsync(Parcel[] parcels)
+    {
+        LetterOrigin origin = parcels[0].Origin;
+        long bytes = 0;
+        bool needsProof = await proof.IsNeededAsync(origin);
+        Dictionary<long, NewRecord> originals;
+        try
+        {
+            if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await cluster.TopicAsync(origin.Topic);
+            _topics[origin.Topic].Choose([origin.Partition]);
+            PartitionReader<NewRecord> reader = new(cluster, origin.Topic, origin.Partition, (_, in _, in record) => Copy(record));
+            originals = await reader.PickAsync(parcels.Where(one => needsProof || !one.Letter.IsWhole).Select(one => one.Origin.Offset));
+        }
+        catch (ClientException e) when (!e.IsTemporary)
+        {
+            bool lacksRead = e.Error == KafkaError.TopicAuthorizationFailed && _topics.ContainsKey(origin.Topic);
+            foreach (Parcel one in parcels.Where(one => needsProof || !lacksRead || !one.Letter.HasCopy))
+                one.Refusal = needsProof && lacksRead ? $"checking it needs Read on {origin.Topic}. {proof.WayOut(origin)}" : e.Message;
+            return true;
+        }
+
+        if (AreTooLarge()) return false;
+        foreach (Parcel one in parcels)
+            await FillAsync(one, originals.TryGetValue(one.Origin.Offset, out NewRecord found) ? found : null, needsProof);
+        return true;
+
+        bool AreTooLarge() => bytes > BytesAtOnce && parcels.Length > 1;
+
+        NewRecord Copy(in RecordView record)
+        {
+            bytes += record.CopyBytes();
+            if (AreTooLarge()) return default;
+            if (record.WhyTooLarge() is { } limit) throw new ClientException($"{limit}.");
+            return record.CopyWithout(DeadLetterHeaders.Prefix);
+        }
+    }
+
+    private async Task FillAsync(Parcel parcel, NewRecord? original, bool needsProof)
+    {
+        // The original has the headers that some copies lack. But after a topic was mirrored, another record may be at its offset.
+        DeadLetter letter = parcel.Letter;
+        if (original is { } record && !letter.IsWhole && (!letter.HasCopy || Fingerprint.Of(record) == parcel.Print))
+            parcel.Record = record;
+        if (original is null && !letter.HasCopy) parcel.Refusal = $"it has no copy of the record, and {parcel.Origin} is deleted.";
+        else if (needsProof && await proof.DoubtAsync(letter, parcel.Record, original) is { } doubt)
+            parcel.Refusal = $"{doubt} {proof.WayOut(parcel.Origin)}";
+    }
+}

@@ -1,0 +1,103 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Clients;
+
+internal delegate bool LetterTest(DeadLetter letter, in RecordView record);
+
+/// <summary>Changes the marks of a topic under its lock. In a dry run, they change only in memory.</summary>
+internal sealed class MarkEditor : IAsyncDisposable
+{
+    private readonly KafkaCluster _cluster;
+    private readonly MarkLock? _lock;
+    private readonly LetterRange _whole;
+    private readonly Dictionary<int, string> _saved = [];
+
+    private MarkEditor(KafkaCluster cluster, MarkLock? held, LetterMarks marks, LetterRange whole)
+    {
+        (_cluster, _lock, Marks, _whole) = (cluster, held, marks, whole);
+        foreach ((int partition, long start, _) in whole.Parts)
+        {
+            _saved[partition] = marks[partition].Pack();
+            marks[partition].All.Add(0, start); // Expired letters need no marks of their own.
+        }
+    }
+
+    public LetterMarks Marks { get; }
+
+    /// <summary>Null unless the caller may not change the marks.</summary>
+    public string? Denial { get; private init; }
+
+    public static async Task<MarkEditor> OpenAsync(KafkaCluster cluster, string topic, bool isDry)
+    {
+        MarkLock wanted = new(cluster, topic);
+        bool isAllowed = await wanted.IsAllowedAsync();
+        MarkLock? held = isAllowed && !isDry ? wanted : null;
+        try
+        {
+            if (held is not null) await held.TakeAsync();
+            LetterMarks marks = await LetterMarks.ReadAsync(cluster, topic);
+            return new(cluster, held, marks, await LetterRange.FromAsync(cluster, topic, Position.Start))
+            {
+                Denial = isAllowed ? null : $"Marking letters as handled needs Read on the group {LetterMarks.GroupOf(topic)}.",
+            };
+        }
+        catch
+        {
+            await wanted.DisposeAsync();
+            throw;
+        }
+    }
+
+    public void RequirePermission()
+    {
+        if (Denial is not null) throw new ClientException(Denial) { Error = KafkaError.GroupAuthorizationFailed };
+    }
+
+    /// <summary>Long work must call this every few seconds.</summary>
+    public Task RenewAsync() => _lock?.RenewAsync() ?? Task.CompletedTask;
+
+    public async Task SaveAsync(int partition)
+    {
+        string text = Marks[partition].Pack();
+        if (_lock is null || text == _saved.GetValueOrDefault(partition)) return;
+        await _lock.CommitAsync(partition, Marks[partition].All.FirstMissing, text);
+        _saved[partition] = text;
+    }
+
+    /// <summary>Marks the open letters that pass a test, and joins the ranges of earlier marks.</summary>
+    /// <param name="range">Null for the whole topic.</param>
+    /// <returns>How many letters got a mark, and for how many there was no room.</returns>
+    public async Task<(long Marked, long Left)> SweepAsync(LetterRange? range, LetterTest test)
+    {
+        (long marked, long left) = (0, 0);
+        foreach ((int partition, long from, long end) in (range ?? _whole).Parts)
+        {
+            MarkWalk walk = new(Marks[partition], from);
+            LetterRange open = Marks.Narrow(new(_whole.Topic, [(partition, from, end)]));
+            await foreach (List<(DeadLetter, bool)> page in open.ReadAsync(_cluster, Read))
+            {
+                await RenewAsync();
+                foreach ((DeadLetter letter, bool isWanted) in page)
+                {
+                    bool fits = isWanted && walk.HasRoomFor(letter);
+                    if (fits) marked++;
+                    else if (isWanted) left++;
+                    walk.Pass(letter, fits);
+                }
+            }
+
+            await SaveAsync(partition);
+        }
+
+        return (marked, left);
+
+        (DeadLetter, bool) Read(int partition, in RecordBatchView batch, in RecordView record)
+        {
+            DeadLetter letter = DeadLetter.Read(partition, record);
+            return (letter, !Marks.Has(letter) && test(letter, record));
+        }
+    }
+
+    public ValueTask DisposeAsync() => _lock?.DisposeAsync() ?? default;
+}

@@ -1,0 +1,77 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Clients;
+
+/// <summary>Refuses to send back a record that would change its key's value, in a topic that is compacted or has a key index.</summary>
+/// <remarks>Compares values, because offsets mean nothing after a topic was mirrored or created again.</remarks>
+/// <param name="onProgress">Runs between the steps of a long check.</param>
+internal sealed class NewerValues(KafkaCluster cluster, bool overwrites, Func<Task> onProgress)
+{
+    private const string WayOut = "Dismiss the letter, or use `chronik dead-letter resend` with --overwrite.";
+
+    private readonly Dictionary<string, (bool IsCompacted, string Index)> _kinds = [];
+    private LastValues? _scan; // Of one topic only, to bound the memory.
+
+    /// <summary>One sentence for each topic that could not be checked.</summary>
+    public List<string> Warnings { get; } = [];
+
+    public async Task CheckAsync(string topic, IEnumerable<Parcel> parcels)
+    {
+        List<Parcel> keyed = [.. parcels.Where(one => one.Refusal is null && one.Record.Key is not null)];
+        if (keyed.Count == 0) return;
+        if (!_kinds.ContainsKey(topic)) _kinds[topic] = await KindOfAsync(topic);
+        (bool isCompacted, string index) = _kinds[topic];
+        foreach (Parcel one in keyed.Where(one => index == "versions" && one.Record.Headers.Any(pair => pair.Key == VersionHeader.Name)))
+            one.Refusal = $"{topic} takes each {VersionHeader.Name} of a key once. Dismiss the letter, or write a new version.";
+        keyed.RemoveAll(one => one.Refusal is not null);
+        if (overwrites || (!isCompacted && index == "off")) return;
+        try
+        {
+            Dictionary<long, long> last = await (index == "off" ? ScanAsync(topic, keyed) : LookUpAsync(topic, keyed));
+            foreach (Parcel one in keyed.Where(one => last.GetValueOrDefault(one.Print.Key) != one.Print.Value))
+                one.Refusal = $"its key has a newer value in {topic}, or is deleted. {WayOut}";
+        }
+        catch (ClientException e) when (!e.IsTemporary && e.Error != KafkaError.None)
+        {
+            foreach (Parcel one in keyed) one.Refusal = $"its key may have a newer value. {e.Message} {WayOut}";
+        }
+    }
+
+    private Task<Dictionary<long, long>> ScanAsync(string topic, List<Parcel> parcels)
+    {
+        if (_scan?.Topic != topic) _scan = new LastValues(cluster, topic, onProgress);
+        return _scan.FindAsync([.. parcels.Select(one => one.Print.Key)]);
+    }
+
+    private async Task<Dictionary<long, long>> LookUpAsync(string topic, List<Parcel> parcels)
+    {
+        Dictionary<long, long> last = [];
+        KeyReader reader = new(cluster, topic);
+        foreach (Parcel one in parcels)
+        {
+            await onProgress();
+            (await reader.LastAsync(one.Record.Key!.Value)).ForEach((in record) => last[one.Print.Key] = Fingerprint.Of(record).Value);
+        }
+
+        return last;
+    }
+
+    private async Task<(bool, string)> KindOfAsync(string topic)
+    {
+        try
+        {
+            Dictionary<string, string?> settings = (await new SettingsOwner(ConfigResourceKind.Topic, topic).ReadAsync(cluster))
+                .ToDictionary(one => one.Name, one => one.Value);
+            return (
+                settings.GetValueOrDefault("cleanup.policy")?.Contains("compact", StringComparison.Ordinal) == true,
+                settings.GetValueOrDefault(TopicConfigs.KeyIndex) ?? "off");
+        }
+        catch (ClientException e) when (e.Error == KafkaError.TopicAuthorizationFailed)
+        {
+            Warnings.Add($"If {topic} is compacted or has a key index, this may replace newer values. Checking needs DescribeConfigs.");
+            return (false, "off");
+        }
+    }
+}

@@ -1,0 +1,51 @@
+using Chronik.Model;
+using Chronik.Protocol.Compression;
+
+namespace Chronik.Clients;
+
+/// <summary>Writes the records of letters. If the broker refuses a batch, finds the records that are at fault.</summary>
+internal sealed class ParcelWriter(KafkaCluster cluster)
+{
+    private readonly Dictionary<string, Producer> _producers = [];
+
+    /// <summary>After a failure: how many more records may be written.</summary>
+    public int Doubtful => _producers.Values.Sum(one => one.Doubtful);
+
+    /// <param name="parcels">All for one partition.</param>
+    /// <exception cref="ClientException">The broker does not answer, or it is unknown whether records are written.</exception>
+    public async Task WriteAsync(Parcel[] parcels)
+    {
+        if (parcels.Length == 0) return;
+        try
+        {
+            await WriteTogetherAsync(parcels[0].Origin, parcels);
+        }
+        catch (ClientException e) when (!e.IsTemporary && Doubtful == 0)
+        {
+            _producers.Remove(parcels[0].Origin.Topic);
+            Parcel[] rest = [.. parcels.Where(one => !one.IsWritten)];
+            bool isFinal = rest.Length == 1 || e.Error is KafkaError.TopicAuthorizationFailed or KafkaError.ClusterAuthorizationFailed;
+            foreach (Parcel one in rest)
+            {
+                if (isFinal) one.Refusal = e.Message;
+                else await WriteAsync([one]);
+            }
+        }
+    }
+
+    private async Task WriteTogetherAsync(LetterOrigin origin, Parcel[] parcels)
+    {
+        Producer producer = _producers.GetValueOrDefault(origin.Topic)
+            ?? (_producers[origin.Topic] = await Producer.OpenAsync(cluster, await cluster.TopicAsync(origin.Topic), CompressionType.None));
+        long before = producer.Written;
+        try
+        {
+            foreach (Parcel one in parcels) await producer.AddAsync(one.Record, origin.Partition);
+            await producer.FlushAsync();
+        }
+        finally
+        {
+            foreach (Parcel one in parcels.Take((int)(producer.Written - before))) one.IsWritten = true;
+        }
+    }
+}

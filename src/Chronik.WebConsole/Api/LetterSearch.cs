@@ -1,0 +1,52 @@
+using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.WebConsole;
+
+internal sealed record LetterRow(DeadLetter Letter, ShownRecord Record);
+
+/// <param name="Rows">Newest first.</param>
+/// <param name="HasMore">True if older letters may match, too.</param>
+/// <param name="Open">Counts the whole topic, whatever the parameters are.</param>
+/// <param name="Ends">The end of each partition, for the parameter ends of a change.</param>
+internal sealed record LetterList(IReadOnlyList<LetterRow> Rows, bool HasMore, OpenLetters Open, IReadOnlyList<long> Ends);
+
+/// <summary>Finds the newest letters that match. The page repeats its request, so the work has limits.</summary>
+internal sealed class LetterSearch(LetterChoice choice, LetterMarks marks, RecordFilter filter, SchemaDecoder? schemas)
+{
+    private const int LettersMax = 100_000;
+    private const int BytesMax = 32 << 20;
+
+    private readonly RecordViewer _viewer = new(ValueFormats.Auto, ValueFormats.Auto, isOpened: false);
+    private long _bytes;
+
+    public async Task<(LetterRow[] Rows, bool HasMore)> RunAsync(KafkaCluster cluster, int limit)
+    {
+        LetterRange all = choice.ToRead(marks);
+        LetterRow[] newest = [];
+        foreach ((int index, LetterRange round) in all.Newest(LettersMax).Backwards(limit + 1).Index())
+        {
+            await foreach (List<LetterRow?> page in round.ReadAsync(cluster, Read))
+            {
+                newest = [.. newest.Concat(page.OfType<LetterRow>())
+                    .OrderByDescending(row => (row.Letter.Timestamp, row.Letter.Offset)).Take(limit + 1)];
+                if (index > 0 && _bytes > BytesMax) return ([.. newest.Take(limit)], true); // The first round is always read whole.
+            }
+
+            if (newest.Length > limit) return (newest[..limit], true);
+        }
+
+        return (newest, all.Length > LettersMax);
+    }
+
+    private LetterRow? Read(int partition, in RecordBatchView batch, in RecordView record)
+    {
+        _bytes += record.Bytes;
+        DeadLetter letter = DeadLetter.Read(partition, record);
+        if (!choice.Includes(letter, marks)) return null;
+        RecordView decoded = schemas is null ? record : schemas.Decode(record);
+        if (!filter.IsEmpty && (decoded.IsValueSkipped || !filter.Matches(decoded))) return null;
+        ShownRecord shown = _viewer.Show(partition, batch, decoded, isHidden: false, long.MaxValue).DescribedBy(schemas);
+        return new LetterRow(letter with { IsHandled = marks.Has(letter) }, shown);
+    }
+}

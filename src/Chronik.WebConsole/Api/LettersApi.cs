@@ -1,0 +1,94 @@
+using System.Globalization;
+using Chronik.Clients;
+using Chronik.Gateway.Access;
+using Chronik.Metadata;
+using static Chronik.Http.HttpAudience;
+
+namespace Chronik.WebConsole;
+
+/// <summary>Lists dead letters, sends them back, and dismisses them.</summary>
+internal static class LettersApi
+{
+    private const string All = "topics/{topic}/dead-letters";
+    private const string One = All + "/{partition}/{offset}";
+
+    private static readonly ApiParameter Group = new("group", "string", "Only the letters of this group");
+    private static readonly ApiParameter Again = new("again", "boolean", "true: also send letters that are handled");
+    private static readonly ApiParameter Ends = new("ends", "string", "The ends of a list, with commas: leaves out later letters");
+
+    public static ApiRoute[] Routes() =>
+    [
+        ApiRoute.Get(KafkaClients, All, "The newest open dead letters in a topic, and their numbers by group",
+            ApiJson.Default.LetterList, ListAsync, QueuesApi.Limit, Group,
+            new("handled", "boolean", "true: also letters that were sent back or dismissed"), new("filter", "string", RecordFilter.Forms)),
+        ApiRoute.Change(KafkaClients, "POST", $"{All}/resend", "Send the records of all open dead letters back to their partitions",
+            async call => await ResendAsync(call, await ChooseAllAsync(call)), Group, Ends, Again),
+        ApiRoute.Change(KafkaClients, "POST", $"{One}/resend", "Send the record of one dead letter back to its partition",
+            call => ResendAsync(call, ChooseOne(call)), Again),
+        ApiRoute.Change(KafkaClients, "POST", $"{All}/dismiss", "Mark all open dead letters as handled, without sending them",
+            async call => await DismissAsync(call, await ChooseAllAsync(call)), Group, Ends),
+        ApiRoute.Change(KafkaClients, "POST", $"{One}/dismiss", "Mark one dead letter as handled, without sending it",
+            call => DismissAsync(call, ChooseOne(call))),
+    ];
+
+    private static async Task<LetterList> ListAsync(ApiCall call)
+    {
+        LetterChoice choice = await ChooseAllAsync(call) with { IncludesHandled = call.Flag("handled") };
+        RecordFilter filter = new(FilterParser.Parse(call.Text("filter") ?? ""));
+        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        LetterMarks marks = await LetterMarks.ReadAsync(call.Cluster, choice.Topic);
+        LetterSearch search = new(choice, marks, filter, await CallerSchemas.DecoderAsync(call, choice.Topic));
+        (LetterRow[] rows, bool hasMore) = await search.RunAsync(call.Cluster, QueuesApi.LimitOf(call));
+        OpenLetters open = await OpenLetters.CountAsync(call.Cluster, choice.Range, marks);
+        return new LetterList(rows, hasMore, open, [.. choice.Range.Parts.Select(part => part.End)]);
+    }
+
+    private static async Task<LetterChoice> ChooseAllAsync(ApiCall call)
+    {
+        LetterRange range = await LetterRange.FromAsync(call.Cluster, call.Topic(AclOperation.Read).Name, Position.Start);
+        if (call.Text("ends")?.Split(',').Select(OffsetOf).ToArray() is { } ends) range = range.Before(ends.ElementAtOrDefault);
+        return new LetterChoice(range, call.Text("group"));
+
+        static long OffsetOf(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+            ? offset
+            : throw ApiException.BadRequest("ends: must be an offset for each partition, with commas between them");
+    }
+
+    private static LetterChoice ChooseOne(ApiCall call) =>
+        new(LetterRange.One(call.Topic(AclOperation.Read).Name, call.NumberInPath<int>("partition"), call.NumberInPath<long>("offset")));
+
+    private static async Task<Change> ResendAsync(ApiCall call, LetterChoice choice)
+    {
+        choice = choice with { IncludesHandled = call.Flag("again") };
+        ResendOptions options = new(Trusted: []);
+        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        LetterOutcome plan = await LetterResend.RunAsync(call.Cluster, choice, options, isDry: true);
+
+        // A dry run writes nothing, so no broker has checked these permissions.
+        string[] barred = [.. plan.Targets.Where(target => !call.May(AclOperation.Write, AclResource.Topic(target)))];
+        if (barred.Length > 0 && barred.Length == plan.Targets.Count) call.Require(AclOperation.Write, AclResource.Topic(barred[0]));
+        LetterOutcome outcome = call.IsDry || plan.Summary is null
+            ? plan with { Refusals = [.. plan.Refusals, .. barred.Select(name => $"Letters for {name} stay open: you lack Write on it.")] }
+            : await LetterResend.RunAsync(call.Cluster, choice, options, isDry: false);
+        return Describe(call, "Send", "resend", choice, outcome);
+    }
+
+    private static async Task<Change> DismissAsync(ApiCall call, LetterChoice choice)
+    {
+        using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
+        return Describe(call, "Dismiss", "dismiss", choice, await LetterDismissal.RunAsync(call.Cluster, choice, call.IsDry));
+    }
+
+    private static Change Describe(ApiCall call, string verb, string command, LetterChoice choice, LetterOutcome outcome)
+    {
+        (int partition, long offset, _) = choice.Range.Parts[0];
+        List<string> options = choice.Range.IsOne ? ["-p", $"{partition}", "-o", $"{offset}"] : ["--all"];
+        if (choice.Group is { } group) options.Add($"--group={group}");
+        if (choice.IncludesHandled) options.Add("--again");
+        string summary = outcome.Summary is null ? choice.NoneOpen : $"{verb} {outcome.Summary}.";
+        return new Change(summary, call.CommandAbout(["dead-letter", command], choice.Topic, options))
+        {
+            Warnings = [outcome.Consequences, .. outcome.Warnings, .. outcome.Refusals],
+        };
+    }
+}
