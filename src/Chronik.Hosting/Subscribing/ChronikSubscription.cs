@@ -31,8 +31,8 @@ public static class ChronikSubscription
     /// <param name="topic">The topic.</param>
     /// <param name="group">The consumer group.</param>
     /// <param name="deadLetterTopic">
-    /// The dead-letter topic. Its records keep their key and value, and get the headers chronik.topic, chronik.partition and
-    /// chronik.offset.
+    /// The dead-letter topic. Its records keep their key and value, and get the headers chronik.topic, chronik.partition,
+    /// chronik.offset, chronik.group, chronik.attempts and chronik.error.
     /// </param>
     /// <param name="attempts">How many times the parent may fail with a record.</param>
     public static Props Props<T>(string topic, string group, string deadLetterTopic, int attempts = 5)

@@ -13,14 +13,15 @@ internal sealed class FailedRecords
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
-    private readonly ConcurrentDictionary<(string Group, string Topic, int Partition), (long Offset, int Times)> _failures = new();
+    private readonly ConcurrentDictionary<(string Group, string Topic, int Partition), Failure> _failures = new();
 
-    public void Add(string group, string topic, ReadRecord record) => _failures[(group, topic, record.Partition)] =
-        (record.Offset, CountOf(group, topic, record) + 1);
+    /// <param name="cause">Null if it is unknown.</param>
+    public void Add(string group, string topic, ReadRecord record, Exception? cause) => _failures[(group, topic, record.Partition)] =
+        new(record.Offset, CountOf(group, topic, record) + 1, cause);
 
-    public int CountOf(string group, string topic, ReadRecord record) =>
-        _failures.TryGetValue((group, topic, record.Partition), out (long Offset, int Times) last) && last.Offset == record.Offset
-            ? last.Times : 0;
+    public int CountOf(string group, string topic, ReadRecord record) => Find(group, topic, record)?.Times ?? 0;
+
+    public Exception? CauseOf(string group, string topic, ReadRecord record) => Find(group, topic, record)?.Cause;
 
     /// <summary>Forgets a record that was processed.</summary>
     public void Remove(string group, string topic, ReadRecord record) => _failures.TryRemove((group, topic, record.Partition), out _);
@@ -28,23 +29,38 @@ internal sealed class FailedRecords
     /// <summary>How long to wait before the record is sent again: 1 s, then twice as long each time, up to 1 min.</summary>
     public static TimeSpan PauseAfter(int failures) =>
         TimeSpan.FromSeconds(Math.Min(LongestPause.TotalSeconds, Math.Pow(2, failures - 1)));
+
+    private Failure? Find(string group, string topic, ReadRecord record) =>
+        _failures.TryGetValue((group, topic, record.Partition), out Failure? last) && last.Offset == record.Offset ? last : null;
+
+    private sealed record Failure(long Offset, int Times, Exception? Cause);
 }
 
 /// <summary>Asks a producer to write a record that could not be processed, with its original key and value.</summary>
 /// <param name="Headers">The application's headers, and those that name the record's origin.</param>
 internal sealed record FailedRecord(byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers) : IProduce<byte[]>
 {
+    private const int CauseMax = 500; // An exception may quote the whole record, and the letter must still fit into its topic.
+
     public DateTimeOffset? Timestamp => null;
 
     public ActivityContext TraceContext => default;
 
     public static FailedRecord Of(string topic, ReadRecord record) => new(record.Key, record.Value,
     [
-        RecordHeader.Of("chronik.topic", topic),
-        RecordHeader.Of("chronik.partition", record.Partition.ToString(CultureInfo.InvariantCulture)),
-        RecordHeader.Of("chronik.offset", record.Offset.ToString(CultureInfo.InvariantCulture)),
-        .. record.Headers.Where(header => !header.Key.StartsWith("chronik.", StringComparison.Ordinal))
+        RecordHeader.Of(SubscriptionHeaders.Topic, topic),
+        RecordHeader.Of(SubscriptionHeaders.Partition, record.Partition.ToString(CultureInfo.InvariantCulture)),
+        RecordHeader.Of(SubscriptionHeaders.Offset, record.Offset.ToString(CultureInfo.InvariantCulture)),
+        .. record.Headers.Where(header => !header.Key.StartsWith(SubscriptionHeaders.Prefix, StringComparison.Ordinal))
             .Select(header => new RecordHeader(header.Key, header.Value)),
+    ]);
+
+    public FailedRecord WithCause(string group, int attempts, string cause) => new(Key, Value,
+    [
+        .. Headers,
+        RecordHeader.Of(SubscriptionHeaders.Group, group),
+        RecordHeader.Of(SubscriptionHeaders.Attempts, attempts.ToString(CultureInfo.InvariantCulture)),
+        RecordHeader.Of(SubscriptionHeaders.Error, cause[..Math.Min(cause.Length, CauseMax)]),
     ]);
 
     public ValueTask<byte[]?> SerializeAsync(RecordFormat format, RecordContext part) => new(part.IsKey ? Key : Value);

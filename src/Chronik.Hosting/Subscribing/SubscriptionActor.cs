@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Clients;
+using Chronik.Model;
 
 namespace Chronik.Hosting;
 
@@ -11,6 +12,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly IActorCluster _cluster = IActorCluster.Of(Context.System);
+    private readonly ParentErrors _errors = new(Context.System, Context.Parent);
     private readonly GroupConsumer _consumer;
     private readonly MessageReader _messages;
     private readonly string _topic;
@@ -19,6 +21,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     private readonly int _attempts;
     private Delivery? _current;
     private bool _isWithParent;
+    private string? _cause; // For the current record's letter; null if it does not fit.
     private IActorRef? _deadLetters; // Writes to the dead-letter topic.
 
     /// <param name="deadLetterTopic">Receives the records with which the parent has failed too often; null for none.</param>
@@ -42,6 +45,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         Receive<Status.Failure>(failure =>
         {
             _log.Error("{0} cannot be written at the moment, trying again: {1}", _deadLetterTopic, failure.Cause.Message);
+            if (failure.Cause.Message.Contains(nameof(KafkaError.MessageTooLarge), StringComparison.Ordinal)) _cause = null;
             Timers.StartSingleTimer(nameof(RetryDeadLetter), new RetryDeadLetter(), Second);
         });
         Receive<RetryDeadLetter>(_ => WriteDeadLetter());
@@ -58,6 +62,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         IActorRef self = Self;
+        if (_deadLetterTopic is not null) _errors.Listen();
         _consumer.Start(self.Path.ToStringWithoutAddress());
         _cluster.Subscriptions.Add(this, () =>
         {
@@ -70,7 +75,8 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
 
     protected override void PostStop()
     {
-        if (_isWithParent) Failures.Add(_group, _topic, Record);
+        if (_deadLetterTopic is not null) _errors.StopListening();
+        if (_isWithParent) Failures.Add(_group, _topic, Record, _errors.Take());
         _cluster.Subscriptions.RemoveAfter(this, _consumer.StopAsync(patience: TimeSpan.Zero));
     }
 
@@ -120,6 +126,7 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _isWithParent = _deadLetterTopic is null || (read.Failure is null && Failures.CountOf(_group, _topic, Record) < _attempts);
         if (_isWithParent)
         {
+            _errors.Take(); // An earlier exception is not about this record.
             Context.Parent.Tell(read.Message);
             return;
         }
@@ -128,13 +135,17 @@ internal sealed class SubscriptionActor : ReceiveActor, IWithTimers
         _log.Warning(
             "{0}-{1}: the record at offset {2} goes to {3}: {4}", _topic, Record.Partition, Record.Offset, _deadLetterTopic, reason);
         Traces.End(read.Span, SpanError.Rejected with { Text = reason });
+        Exception? thrown = read.Failure ?? Failures.CauseOf(_group, _topic, Record);
+        _cause = thrown is null ? reason : $"{thrown.GetType().Name}: {thrown.Message}";
         WriteDeadLetter();
     }
 
     private void WriteDeadLetter()
     {
         _deadLetters ??= Context.ActorOf(ChronikProducer<byte[]>.Props(_deadLetterTopic!));
-        _deadLetters.Tell(FailedRecord.Of(_topic, Record));
+        FailedRecord letter = FailedRecord.Of(_topic, Record);
+        int attempts = Math.Max(1, Failures.CountOf(_group, _topic, Record));
+        _deadLetters.Tell(_cause is null ? letter : letter.WithCause(_group, attempts, _cause));
     }
 
     private void End()

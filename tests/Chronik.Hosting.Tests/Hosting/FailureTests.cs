@@ -43,8 +43,27 @@ public sealed class FailureTests : IDisposable
         Message<string, string> failed = client.Consume(Eventually.Timeout).Message;
         Assert.Equal(("anna", $$"""{"goods":"tea","count":{{Shipping.Bad}}}"""), (failed.Key, failed.Value));
         Assert.Equal(
-            ["chronik.topic=orders", $"chronik.partition={bad.Partition}", $"chronik.offset={bad.Offset}"],
+            [
+                "chronik.topic=orders", $"chronik.partition={bad.Partition}", $"chronik.offset={bad.Offset}", "chronik.group=shipping",
+                "chronik.attempts=3", "chronik.error=InvalidOperationException: This one cannot be shipped.",
+            ],
             failed.Headers.Select(header => $"{header.Key}={Encoding.UTF8.GetString(header.GetValueBytes())}"));
+    }
+
+    [Fact]
+    public async Task A_letter_that_is_too_large_with_its_cause_does_not_stop_the_subscription()
+    {
+        await using Shop shop =
+            await OpenAsync(ChronikSubscription.Props<Order>("orders", "shipping", "orders-failed", attempts: 1), letterBytes: 200);
+        TestScheduler time = (TestScheduler)shop.Services.GetRequiredService<ActorSystem>().Scheduler;
+        await shop.OrderAsync("anna", new Order("tea", Shipping.Bad));
+        await shop.OrderAsync("anna", new Order("tea", 1));
+        await shop.Log.WaitForAsync("orders-failed cannot be written");
+        await Eventually.TrueAsync(() =>
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            return _tried.Reader.TryRead(out int count) && count == 1;
+        });
     }
 
     [Fact]
@@ -71,7 +90,11 @@ public sealed class FailureTests : IDisposable
         Assert.Equal(0, await deadLetters.Ask<int>(Counter.Get, Eventually.Timeout));
     }
 
-    private Task<Shop> OpenAsync(Props orders) => Shop.OpenAsync(_data, o => o.Topics["orders-failed"] = 1, akka => akka
+    private Task<Shop> OpenAsync(Props orders, int letterBytes = 10_000) => Shop.OpenAsync(_data, o =>
+    {
+        o.Topics["orders-failed"] = 1;
+        o.TopicSettings["orders-failed"] = new() { ["max.message.bytes"] = $"{letterBytes}" };
+    }, akka => akka
         .AddHocon(Scheduler, HoconAddMode.Prepend)
         .ConfigureLoggers(loggers =>
         {
