@@ -46,6 +46,9 @@ internal sealed record ReplicaServices(
     /// <summary>The time by which records expire or become due. It is earlier while this node's clock may be ahead.</summary>
     public long ExpiryMs => ExpiryClock?.Invoke() ?? NowMs;
 
+    /// <summary>True while this node's timestamps may be far from those of the other nodes.</summary>
+    public Func<bool> IsClockDisputed { get; init; } = () => false;
+
     /// <summary>True while this node's clock may be far ahead.</summary>
     public bool DoubtsClock => NowMs - ExpiryMs > TimeSpan.MillisecondsPerMinute;
 

@@ -61,6 +61,7 @@ internal static class NodeSettings
             LeaseTimestamps = node.TimeoutFactor * parameters.LeaseMicros,
             Level = () => node.Metadata.Level,
             ExpiryClock = () => context.ExpiryMs,
+            IsClockDisputed = () => context.IsClockDisputed,
             Recorded = id => RecordedOf(sim, node, id),
             Snapshots = context.Snapshots,
             SnapshotChunkBytes = parameters.ChunkBytes,

@@ -66,6 +66,9 @@ internal sealed class ClusterClock(TimeProvider machine) : TimeProvider
         }
     }
 
+    /// <summary>True while no time is agreed, and the machine's clock may be far ahead or behind.</summary>
+    public bool IsDisputed => !IsAgreed && (ExpiryMs == 0 || Offset.Duration().TotalMilliseconds > ToleranceMs);
+
     private long ElapsedMs => (long)machine.GetElapsedTime(0).TotalMilliseconds;
 
     private IEnumerable<long> Others => _peers.Values.Where(origin => origin != None);

@@ -11,7 +11,8 @@ internal sealed class AwaitedAppend : IAppendSink
     public Task<AppendResult> Result => _result.Task;
 
     /// <summary>Appends a batch with acks=all, and releases it.</summary>
-    public static Task<AppendResult> RunAsync(Partition partition, BufferSlice batch, KafkaOffset? expectedOffset = null, bool isMove = false)
+    public static Task<AppendResult> RunAsync(
+        Partition partition, BufferSlice batch, KafkaOffset? expectedOffset = null, bool isMove = false)
     {
         AwaitedAppend awaited = new();
         partition.Append(new AppendRequest(batch, RequiredAcks.All, awaited, 0) { ExpectedOffset = expectedOffset, IsMove = isMove });

@@ -47,6 +47,7 @@ internal sealed record NodeContext(
         Snapshots = Snapshots,
         Level = () => Level,
         ExpiryClock = () => ExpiryMs,
+        IsClockDisputed = () => IsClockDisputed,
         Targets = new NodeMoveTargets(this),
         Recorded = partitionId => Metadata.Image.Find(partitionId)?.ToRecorded(),
     };
@@ -69,6 +70,8 @@ internal sealed record NodeContext(
 
     /// <inheritdoc cref="ClusterClock.ExpiryMs"/>
     public long ExpiryMs => ClusterClock.ExpiryMsOf(Time);
+
+    public bool IsClockDisputed => Time is ClusterClock { IsDisputed: true };
 
     /// <summary>In a cluster, false until the node knows the metadata.</summary>
     public bool IsOnlyLiveBroker =>

@@ -50,7 +50,7 @@ internal sealed class ProduceOperation(
     /// <summary>True when the request has a transactional id.</summary>
     private bool IsTransactional => body.TransactionalId is not null;
 
-    /// <summary>Asks the transaction's coordinator, checks schemas, and looks for the ids of scheduled records, where that is necessary.</summary>
+    /// <summary>Asks the transaction's coordinator, checks schemas, and looks for the ids of scheduled records.</summary>
     public Task ConfirmAsync()
     {
         request.Operation = this;

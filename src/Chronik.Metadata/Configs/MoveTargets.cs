@@ -41,7 +41,8 @@ internal sealed class MoveTargets(MetadataImage image, NodeId node, BrokerSettin
     }
 
     /// <summary>Why a setting cannot name a target; null if it can. The topic may be created later.</summary>
-    public static string? RefuseName(MoveTarget target) => target.IsMissing ? TopicNames.Refusal(target.Topic)?.TrimEnd('.') : target.Problem;
+    public static string? RefuseName(MoveTarget target) =>
+        target.IsMissing ? TopicNames.Refusal(target.Topic)?.TrimEnd('.') : target.Problem;
 
     public MoveTarget ForSchedule(string name)
     {

@@ -48,7 +48,8 @@ internal sealed record MoveChange(string Source, RecordMove? Open)
 
     public static MoveChange Read(ReadOnlySpan<byte> payload) => ReadFrom(new BinaryReader(new MemoryStream(payload.ToArray())));
 
-    public static int LevelOf(ReadOnlySpan<byte> payload) => payload is [Extended, ..] ? FeatureLevel.Recoverable : FeatureLevel.RecordAware;
+    public static int LevelOf(ReadOnlySpan<byte> payload) =>
+        payload is [Extended, ..] ? FeatureLevel.Recoverable : FeatureLevel.RecordAware;
 
     public byte[] ToBytes()
     {

@@ -10,6 +10,10 @@ internal static class ScheduleRules
     private const double DayMs = TimeSpan.MillisecondsPerDay;
     private const int Expansion = 16; // A move may expand a whole batch for one record.
 
+    // Due times, and the order of ids, follow from the timestamp.
+    private static readonly BatchRefusal WithoutTime =
+        new(KafkaError.NotEnoughReplicas, "no majority of the nodes agrees on the time yet. If this lasts, correct their clocks");
+
     /// <summary>By how much a record's copy is larger, at most.</summary>
     public static int AddedBytes(string topic) => SourceBytes + topic.Length + SpentMark.Bytes;
 
@@ -31,7 +35,7 @@ internal static class ScheduleRules
         long latestMs = group.Node.NowMs + schedule.MaxDelayMs;
         int added = MoveBatch.Overhead + SourceBytes + group.Name.Topic.Length;
         MoveLimit limit = new(schedule.Target, target?.MaxMessageBytes, group.Node.Limits.MoveBytes);
-        int level = group.Node.Level();
+        (int level, bool isClockDisputed) = (group.Node.Level(), group.Node.IsClockDisputed());
         long room = ExpandedMax(group.Config);
         (int number, long memory) = (-1, 0);
         foreach (RecordView record in batch.BoundedRecords())
@@ -44,6 +48,7 @@ internal static class ScheduleRules
             if ((headers.Flaw ?? ScheduleHeaders.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(number, flaw);
             if (level < FeatureLevel.Recoverable && headers.NewerPart is { } part)
                 return BatchRefusal.Of(number, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}");
+            if (isClockDisputed && headers.NamedOffset is null) return WithoutTime;
             if (headers.IsCancellation) continue;
             if (record.IsValueSkipped) return BatchRefusal.Of(number, record.WhySkipped);
             memory += WaitingRecords.RecordBytes + (headers.OwnId.IsEmpty ? 0 : WaitingIds.RecordBytes);

@@ -31,7 +31,7 @@ internal static class Batches
     public static bool IsControl(ReadOnlySpan<byte> batch) =>
         (BinaryPrimitives.ReadInt16BigEndian(batch[AttributesAt..]) & ControlFlag) != 0;
 
-    /// <summary>True for batches that come from another partition: moves, and cancellations by offset, which no client here writes.</summary>
+    /// <summary>True for batches from another partition: moves, and cancellations by offset, which no client here writes.</summary>
     public static bool IsMoved(ReadOnlySpan<byte> batch) =>
         BinaryPrimitives.ReadInt64BigEndian(batch[ProducerAt..]) >= 1L << 62 || batch.IndexOf("chronik.schedule.cancel.offset"u8) >= 0;
 

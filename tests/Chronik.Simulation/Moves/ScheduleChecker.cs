@@ -38,7 +38,7 @@ internal sealed class ScheduleChecker
         Scheduled? record = _byId.GetValueOrDefault(id);
         return () =>
         {
-            if (record is not { IsCancelled: false } || record.DueMs <= _sim.Clocks.LatestMs || _byId.GetValueOrDefault(id) != record) return;
+            if (record is not { IsCancelled: false } || record.DueMs <= _sim.Clocks.LatestMs) return;
             long offset = _byOffset.FirstOrDefault(one => ReferenceEquals(one.Value, record)).Key;
             if (!IsOver(offset, record)) throw Violation(offset, "still waits after another partition has acknowledged its id");
         };

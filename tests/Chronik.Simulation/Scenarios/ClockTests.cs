@@ -56,6 +56,30 @@ public sealed class ClockTests
         scenario.Until(() => scenario.Nodes.All(node => node.Context!.ExpiryMs > laterMs), "new time");
     }
 
+    [Theory]
+    [InlineData(Year)]
+    [InlineData(-Year)]
+    public void A_schedule_takes_no_record_while_only_two_different_clocks_are_known(long error)
+    {
+        using Scenario scenario = new(Parameters.Calm(1).WithSchedule());
+        (Simulation sim, Node wrong) = (scenario.Sim, scenario.Nodes[0]);
+        Group later = sim.Topics.Of(Topics.Later)[0];
+        scenario.Lead(0, later.Index);
+        scenario.Nodes[2].Crash(CrashKind.Kill);
+        wrong.Crash(CrashKind.Kill);
+        sim.Clocks.Set(wrong, error);
+        wrong.Start();
+        foreach (int accepted in (int[])[0, 1])
+        {
+            scenario.Lead(0, later.Index);
+            wrong.Do(() => Schedule(scenario.Replica(0, later.Index), 5_000));
+            sim.RunFor(500_000);
+            Assert.Equal(accepted, later.Check.CommittedEnd);
+            scenario.Nodes[2].Start();
+            sim.RunFor(3_000_000);
+        }
+    }
+
     /// <summary>Schedules one record for 5 s later, and one for the next day. Returns how many arrive within 10 s.</summary>
     private static long Deliveries(Parameters run, long error, bool restarts, Plant? plant = null)
     {
