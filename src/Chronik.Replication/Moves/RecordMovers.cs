@@ -79,11 +79,13 @@ internal sealed class RecordMovers(
         RunSoon();
     }
 
+    /// <summary>Leaves out a schedule that is still being counted, so that it does not seem empty.</summary>
     public IReadOnlyList<MoverStatus> Describe(int maxRecords) =>
     [
         .. _movers.Select(one => one.Key == MoveChange.Schedule
             ? new MoverStatus(one.Key, one.Value.Waiting, _failure ?? Schedule!.Problem ?? one.Value.Problem, Schedule!.Next(maxRecords))
-            : new MoverStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, [])),
+            : new MoverStatus(one.Key, one.Value.Waiting, _failure ?? one.Value.Problem, []))
+            .Where(status => status is not { GroupId: MoveChange.Schedule, Problem: null } || Schedule!.HasCounted),
     ];
 
     /// <summary>Null without a schedule.</summary>

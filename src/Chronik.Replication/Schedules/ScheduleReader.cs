@@ -32,7 +32,7 @@ internal sealed class ScheduleReader
 
     public ReadyCopies Copies { get; private set; }
 
-    public UnstableTail Tail { get; }
+    public UnstableTail Tail { get; private set; }
 
     /// <summary>Null without an open move.</summary>
     public MovingRecords? Moving { get; set; }
@@ -43,6 +43,9 @@ internal sealed class ScheduleReader
     public long Oldest => Waiting.FindOldest() ?? _read.Value;
 
     public bool HasReadAll => Cursor is not null && HasReadStable && Tail.IsRead;
+
+    /// <summary>False until this leader has reached the end of its log once.</summary>
+    public bool HasCounted { get; private set; }
 
     public bool AwaitsResume => HasLostCursor && Cursor is null && (Config.ResumeAtMs == 0 || Config.ResumeAtMs > _group.Node.ExpiryMs);
 
@@ -70,7 +73,7 @@ internal sealed class ScheduleReader
     {
         if (AwaitsResume) return false;
         if (Cursor is null) Begin();
-        if (Cursor!.MustResume(Config)) ReadAgain(Cursor.Resume(Config, _scanner.End.Value));
+        if (Cursor!.MustResume(Config)) ReadAgain(Cursor.Resume(Config, _machine.Log.NextOffset.Value));
         if (HasNewestLevel && !_isExtended) ReadAgain(Cursor);
         if (Oldest < _machine.Log.LogStartOffset.Value) ReadAgain(Cursor); // An operator has deleted waiting records.
         if (HasReachedHorizon) ReadAgain(Cursor, Waiting.FromHorizon(_read.Value));
@@ -87,6 +90,7 @@ internal sealed class ScheduleReader
 
         Tail.ReadOn(_read);
         FitMemory();
+        HasCounted |= HasReadStable;
         return !HasReadStable || HasReachedHorizon || Tail is { IsRead: false, IsFull: false };
     }
 
@@ -122,6 +126,8 @@ internal sealed class ScheduleReader
         _isExtended |= HasNewestLevel && into is null; // A horizon holds only for the order in which it was drawn.
         Copies.End();
         Copies = new ReadyCopies(_group, _machine, Waiting, marksSpent: _isExtended);
+        Tail.End();
+        Tail = new UnstableTail(_group, _machine, later => Obey(later));
     }
 
     private bool IsBehind(WaitingRecord record) => !_isExtended && Cursor!.HasPassed(record);
@@ -181,7 +187,8 @@ internal sealed class ScheduleReader
     private void Obey(in Instruction later)
     {
         if (!later.Removes) return;
-        Waiting.Obey(later, sparesDue: !later.IsCancellation && later.Place.Offset < Cursor!.RepeatsTo);
-        Moving?.Obey(later);
+        bool sparesDue = !later.IsCancellation && later.Place.Offset < Cursor!.RepeatsTo;
+        Waiting.Obey(later, sparesDue);
+        if (!sparesDue) Moving?.Obey(later);
     }
 }
