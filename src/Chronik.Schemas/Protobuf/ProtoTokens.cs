@@ -150,10 +150,14 @@ internal sealed class ProtoTokens(string text)
         {
             _position = text.Length - Rest.TrimStart().Length;
             if (Rest is not ['/', '/' or '*', ..]) return !Rest.IsEmpty;
-            string close = Rest[1] == '*' ? "*/" : "\n";
-            int end = text.IndexOf(close, _position + 2, StringComparison.Ordinal);
-            if (end < 0 && close == "*/") throw Invalid("The comment has no end.");
-            _position = end < 0 ? text.Length : end + close.Length;
+            if (Rest[1] == '/')
+            {
+                _position += Rest.IndexOfAny('\r', '\n') is >= 0 and int length ? length : Rest.Length;
+                continue;
+            }
+
+            int end = text.IndexOf("*/", _position + 2, StringComparison.Ordinal);
+            _position = end >= 0 ? end + 2 : throw Invalid("The comment has no end.");
         }
     }
 }

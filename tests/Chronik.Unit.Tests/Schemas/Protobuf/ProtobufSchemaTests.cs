@@ -133,6 +133,7 @@ public sealed class ProtobufSchemaTests
     [Theory]
     [InlineData("import 'confluent/type/variant.proto'; message A { confluent.type.Variant a = 1; }")]
     [InlineData("import 'confluent/types/decimal.proto'; message A { confluent.type.Decimal a = 1; }")]
+    [InlineData("// An editor has added the last line end.\rmessage A { bool a = 1; }\n")]
     [InlineData("// Lines end with CR.\rmessage A { bool a = 1; }")]
     [InlineData("package google.protobuf; message FieldOptions { string ctype = 1; } message A { bool a = 1 [ctype = 'own']; }")]
     public void Unusual_files_are_read(string text) => Assert.Contains("a", Proto3(text).TopLevelFields);
