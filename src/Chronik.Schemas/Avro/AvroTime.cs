@@ -1,10 +1,11 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 
 namespace Chronik.Schemas;
 
 /// <summary>A logical type for dates, times or timestamps, and its text in ISO 8601.</summary>
 /// <param name="digits">Digits of a second's fraction.</param>
-internal sealed class AvroTime(string pattern, int digits, string zone = "")
+internal sealed partial class AvroTime(string pattern, int digits, string zone = "")
 {
     private const string Date = "yyyy-MM-dd";
     private const string Clock = "HH:mm:ss";
@@ -39,9 +40,15 @@ internal sealed class AvroTime(string pattern, int digits, string zone = "")
         return pattern == Date ? whole : $"{whole}.{fraction.ToString($"D{digits}", CultureInfo.InvariantCulture)}{zone}";
     }
 
-    /// <summary>Null for other text, and for more digits than the type keeps. A timestamp without an offset is in UTC.</summary>
+    /// <summary>Null for other text. A timestamp without an offset is in UTC.</summary>
+    /// <remarks>
+    /// A timestamp loses the digits that its type does not keep, as in Avro's serializers. A time of day with such digits is refused,
+    /// because a union may have the finer type, too.
+    /// </remarks>
     public long? Parse(string text)
     {
+        if (pattern == Timestamp) text = InIsoForm(text);
+
         // The fraction is read apart, since .NET's times have no nanoseconds.
         string fraction = "";
         int point = pattern == Clock ? Clock.Length : Date.Length + 1 + Clock.Length;
@@ -52,11 +59,28 @@ internal sealed class AvroTime(string pattern, int digits, string zone = "")
         }
 
         fraction = fraction.TrimEnd('0').PadRight(digits, '0');
+        if (pattern == Timestamp) fraction = fraction[..digits];
         if (fraction.Length > digits || ParseSeconds(text) is not long seconds) return null;
         if (pattern == Date) return seconds / TimeSpan.SecondsPerDay;
         Int128 value = ((Int128)seconds * _perSecond) + long.Parse(fraction, CultureInfo.InvariantCulture);
         return value >= long.MinValue && value <= long.MaxValue ? (long)value : null;
     }
+
+    /// <summary>Programs print a space for the T, leave out the seconds, shorten the offset, or add the name of the zone.</summary>
+    private static string InIsoForm(string text)
+    {
+        if (DateTimeOffset.TryParseExact(text, "R", CultureInfo.InvariantCulture, DateTimeStyles.None, out DateTimeOffset http))
+            return http.ToString($"{Timestamp}Z", CultureInfo.InvariantCulture);
+        if (Printed().Match(text) is not { Success: true, Groups: var parts }) return text;
+        string offset = parts["hours"].Success ? $"{parts["hours"]}:{OrZero("minutes")}" : parts["utc"].Success ? "Z" : "";
+        return $"{parts["date"]}T{parts["clock"]}:{OrZero("seconds")}.{OrZero("fraction")}{offset}";
+
+        string OrZero(string name) => parts[name].Success ? parts[name].Value : "00";
+    }
+
+    [GeneratedRegex(@"^(?<date>\d{4}-\d\d-\d\d)[Tt ](?<clock>\d\d:\d\d)(:(?<seconds>\d\d)([.,](?<fraction>\d+))?)?"
+        + @"( ?((?<utc>[Zz]|UTC|GMT)|(?<hours>[+-]\d\d)(:?(?<minutes>\d\d))?( [A-Z]{3,5})?)(\[[\w/+:-]+\])?)?\z")]
+    private static partial Regex Printed();
 
     private long? ParseSeconds(string text)
     {
