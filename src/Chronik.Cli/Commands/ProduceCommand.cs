@@ -56,9 +56,7 @@ internal static class ProduceCommand
                 .. (session.Get(headers) ?? []).Select(header => ConfigCommand.Split(header, "a header is given as NAME=VALUE"))
                     .Select(pair => KeyValuePair.Create(pair.Name, (byte[]?)Encoding.UTF8.GetBytes(pair.Value))),
             ];
-            RecordReader reader = session.IsJson
-                ? new JsonReader()
-                : new LineReader(session.Get(separator) is { Length: > 0 } between ? Separator.Parse(between) : null);
+            string? between = session.Get(separator) is { Length: > 0 } typed ? Separator.Parse(typed) : null;
             Func<NewRecord, NewRecord> stamp = await deliverAt.StamperAsync(session, session.Get(topic));
             int? number = session.Get(partition);
             await using Stream input = session.Get(file) is { } named ? Open(named) : session.Terminal.Input;
@@ -74,7 +72,7 @@ internal static class ProduceCommand
             try
             {
                 PipeReader lines = await UnicodeText.OpenAsync(input, session.Stop);
-                await reader.ReadAsync(lines, producer, async record =>
+                await ReaderOf(session, between, values).ReadAsync(lines, producer, async record =>
                 {
                     NewRecord whole = record with { Key = record.Key ?? fixedKey, Headers = [.. record.Headers, .. all] };
                     await producer.AddAsync(await EncodeAsync(stamp(whole)), number);
@@ -131,6 +129,14 @@ internal static class ProduceCommand
 
         async Task<KafkaError> AskAsync(bool create) =>
             (KafkaError)(await session.Cluster.MetadataAsync([name], create)).Topics[0].ErrorCode;
+    }
+
+    private static RecordReader ReaderOf(Session session, string? separator, SchemaEncoder? values)
+    {
+        if (session.IsJson) return new JsonReader();
+        return separator is null && values is { TakesOnlyObjects: true }
+            ? new JsonReader(readsValues: true)
+            : new LineReader(separator, skipsBlanks: values is { TakesBlanks: false });
     }
 
     private static FileStream Open(FileInfo file)

@@ -1,20 +1,24 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Chronik.Clients;
+using Chronik.Schemas;
 
 namespace Chronik.Cli;
 
 /// <summary>
 /// Reads each JSON object as a record, on one line or several. The objects may be in an array, and be separated by commas and blank lines.
 /// </summary>
-internal sealed class JsonReader : RecordReader
+/// <param name="readsValues">True if each object is the value of a record, and not the whole record.</param>
+internal sealed class JsonReader(bool readsValues = false) : RecordReader
 {
     private const int ShownBytes = 40;
     private const int ShownBefore = 10;
 
-    private static readonly JsonReaderOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+    private static readonly JsonReaderOptions Lenient =
+        new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = SchemaLimits.Depth };
 
     private long _arrayLine; // The first line of an open array; 0: none.
 
@@ -33,7 +37,8 @@ internal sealed class JsonReader : RecordReader
 
         if (rest.FirstSpan[0] != '{')
         {
-            refusal = Refuse("a record is an object such as {\"key\":\"a\",\"value\":\"b\"}", rest);
+            const string Form = "a record is an object such as {\"key\":\"a\",\"value\":\"b\"}";
+            refusal = Refuse(readsValues ? "the schema needs a JSON object" : Form, rest);
             return false;
         }
 
@@ -45,7 +50,7 @@ internal sealed class JsonReader : RecordReader
             {
                 ReadOnlySequence<byte> text = rest.Slice(0, json.Position);
                 if (!Utf8.IsValid(Whole(text).Span)) refusal = Refuse("it is not in UTF-8", text);
-                else record = RecordJson.Read(document.RootElement);
+                else record = readsValues ? WithValue(document.RootElement) : RecordJson.Read(document.RootElement);
                 rest = rest.Slice(json.Position);
                 Line += Lines(text);
                 return refusal is null;
@@ -58,6 +63,23 @@ internal sealed class JsonReader : RecordReader
             refusal = Refuse(reason, e.LineNumber is { } lines ? Skip(rest, lines, e.BytePositionInLine ?? 0) : rest);
             return false;
         }
+    }
+
+    /// <summary>Writes the value again, because the encoder takes no comments and no trailing commas.</summary>
+    private static NewRecord WithValue(JsonElement value)
+    {
+        ArrayBufferWriter<byte> strict = new();
+        try
+        {
+            using Utf8JsonWriter writer = new(strict, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+            value.WriteTo(writer);
+        }
+        catch (InvalidOperationException)
+        {
+            throw new JsonException("a text has half of a surrogate pair");
+        }
+
+        return new NewRecord(Key: null, strict.WrittenMemory, [], Timestamp: null);
     }
 
     private void SkipBetween(ref ReadOnlySequence<byte> rest)

@@ -6,7 +6,8 @@ namespace Chronik.Cli;
 
 /// <summary>Reads each line as a record. Accepts the line ends of Unix and Windows.</summary>
 /// <param name="separator">The text between key and value; null if lines have no keys.</param>
-internal sealed class LineReader(string? separator) : RecordReader
+/// <param name="skipsBlanks">Whether to skip blank lines also without a separator.</param>
+internal sealed class LineReader(string? separator, bool skipsBlanks = false) : RecordReader
 {
     private readonly byte[]? _separator = separator is null ? null : Encoding.UTF8.GetBytes(separator);
     private byte _end = (byte)'\n';
@@ -46,6 +47,7 @@ internal sealed class LineReader(string? separator) : RecordReader
             }
 
             Line++;
+            if (skipsBlanks && !line.Span.ContainsAnyExcept(" \t\r"u8)) continue;
             record = _separator is null
                 ? new NewRecord(null, line, [], null)
                 : new NewRecord(line[..at], line[(at + _separator.Length)..], [], null);

@@ -32,7 +32,18 @@ internal sealed class EncodingOptions
         if (session.Get(_version) is not { } version)
             return message is null ? null : throw CommandException.Usage($"{_message.Name} needs {_version.Name}");
         using RegistryClient client = await registry.OpenAsync(session);
-        NamedSchema schema = await client.ParseAsync(RegistryClient.PathOf(RecordSchemas.SubjectOf(topic, _isKey), version));
-        return new SchemaEncoder(schema, message, _isKey);
+        try
+        {
+            return await OfTopicAsync(topic);
+        }
+        catch (RegistryRefusal refusal) when (refusal.Code == RegistryErrors.SubjectNotFound)
+        {
+            // The records of a schedule are read from its target.
+            if (await ScheduleTargets.FindAsync(session.Cluster, topic) is not { } target) throw;
+            return await OfTopicAsync(target);
+        }
+
+        async Task<SchemaEncoder> OfTopicAsync(string name) =>
+            new(await client.ParseAsync(RegistryClient.PathOf(RecordSchemas.SubjectOf(name, _isKey), version)), message, _isKey);
     }
 }

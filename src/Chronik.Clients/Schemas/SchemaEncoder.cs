@@ -23,6 +23,14 @@ internal sealed class SchemaEncoder
             ?? throw new ClientException($"schema {schema.Id} has no Protobuf message {message}") { IsMisuse = true };
     }
 
+    /// <summary>True if each value must be a JSON object. An array in a file is then a list of values.</summary>
+    public bool TakesOnlyObjects => _schema.Parsed.Type == SchemaType.Protobuf
+        || (JsonElement.Parse(_schema.Parsed.Canonical, new() { MaxDepth = int.MaxValue }) is { ValueKind: JsonValueKind.Object } schema
+            && schema.TryGetProperty("type", out JsonElement type) && $"{type}" is "record" or "map" or "object");
+
+    /// <summary>True if a blank line is a value, as it is for the schema of a string.</summary>
+    public bool TakesBlanks => EncodeAsString(""u8) is not null || EncodeAsString(" "u8) is not null;
+
     /// <summary>Encodes the parts that have an encoder. A missing key and a tombstone stay as they are.</summary>
     /// <exception cref="ClientException">A part does not fit its schema.</exception>
     public static NewRecord Encode(NewRecord record, SchemaEncoder? keys, SchemaEncoder? values)

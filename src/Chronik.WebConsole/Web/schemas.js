@@ -99,7 +99,7 @@ export const RecordSchema = ({ schema }) => schema.problem
 export function SchemaFields({ topic, parts }) {
   /** @type {Row[]} */
   const rows = usePolled('subjects', { topic }, 3600).data?.rows ?? [];
-  return parts.flatMap(part => rows.filter(row => row.subject === `${topic}-${part}`).map(row => html`
+  return parts.flatMap(part => rows.filter(row => row.subject.endsWith(`-${part}`)).map(row => html`
     <label class="switch">
       <input type="checkbox" name="${part}-schema" value=${row.version} defaultChecked=${true} />
       Write the ${part} as ${schemaTypes[row.type]}: ${row.subject}, version ${row.version}

@@ -27,6 +27,31 @@ public sealed class SchemaCommandTests(BrokerFixture chronik) : IClassFixture<Br
         Assert.StartsWith("\0", await chronik.OutputAsync($"consume {type} --filter key=a"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("blank", "avro", Avro, "{\"total\":1}\r\n\r\n{\"total\":2}\n \n", 2)]
+    [InlineData("listed", "json", Json, "[\n {\n  \"total\": 1, // net\n },\n {\"total\":2}\n]\n", 2)]
+    [InlineData("returns", "protobuf", Proto, "{\"total\":1}\r{\"total\":2}\r", 2)]
+    [InlineData("arrays", "avro", """{"type":"array","items":"int"}""", "[1,2,3]\n\n", 1)]
+    [InlineData("texts", "avro", "\"string\"", "a\n\nb\n", 3)]
+    public async Task The_schema_tells_where_the_values_of_a_file_end(string topic, string type, string schema, string file, int records)
+    {
+        await chronik.OutputAsync($"schema register {topic}-value - --type {type}", schema);
+        await chronik.OutputAsync($"produce {topic} --value-schema latest", file);
+        Assert.Equal(records, (await chronik.OutputAsync($"consume {topic} --json")).Count(letter => letter == '\n'));
+    }
+
+    [Fact]
+    public async Task A_schedule_without_a_subject_has_that_of_its_target()
+    {
+        const string Send = "produce bills-later --value-schema latest";
+        await chronik.OutputAsync("topic create bills");
+        await chronik.OutputAsync("topic create bills-later -c schedule.target=bills");
+        await chronik.OutputAsync("schema register bills-value - --type avro", Avro);
+        Assert.Matches("line 2 .*surrogate.*written: 1", (await chronik.RunAsync(Send, "{\"total\":1}\n{\"\\ud800\":1}")).Errors);
+        await chronik.OutputAsync("schema register bills-later-value - --type avro", "\"int\"");
+        await chronik.OutputAsync(Send, "7");
+    }
+
     [Fact]
     public async Task Versions_are_checked_compared_and_deleted()
     {

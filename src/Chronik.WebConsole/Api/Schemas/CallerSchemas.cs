@@ -35,7 +35,10 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
         try
         {
             CallerSchemas schemas = await OfAsync(call).WaitAsync(ApiCall.ReadTimeout);
-            return new SchemaDecoder(schemas.Find, SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value")) { Topic = topic };
+            return new SchemaDecoder(Find, SearchApi.FormatOf(call, "key"), SearchApi.FormatOf(call, "value")) { Topic = topic };
+
+            NamedSchema? Find(SchemaId id, string subject) =>
+                schemas.Find(id, schemas.SubjectOf(topic, isKey: subject == RecordSchemas.SubjectOf(topic, isKey: true)));
         }
         catch (Exception e) when (e is RegistryException or TimeoutException)
         {
@@ -51,10 +54,20 @@ internal sealed class CallerSchemas(ApiCall call, RegistryImage image)
         if (call.Text($"{part}-schema") is not { } version)
             return message is null ? null : throw ApiException.BadRequest($"{part}-message needs {part}-schema");
         CallerSchemas schemas = await OfAsync(call);
-        string subject = schemas.Image.Resolve(RecordSchemas.SubjectOf(topic, isKey));
+        string subject = schemas.Image.Resolve(schemas.SubjectOf(topic, isKey));
         StoredSchema stored = schemas.Version(subject, version);
         foreach (string referenced in schemas.Image.ReferencedSubjects(stored)) schemas.DemandRead(referenced);
         return new SchemaEncoder(schemas.Parse(stored), message, isKey);
+    }
+
+    /// <summary>A schedule without a subject of its own has that of its target.</summary>
+    public string SubjectOf(string topic, bool isKey)
+    {
+        string own = RecordSchemas.SubjectOf(topic, isKey);
+        TopicImage? seen = call.Caller.SeesTopic(topic) ? call.Metadata.Topics.GetValueOrDefault(topic) : null;
+        return seen is not null && QueueSettings.ScheduleTargetOf(seen) is { } target && image.Latest(image.Resolve(own)) is null
+            ? RecordSchemas.SubjectOf(target, isKey)
+            : own;
     }
 
     public bool MayRead(StoredSchema schema) => SubjectAccess.MayRead(call.Caller, schema.Subject);

@@ -35,7 +35,7 @@ internal static class SchemasApi
         RegistryImage image = schemas.Image;
         ListQuery query = call.List;
         IEnumerable<StoredSchema> latest = call.Text("topic") is { } topic
-            ? ((bool[])[true, false]).Select(isKey => image.Latest(RecordSchemas.SubjectOf(topic, isKey))).OfType<StoredSchema>()
+            ? ((bool[])[true, false]).Select(isKey => image.Latest(schemas.SubjectOf(topic, isKey))).OfType<StoredSchema>()
             : image.Contexts.SelectMany(context => image.InContext(context)).Where(one => !one.IsDeleted).DistinctBy(one => one.Subject);
         StoredSchema[] shown = [.. latest.Where(one => query.Matches(one.Subject) && schemas.MayRead(one))];
         return new SubjectPage(shown.Length, query.Offset, [.. query.PageOf(shown).Select(one => RowOf(call, image, one))]);
