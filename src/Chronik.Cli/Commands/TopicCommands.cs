@@ -97,7 +97,7 @@ internal static class TopicCommands
         Argument<string[]> names = new("TOPIC") { Arity = ArgumentArity.OneOrMore };
         Option<int?> partitions = new("--partitions", "-p")
         {
-            Description = "The number of partitions; without it, the broker's default",
+            Description = "The number of partitions; without it, the broker's default, or that of a schedule's target",
             HelpName = "COUNT",
         };
         Option<short?> replicas = new("--replicas", "-r")
@@ -115,14 +115,17 @@ internal static class TopicCommands
         run.Set(command, async session =>
         {
             List<string> refusals = [];
+            (string, string)[] configs = [.. (session.Get(settings) ?? []).Select(ConfigCommand.Split)];
+            (int? ofTarget, string? note) = await ScheduleTargets.ForNewTopicAsync(session.Cluster, configs);
             foreach (CreateTopicsResponse.CreatableTopicResult topic in await TopicChanges.CreateAsync(
-                session.Cluster, session.Get(names), session.Get(partitions) ?? TopicChanges.Default,
-                session.Get(replicas) ?? TopicChanges.Default, (session.Get(settings) ?? []).Select(ConfigCommand.Split)))
+                session.Cluster, session.Get(names), session.Get(partitions) ?? ofTarget ?? TopicChanges.Default,
+                session.Get(replicas) ?? TopicChanges.Default, configs))
             {
                 KafkaError error = (KafkaError)topic.ErrorCode;
                 if (error == KafkaError.TopicAlreadyExists && session.Get(mayExist)) session.Say($"{topic.Name} exists already");
                 else if (error != KafkaError.None) refusals.Add(Refusal.Of(topic.Name, error, topic.ErrorMessage).Message);
                 else session.Say($"{topic.Name} is created: partitions {topic.NumPartitions}, replicas {topic.ReplicationFactor}");
+                if (error == KafkaError.None && note is not null) session.Note(note);
             }
 
             CommandException.ThrowIfAny(refusals);

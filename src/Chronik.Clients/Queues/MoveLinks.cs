@@ -4,7 +4,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
-/// <summary>Finds out to which topics schedules and share groups send their records, for a check of permissions.</summary>
+/// <summary>Finds out to which topics schedules and share groups send their records.</summary>
 /// <param name="Targets">By schedule or group.</param>
 /// <param name="Doubt">Null unless the caller may not see some of the settings.</param>
 internal sealed record MoveLinks(IReadOnlyDictionary<ConfigResource, string> Targets, string? Doubt)
@@ -35,6 +35,17 @@ internal sealed record MoveLinks(IReadOnlyDictionary<ConfigResource, string> Tar
         }
 
         return new(targets, isHidden ? "you lack DescribeConfigs to see whether schedules or dead letters demand more permissions" : null);
+    }
+
+    /// <summary>All links that the caller may see. A caller who may not list the groups with settings gets only schedules.</summary>
+    /// <exception cref="ClientException">No broker answers.</exception>
+    public static async Task<MoveLinks> ReadAllAsync(KafkaCluster cluster)
+    {
+        if (!await Backlogs.AreKnownAsync(cluster)) return new(new Dictionary<ConfigResource, string>(), null);
+        (ConfigResource[] all, bool isHidden) = await ListAsync(cluster);
+        if (isHidden)
+            all = [.. (await cluster.MetadataAsync(null)).Topics.Select(one => new ConfigResource(ConfigResourceKind.Topic, one.Name!))];
+        return await ReadAsync(cluster, all, created: []);
     }
 
     private static DescribeConfigsRequest.DescribeConfigsResource QuestionOf(ConfigResource source) => new()

@@ -1,4 +1,6 @@
 using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
@@ -8,4 +10,17 @@ internal static class ScheduleTargets
     /// <summary>Null if the topic is no schedule, or if the caller may not see its settings.</summary>
     public static async Task<string?> FindAsync(KafkaCluster cluster, string topic) =>
         (await MoveLinks.ReadAsync(cluster, [new(ConfigResourceKind.Topic, topic)], created: [])).Targets.Values.FirstOrDefault();
+
+    /// <summary>A new schedule gets as many partitions as its target, so that keys keep their partition.</summary>
+    /// <returns>That number, or a note that the target is missing. Neither for other topics, and for a hidden target.</returns>
+    public static async Task<(int? Partitions, string? Note)> ForNewTopicAsync(
+        KafkaCluster cluster, IEnumerable<(string Name, string Value)> settings)
+    {
+        if (settings.LastOrDefault(one => one.Name == ScheduleConfigs.Target).Value?.Trim() is not { Length: > 0 } target) return default;
+        MetadataResponse.MetadataResponseTopic found = (await cluster.MetadataAsync([target])).Topics[0];
+        if (found.Partitions.Count > 0) return (found.Partitions.Count, null);
+        return (KafkaError)found.ErrorCode == KafkaError.UnknownTopicOrPartition
+            ? (null, $"The target {target} does not exist yet. Records wait until you create it. Give it the same number of partitions.")
+            : default;
+    }
 }

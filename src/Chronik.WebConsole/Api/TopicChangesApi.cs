@@ -16,9 +16,10 @@ internal static class TopicChangesApi
         (string Name, string Value)[] settings =
             [.. (topic.Settings ?? []).Where(one => one.Value is not null).Select(one => (one.Key, Amounts.Plain(one.Key, one.Value!)))];
         if (TopicNames.Refusal(topic.Name) is not null) throw Refusal.Of(topic.Name, KafkaError.InvalidTopicException);
+        (int? ofTarget, string? note) = await ScheduleTargets.ForNewTopicAsync(call.Cluster, settings);
         CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(
-            call.Cluster, [topic.Name], topic.Partitions ?? TopicChanges.Default, topic.Replicas ?? TopicChanges.Default, settings,
-            call.IsDry))[0];
+            call.Cluster, [topic.Name], topic.Partitions ?? ofTarget ?? TopicChanges.Default, topic.Replicas ?? TopicChanges.Default,
+            settings, call.IsDry))[0];
         Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
         List<string> command = ["topic", "create", topic.Name];
         if (topic.Partitions is { } partitions) command.AddRange("-p", $"{partitions}");
@@ -28,12 +29,10 @@ internal static class TopicChangesApi
         // The broker names the numbers only to callers that may read the topic's settings.
         string shape = result.NumPartitions < 0 ? ""
             : $" with {Words.Count(result.NumPartitions, "partition")} and {Words.Count(result.ReplicationFactor, "replica")} of each";
-        return new Change($"Create the topic {topic.Name}{shape}.", call.Command(command))
-        {
-            Warnings = result.ReplicationFactor == 1 && call.Metadata.Brokers.Count > 1
-                ? ["With 1 replica, a partition is not available while its node is down."]
-                : [],
-        };
+        List<string> warnings = note is null ? [] : [note];
+        if (result.ReplicationFactor == 1 && call.Metadata.Brokers.Count > 1)
+            warnings.Add("With 1 replica, a partition is not available while its node is down.");
+        return new Change($"Create the topic {topic.Name}{shape}.", call.Command(command)) { Warnings = warnings };
     }
 
     public static async Task<Change> GrowAsync(ApiCall call, TopicGrowth growth)
@@ -96,13 +95,16 @@ internal static class TopicChangesApi
             $"Delete the topic {topic.Name} with {await ContentsAsync(call, topic)}. Groups lose their offsets in it.",
             call.Command("topic", "delete", topic.Name))
         {
-            Warnings = await LossesAsync(call, topic),
+            Warnings = [.. await LossesAsync(call, topic), .. StoppedDeliveries.Warnings(call.Metadata, topic.Name, Sees)],
         };
         if (call.IsDry) return change;
         DeleteTopicsResponse.DeletableTopicResult result = (await TopicChanges.DeleteAsync(call.Cluster, [topic.Name]))[0];
         Refusal.Require(topic.Name, result.ErrorCode, result.ErrorMessage);
         call.Api.View.Groups.Forget();
         return change;
+
+        bool Sees(ConfigResource source) =>
+            call.Caller.Sees(source.Kind == ConfigResourceKind.Topic ? AclResourceType.Topic : AclResourceType.Group, source.Name);
     }
 
     private static TopicImage OwnTopic(ApiCall call, TopicImage topic) => TopicNames.IsInternal(topic.Name)

@@ -40,7 +40,7 @@ internal sealed record TopicAnswer(TopicSummary Topic, IReadOnlyList<string> May
     public bool TakesDeadLetters { get; init; }
 }
 
-/// <param name="Partitions">Null for the broker's default.</param>
+/// <param name="Partitions">Null for the broker's default, or for the number of a schedule's target.</param>
 /// <param name="Replicas">Null for the broker's default.</param>
 internal sealed record TopicCreation(
     string Name, int? Partitions = null, short? Replicas = null, Dictionary<string, string?>? Settings = null);

@@ -5,6 +5,7 @@ import { go, link } from './address.js';
 import { refresh, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
 import { bytes, count, known, perSecond } from './format.js';
+import { MoreSettings, withMoreSettings } from './moreSettings.js';
 import { Trouble } from './partitions.js';
 import { Badge, Figure, Filter, Heading, Loaded, Pager, say, Soft, Switch, Table } from './parts.js';
 
@@ -31,7 +32,7 @@ export function CreateTopic({ label, defaults }) {
     method: 'POST',
     path: 'topics',
     body: { name: name.trim(), partitions: partitions ? +partitions : null, replicas: replicas ? +replicas : null,
-      settings: settingsOf(keeping) },
+      settings: withMoreSettings(settingsOf(keeping), keeping) },
   });
   const done = (_, { body }) => { say(`${body.name} is created.`); go(['topics', body.name]); };
   return html`
@@ -57,6 +58,7 @@ export function CreateTopic({ label, defaults }) {
           <//>
         </div>
         <label class="switch"><input name="compact" type="checkbox" />Compact: keep the last record of each key</label>
+        <${MoreSettings} />
       <//>`}
     <//>`;
 }

@@ -48,7 +48,8 @@ public sealed class OverviewTests(ConsoleBroker broker)
         await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/topics?filter=with-units");
         await tab.ClickAsync("Create topic");
         await tab.UntilAsync(
-            "() => [...document.querySelectorAll('dialog .fields input')].map(one => one.placeholder) == '1,1,7d,no limit'");
+            "() => [...document.querySelectorAll('dialog .fields input')].map(one => one.placeholder) "
+            + "== '1,1,7d,no limit,none,none'");
         await tab.Field("Name").FillAsync("with-units");
         await tab.Field("Keep for").FillAsync("3d");
         await tab.Field("Keep at most").FillAsync("1GB");
