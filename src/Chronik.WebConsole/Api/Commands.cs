@@ -38,7 +38,7 @@ internal static class Commands
     public static string ProduceCommand(this ApiCall call, string topic, int? partition, NewRecord record, JsonElement json)
     {
         List<string> words = partition is null ? ["produce", topic] : ["produce", topic, "-p", $"{partition}"];
-        foreach (ApiParameter option in RecordRoutes.Encoding)
+        foreach (ApiParameter option in RecordRoutes.Encoding.Append(DeliverAt.Parameter))
             if (call.Text(option.Name) is { } given) words.AddRange($"--{option.Name}", given);
         if (JsonMarshal.GetRawUtf8Value(json).Length > RecordBytesMax) return $"{call.Command([.. words, "--json"])} < record.json";
         string? key = record.Key is { } bytes ? Plain(bytes.Span) : "";

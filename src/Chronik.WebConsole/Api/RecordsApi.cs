@@ -52,6 +52,8 @@ internal static class RecordsApi
         NewRecord typed = Read(body);
         SchemaEncoder? keys = await CallerSchemas.EncoderAsync(call, image.Name, isKey: true);
         NewRecord record = SchemaEncoder.Encode(typed, keys, await CallerSchemas.EncoderAsync(call, image.Name, isKey: false));
+        DeliverAt? later = DeliverAt.Of(call, image);
+        record = later?.Stamp(record) ?? record;
         MetadataResponse.MetadataResponseTopic topic = await call.Cluster.TopicAsync(image.Name);
         int? named = call.Number("partition");
         int? partition = null;
@@ -59,7 +61,8 @@ internal static class RecordsApi
         else if (record.Key is { } key) partition = Partitioner.PartitionOf(key.Span, topic.Partitions.Count);
         string size = record.Value is { } value ? $"a record of {Words.Size(value.Length + (record.Key?.Length ?? 0))}" : "a tombstone";
         string place = partition is null ? "any partition" : $"partition {partition}";
-        Change change = new($"Write {size} to {place} of {image.Name}.", call.ProduceCommand(image.Name, named, typed, body))
+        string summary = $"Write {size} to {place} of {image.Name}. {later?.Summary}".TrimEnd();
+        Change change = new(summary, call.ProduceCommand(image.Name, named, typed, body))
         {
             Warnings = WarningFor(record) is { } warning ? [warning] : [],
         };

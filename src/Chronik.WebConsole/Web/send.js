@@ -2,6 +2,7 @@
 import { html } from './html.js';
 import { topicPath } from './api.js';
 import { ChangeDialog, Field } from './change.js';
+import { LaterFields, laterParams, withScheduleId } from './later.js';
 import { SchemaFields, schemaParams } from './schemas.js';
 
 const editableLength = 65536;
@@ -34,13 +35,13 @@ function partOf(record, part, typed) {
 }
 
 /** The record has the form that `chronik consume --json` prints. */
-export function SendDialog({ topic, record, onDone, onClose }) {
+export function SendDialog({ topic, isSchedule, record, onDone, onClose }) {
   const requestOf = fields => {
-    const headers = fields.headers === undefined ? record.headers : readHeaders(fields.headers);
+    const headers = withScheduleId(fields.headers === undefined ? record.headers : readHeaders(fields.headers), fields);
     return {
       method: 'POST',
       path: topicPath(topic.name) + '/records',
-      params: { partition: fields.partition, ...schemaParams(fields) },
+      params: { partition: fields.partition, ...schemaParams(fields), ...laterParams(fields) },
       body: {
         ...partOf(record, 'key', fields.key),
         ...fields.tombstone ? { value: null } : partOf(record, 'value', fields.value),
@@ -62,6 +63,7 @@ export function SendDialog({ topic, record, onDone, onClose }) {
       </div>
       <${Field} label="Value" hint="text or JSON">${isFixed(record, 'value') ? fixed : text('value', 7, record.value, example.value)}<//>
       <${SchemaFields} topic=${topic.name} parts=${['key', 'value'].filter(part => !isFixed(record, part))} />
+      ${isSchedule && html`<${LaterFields} />`}
       <${Field} label="Headers" hint="optional, one NAME=VALUE on each line">
         ${hasFixedHeaders(record) ? fixed : text('headers', 2, headerLines(record))}
       <//>

@@ -88,6 +88,8 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
       </p>
       <nav class="tabs" aria-label="Topic">${tabs()}</nav>
       ${content()}
-      ${draft && html`<${SendDialog} topic=${topic} record=${draft} onDone=${done} onClose=${() => setDraft(null)} />`}`}
+      ${draft && html`
+        <${SendDialog} topic=${topic} isSchedule=${!!answer.data.scheduleTarget} record=${draft} onDone=${done}
+          onClose=${() => setDraft(null)} />`}`}
     <//>`;
 }
