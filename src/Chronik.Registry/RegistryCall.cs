@@ -33,9 +33,10 @@ internal sealed class RegistryCall(HttpContext http, NodeSchemas node, AuditLog 
         HttpMethods.IsPost(http.Request.Method) || Format is not null || Url.Flag("invalidOnly") || Url.Query("key") is not null;
 
     /// <summary>The subject in the path, or the one that it is an alias of. The caller needs the permission on both.</summary>
-    public string Subject(RegistryImage image, AclOperation operation = AclOperation.Read)
+    public string Subject(RegistryImage image, AclOperation operation = AclOperation.Read) => Resolve(image, Url.Subject, operation);
+
+    public string Resolve(RegistryImage image, string named, AclOperation operation)
     {
-        string named = Url.Subject;
         Permissions.Demand(operation, named);
         string subject = image.Resolve(named);
         if (subject != named) Permissions.Demand(operation, subject);

@@ -91,8 +91,23 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
     public override Task NotFoundAsync(HttpContext context) =>
         RefuseAsync(context, new HttpRefusal(StatusCodes.Status404NotFound, "HTTP 404 Not Found"));
 
+    /// <summary>For a request that the console's port has admitted. It has the permissions, quotas and turns of this port.</summary>
+    public async Task<RegistryChange<StoredSchema>> RegisterAsync(HttpContext context, string subject, SchemaContent content, bool isDry)
+    {
+        RegistryQuota quota = new(context, quotas());
+        context.Features.Set(quota);
+        context.Features.Set(new RegistryUrl(context));
+        using IDisposable? turn = await _limits.TurnForBodyAsync(context, quota.User).ConfigureAwait(false);
+        await quota.PauseAsync().ConfigureAwait(false);
+        quota.Received(content.Text.Length);
+        return await ConsoleRegistration.RunAsync(CallOf(context), subject, content, isDry).ConfigureAwait(false);
+    }
+
     private static JsonObject Version() =>
         new() { ["version"] = typeof(RegistryRoutes).Assembly.GetName().Version!.ToString(3), ["commitId"] = "unknown" };
+
+    private RegistryCall CallOf(HttpContext context) =>
+        new(context, schemas() ?? throw new RegistryException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason), audit);
 
     private JsonObject ClusterIds()
     {
@@ -118,8 +133,7 @@ internal sealed class RegistryRoutes(Func<NodeSchemas?> schemas, Func<QuotaManag
     private HttpRoute Route(string method, string pattern, Func<RegistryCall, Task<JsonNode?>> answer, bool isTextOnly = false) =>
         new(method, pattern, Access, async context =>
         {
-            NodeSchemas node = schemas() ?? throw new RegistryException(HttpRefusal.Starting.Status, HttpRefusal.Starting.Reason);
-            JsonNode? json = await answer(new RegistryCall(context, node, audit)).ConfigureAwait(false);
+            JsonNode? json = await answer(CallOf(context)).ConfigureAwait(false);
             if (json is null) context.Response.StatusCode = StatusCodes.Status204NoContent;
             else if (isTextOnly) await Answers.WriteTextAsync(context, (string)json["schema"]!).ConfigureAwait(false);
             else await Answers.WriteAsync(context, json).ConfigureAwait(false);

@@ -59,8 +59,7 @@ internal static class SubjectsApi
         JsonNode? answer = null;
         JsonNode? existing = await call.FindAsync(image => Decide(image).Records.Count == 0 ? answer : null).ConfigureAwait(false);
         if (existing is not null) return existing;
-        await call.ChangeAsync(Decide, added => $"registered version {added.Version} of the subject {added.Subject} with the id {added.Id}")
-            .ConfigureAwait(false);
+        await call.ChangeAsync(Decide, AuditLineOf).ConfigureAwait(false);
         return answer;
 
         RegistryChange<StoredSchema> Decide(RegistryImage image)
@@ -71,6 +70,9 @@ internal static class SubjectsApi
             return change;
         }
     }
+
+    public static string AuditLineOf(StoredSchema added) =>
+        $"registered version {added.Version} of the subject {added.Subject} with the id {added.Id}";
 
     public static async Task<JsonNode?> LookUpAsync(RegistryCall call)
     {

@@ -392,6 +392,7 @@ public sealed class ChronikHost : IAsyncDisposable
         Certificates = Certificates,
         Problem = () => ReadinessProblem ?? ServingProblem,
         Connect = ConnectConsole,
+        RegisterSchema = _http.RegisterSchema,
         Ended = Ended,
     });
 

@@ -26,7 +26,12 @@ internal sealed class HostHttp
         HostNames names = NamesOf(options, log);
         _consolePort = options.Http;
         _console = RoutesOf(host, GuardOf(endpoints.Http), audit, services);
-        if (endpoints.Registry is { } registry) _registry = RegistryRoutesOf(host, GuardOf(registry), audit, services);
+        if (endpoints.Registry is { } registry)
+        {
+            RegistryRoutes routes = new(() => host.Schemas, () => _quotas, () => $"{host.Node!.ClusterId}", audit);
+            _registry = new RouteTable(GuardOf(registry), [routes], NotFound, services);
+            RegisterSchema = routes.RegisterAsync;
+        }
 
         HttpGuard GuardOf(NodeEndpoint endpoint)
         {
@@ -34,6 +39,9 @@ internal sealed class HostHttp
             return new HttpGuard(names, _logins[^1]);
         }
     }
+
+    /// <summary>Null without chronik.registry.</summary>
+    public SchemaRegistrar? RegisterSchema { get; }
 
     /// <summary>The node is ready: it knows users and ACLs.</summary>
     public void Begin(GatewayServices services)
@@ -44,9 +52,6 @@ internal sealed class HostHttp
 
     public Task RespondAsync(HttpContext context) =>
         (_registry is null || ReferenceEquals(HostPorts.PortOf(context), _consolePort) ? _console : _registry).RespondAsync(context);
-
-    private RouteTable RegistryRoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services) =>
-        new(guard, [new RegistryRoutes(() => host.Schemas, () => _quotas, () => $"{host.Node!.ClusterId}", audit)], NotFound, services);
 
     /// <summary>All families of routes. A new one needs a line here.</summary>
     private static RouteTable RoutesOf(ChronikHost host, HttpGuard guard, AuditLog audit, IServiceProvider services)

@@ -62,6 +62,7 @@ internal sealed record SessionAnswer(
 [JsonSerializable(typeof(QuotaRequest))]
 [JsonSerializable(typeof(IReadOnlyList<EntranceRow>))]
 [JsonSerializable(typeof(SubjectPage))]
+[JsonSerializable(typeof(NewSchema))]
 [JsonSerializable(typeof(SubjectAnswer))]
 [JsonSerializable(typeof(KeyAnswer))]
 [JsonSerializable(typeof(WaitingList<ShownRecord>))]

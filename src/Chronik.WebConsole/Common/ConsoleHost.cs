@@ -2,10 +2,14 @@ using Chronik.Broker;
 using Chronik.Broker.Tls;
 using Chronik.Gateway;
 using Chronik.Gateway.Access;
+using Chronik.Schemas;
 using Chronik.Security;
 using Chronik.Storage;
 
 namespace Chronik.WebConsole;
+
+/// <summary>Registers a schema as the caller of a request. The change has no records if the subject has that schema.</summary>
+internal delegate Task<RegistryChange<StoredSchema>> SchemaRegistrar(HttpContext http, string subject, SchemaContent content, bool isDry);
 
 /// <summary>All that the console knows of the broker in which it runs.</summary>
 internal sealed record ConsoleHost
@@ -33,6 +37,9 @@ internal sealed record ConsoleHost
 
     /// <summary>Opens a Kafka connection to this node without a socket, with the permissions of a user.</summary>
     public required Func<Client, (Stream Requests, Stream Answers)> Connect { get; init; }
+
+    /// <summary>Null without chronik.registry: another registry may then own the schemas.</summary>
+    public SchemaRegistrar? RegisterSchema { get; init; }
 
     /// <summary>Completes when the node has stopped.</summary>
     public required Task Ended { get; init; }

@@ -5,14 +5,15 @@ import { usePolled } from './api.js';
 import { Field } from './change.js';
 import { plural } from './format.js';
 import { Badge, Copy, Filter, Heading, Loaded, Pager, Table } from './parts.js';
+import { RegisterSchema, schemaTypes } from './registerSchema.js';
 
 /** @typedef {Record<string, string | undefined>} Params */
 /** @typedef {{subject: string, version: number, id: number, type: string, compatibility: string, topic: string | null}} Row */
 /** @typedef {{name: string, subject: string, version: number}} Reference */
 /** @typedef {{schema: Row, versions: number[], references: Reference[], against: number, lines: {mark: string, text: string}[]}} Answer */
 
-/** @type {Record<string, string>} */
-const schemaTypes = { AVRO: 'Avro', JSON: 'JSON Schema', PROTOBUF: 'Protobuf' };
+/** @param {Answer['lines']} lines */
+const textOf = lines => lines.filter(line => line.mark !== '-').map(line => line.text).join('\n');
 
 /** @param {{subject: string, version: number}} schema */
 const versionLink = ({ subject, version }) =>
@@ -34,10 +35,10 @@ const subjectColumns = [
 /** @param {{params: Params}} props */
 export function Subjects({ params }) {
   const page = usePolled('subjects', { filter: params.filter, offset: params.offset }, 10);
-  const nothing = params.filter ? 'No subject matches.' : html`
+  const nothing = params.filter ? 'No subject matches.' : page.data?.mayRegister ? 'No schema is registered yet.' : html`
     No schema is registered. With <code>chronik --registry</code>, serializers and <code>chronik schema register</code> add some.`;
   return html`
-    <${Heading} title="Schemas" />
+    <${Heading} title="Schemas">${page.data?.mayRegister && html`<${RegisterSchema} label="Register schema" />`}<//>
     <div class="tools"><${Filter} value=${params.filter} label="Filter subjects" /></div>
     <${Loaded} of=${page}>${(/** @type {{rows: Row[]}} */ data) => html`
       <${Table} name="Subjects" rows=${data.rows} keyOf=${(/** @type {Row} */ row) => row.subject} columns=${subjectColumns}
@@ -72,7 +73,7 @@ const SubjectVersion = ({ schema, versions, references, against, lines }) => htm
     ${versions.length > 1 && html`
       <${VersionChoice} label="Compared with" chosen=${against} versions=${versions}
         choose=${(/** @type {string} */ version) => setParams({ against: version })} />`}
-    <${Copy} text=${lines.filter(line => line.mark !== '-').map(line => line.text).join('\n')} label="Copy the schema" />
+    <${Copy} text=${textOf(lines)} label="Copy the schema" />
   </div>
   ${references.map(one => html`<p><code>${one.name}</code> is ${versionLink(one)}.</p>`)}
   <pre class="card schema">${lines.map(schemaLine)}</pre>`;
@@ -82,7 +83,11 @@ export function Subject({ parts: [, subject], params }) {
   const answer = usePolled('schema', { subject, version: params.version, against: params.against }, 30);
   const type = answer.data && html`<${Badge}>${schemaTypes[answer.data.schema.type]}<//>`;
   return html`
-    <${Heading} title=${subject} above=${{ name: 'Schemas', href: link(['schemas']) }} beside=${type} />
+    <${Heading} title=${subject} above=${{ name: 'Schemas', href: link(['schemas']) }} beside=${type}>
+      ${answer.data?.mayRegister && html`
+        <${RegisterSchema} label="New version"
+          draft=${{ subject, type: answer.data.schema.type, schema: textOf(answer.data.lines), references: answer.data.references }} />`}
+    <//>
     <${Loaded} of=${answer}>${(/** @type {Answer} */ data) => html`<${SubjectVersion} ...${data} />`}<//>`;
 }
 

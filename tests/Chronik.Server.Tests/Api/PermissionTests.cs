@@ -167,6 +167,7 @@ public sealed class PermissionTests(ConsoleBroker shared)
     {
         null => null,
         nameof(TopicCreation) => new { name = "new" },
+        nameof(NewSchema) => new { subject = "secret-value", type = "AVRO", schema = "\"int\"" },
         nameof(TopicGrowth) => new { count = 9 },
         nameof(AclRequest) => new { user = "alice", operation = "All", cluster = true },
         nameof(UserPassword) => new { name = "admin", password = "taken" },

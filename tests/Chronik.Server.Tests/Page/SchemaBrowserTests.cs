@@ -68,6 +68,46 @@ public sealed class SchemaBrowserTests(ConsoleBroker broker)
         Assert.True(findings.Count == 0, string.Join('\n', findings));
     }
 
+    [Fact]
+    public async Task The_API_registers_by_the_rules_of_the_registry()
+    {
+        Assert.Contains("as version 1", (await broker.Api.CallAsync("POST", "subjects?dry-run=true", Body("long"))).Text("summary"));
+        await broker.Api.RefusedAsync(HttpStatusCode.NotFound, "GET", "schema?subject=weights-value");
+        await broker.Api.CallAsync("POST", "subjects", Body("long"));
+        Assert.Contains("Nothing changes", (await broker.Api.CallAsync("POST", "subjects", Body("long"))).Text("summary"));
+        await broker.Api.RefusedAsync(HttpStatusCode.Conflict, "POST", "subjects?dry-run=true", Body("int"));
+        Assert.Contains("heavy", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", "subjects", Body("heavy")));
+
+        using HttpClient registry = new() { BaseAddress = broker.Host.RegistryAddress };
+        (await registry.PutAsJsonAsync("mode/weights-value", new { mode = "READONLY" })).EnsureSuccessStatusCode();
+        Assert.Matches("(?i)read.?only", await broker.Api.RefusedAsync(HttpStatusCode.BadRequest, "POST", "subjects", Body("double")));
+
+        static object Body(string type) => new { subject = "weights-value", type = "AVRO", schema = $"\"{type}\"" };
+    }
+
+    [ChromiumFact(needsAxe: true)]
+    [Trait("Tier", "2")]
+    public async Task The_console_registers_a_schema_and_its_next_version()
+    {
+        const string Syntax = "syntax = \"proto3\";\n";
+        await broker.Api.CallAsync("POST", "subjects", new { subject = "lid", type = "PROTOBUF", schema = Syntax + "message Lid {}" });
+        await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/schemas");
+        await tab.ClickAsync("Register schema");
+        await tab.Field("Subject").FillAsync("boxes-value");
+        await tab.Field("Type").SelectOptionAsync("PROTOBUF");
+        await tab.Field("Schema").FillAsync(Syntax + "import \"lid.proto\"; message Box { Lid lid = 1; }");
+        await tab.Field("References").FillAsync("lid.proto = lid\n");
+        Assert.Empty(await tab.FindingsAsync());
+        await tab.ReviewAsync("version 1 of boxes-value");
+        await tab.ClickAsync("Register");
+
+        await tab.ClickAsync("New version");
+        await tab.Field("Schema").FillAsync(await tab.Field("Schema").InputValueAsync() + "\nmessage Label {}");
+        await tab.ReviewAsync("-r lid.proto=lid@1");
+        await tab.ClickAsync("Register");
+        await tab.ShowsAsync("2 versions", "+ message Label");
+    }
+
     private async Task RegisterAsync(string subject, string fields)
     {
         string schema = $$"""{"type":"record","name":"Order","fields":[{{fields}}]}""";

@@ -1,5 +1,6 @@
 using Chronik.Clients;
 using Chronik.Http;
+using Chronik.Metadata;
 using Chronik.Schemas;
 
 namespace Chronik.WebConsole;
@@ -8,13 +9,14 @@ namespace Chronik.WebConsole;
 /// <param name="Topic">The topic that has this subject; null if there is none.</param>
 internal sealed record SubjectRow(string Subject, int Version, int Id, string Type, string Compatibility, string? Topic);
 
-internal sealed record SubjectPage(int Total, int Offset, IReadOnlyList<SubjectRow> Rows);
+/// <param name="MayRegister">Whether this node has a registry, and the caller may write to some subjects.</param>
+internal sealed record SubjectPage(int Total, int Offset, IReadOnlyList<SubjectRow> Rows, bool MayRegister);
 
 /// <param name="Versions">The versions that are not deleted, newest first.</param>
 /// <param name="Against">The version that <paramref name="Lines"/> are compared with.</param>
 internal sealed record SubjectAnswer(
     SubjectRow Schema, IReadOnlyList<int> Versions, IReadOnlyList<SchemaReference> References, int Against,
-    IReadOnlyList<SchemaLine> Lines);
+    IReadOnlyList<SchemaLine> Lines, bool MayRegister);
 
 /// <summary>Shows the subjects of the schema registry, their versions, and how these differ.</summary>
 internal static class SchemasApi
@@ -27,6 +29,8 @@ internal static class SchemasApi
             ApiJson.Default.SubjectAnswer, DescribeAsync, new("subject", "string", "The subject"),
             new("version", "string", "A number, or latest (the default)"),
             new("against", "string", "The version to compare with; by default the one before")),
+        ApiRoute.Change(HttpAudience.KafkaClients, "POST", "subjects", "Register a schema as the next version of a subject",
+            ApiJson.Default.NewSchema, SchemaChangesApi.RegisterAsync),
     ];
 
     private static async Task<SubjectPage> ListAsync(ApiCall call)
@@ -38,7 +42,9 @@ internal static class SchemasApi
             ? ((bool[])[true, false]).Select(isKey => image.Latest(schemas.SubjectOf(topic, isKey))).OfType<StoredSchema>()
             : image.Contexts.SelectMany(context => image.InContext(context)).Where(one => !one.IsDeleted).DistinctBy(one => one.Subject);
         StoredSchema[] shown = [.. latest.Where(one => query.Matches(one.Subject) && schemas.MayRead(one))];
-        return new SubjectPage(shown.Length, query.Offset, [.. query.PageOf(shown).Select(one => RowOf(call, image, one))]);
+        return new SubjectPage(
+            shown.Length, query.Offset, [.. query.PageOf(shown).Select(one => RowOf(call, image, one))],
+            SchemaChangesApi.MayRegister(call));
     }
 
     private static async Task<SubjectAnswer> DescribeAsync(ApiCall call)
@@ -53,7 +59,8 @@ internal static class SchemasApi
         return new SubjectAnswer(
             RowOf(call, schemas.Image, shown), [.. versions.Select(one => one.Version)],
             [.. shown.References.Select(one => one with { Subject = SubjectName.Qualify(one.Subject, shown.Context) })], other.Version,
-            SchemaLines.Compare(other.Content, shown.Content));
+            SchemaLines.Compare(other.Content, shown.Content),
+            call.Api.Host.RegisterSchema is not null && SubjectAccess.May(call.Caller, AclOperation.Write, subject));
     }
 
     private static SubjectRow RowOf(ApiCall call, RegistryImage image, StoredSchema schema)
