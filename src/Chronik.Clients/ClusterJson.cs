@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -23,6 +24,8 @@ internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(OperationAnswer))]
 [JsonSerializable(typeof(PlanAnswer))]
+[JsonSerializable(typeof(FailureReport))]
+[JsonSerializable(typeof(JsonNode))]
 [JsonSerializable(typeof(RestoreAnswer))]
 [JsonSerializable(typeof(VerifyAnswer))]
 [JsonSerializable(typeof(List<KeptTopicAnswer>))]

@@ -33,6 +33,7 @@ internal sealed class NodeReporter(ConsoleHost host, NodeConsole console, Sample
             {
                 Logs = await Task.Run(() => ClusterLogs.OfNode(_node, request.Topics, request.After ?? "")).ConfigureAwait(false),
             },
+            NodeRequest.Blocked => new NodeAnswer { Blocked = await BlockedList.OfNodeAsync(_node).ConfigureAwait(false) },
             NodeRequest.Tunnel when request.Piece is { } piece =>
                 new NodeAnswer { Relayed = await console.Api.Tunnels.ServeAsync(piece).ConfigureAwait(false) },
             _ => new NodeAnswer(),

@@ -31,6 +31,8 @@ internal sealed class MoveMeters
             "Partitions that cannot pass on their scheduled records, or the dead letters of a group. The log and the console say why.");
     }
 
+    public bool HasBlocked => Volatile.Read(ref _blocked) > 0;
+
     public void Moved(bool areLetters, int records) => (areLetters ? _written : _delivered).Add(records);
 
     public void DeliveredLate(TimeSpan time) => _lateness.Record(time.TotalSeconds);

@@ -141,6 +141,8 @@ internal sealed class PartitionMeters : IReplicaMeters, IDisposable
 
     public void DeliveredLate(TimeSpan time) => _moves.DeliveredLate(time);
 
+    public bool HasBlockedMoves => _moves.HasBlocked;
+
     public void BacklogChanged(MoveBacklog before, MoveBacklog after) => _moves.BacklogChanged(before, after);
 
     public void Duplicate() => _duplicates.Add();

@@ -32,6 +32,19 @@ internal sealed class ClusterClient : IDisposable
     public Task<ClusterStatus> StatusAsync(CancellationToken stop, TimeSpan? left = null) => SendAsync(
         HttpMethod.Get, "/cluster/status", ClusterJson.Default.ClusterStatus, stop, left < RequestTimeout ? left : null);
 
+    /// <summary>An incomplete report if the node refuses, as one of an older version does.</summary>
+    public async Task<FailureReport> FailuresAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await SendAsync(HttpMethod.Get, "/api/v1/failures", ClusterJson.Default.FailureReport, stop);
+        }
+        catch (CommandException)
+        {
+            return new FailureReport([], [], More: 0, IsIncomplete: true);
+        }
+    }
+
     public Task<PlanAnswer> PlanAsync(CancellationToken stop) =>
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 

@@ -1,7 +1,9 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Clients;
 using Chronik.Metadata;
+using Chronik.Model;
 
 namespace Chronik.Cli;
 
@@ -31,7 +33,13 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     public async Task<int> StatusAsync()
     {
         ClusterStatus status = await client.StatusAsync(stop);
-        await ShowAsync(status, ClusterJson.Default.ClusterStatus, ClusterText.Of);
+        FailureReport failures =
+            status.Level < FeatureLevel.RecordAware ? new([], [], More: 0, IsIncomplete: false) : await client.FailuresAsync(stop);
+        JsonNode both = JsonSerializer.SerializeToNode(status, ClusterJson.Default.ClusterStatus)!;
+        both["failures"] = JsonSerializer.SerializeToNode(failures, ClusterJson.Default.FailureReport);
+        await ShowAsync(both, ClusterJson.Default.JsonNode, _ => ClusterText.Of(status) + FailureText.Of(failures));
+
+        // Scripts wait for the exit code 0 to know that there is a controller, so failed records do not change it.
         return status.Problem is null ? ExitCodes.Done : throw new CommandException(status.Problem);
     }
 

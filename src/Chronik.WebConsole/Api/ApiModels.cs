@@ -43,6 +43,7 @@ internal sealed record SessionAnswer(
 [JsonSerializable(typeof(Change))]
 [JsonSerializable(typeof(SessionAnswer))]
 [JsonSerializable(typeof(IReadOnlyList<NodeRow>))]
+[JsonSerializable(typeof(FailureReport))]
 [JsonSerializable(typeof(TopicPage))]
 [JsonSerializable(typeof(TopicAnswer))]
 [JsonSerializable(typeof(TopicCreation))]

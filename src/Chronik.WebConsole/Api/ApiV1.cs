@@ -31,6 +31,8 @@ internal static class ApiV1
             ApiJson.Default.SessionAnswer, ClusterApi.SessionAsync),
         Get(Operators, "cluster", "The nodes, counts of partitions with problems, and the work of the last 15 minutes",
             StatusJson.Default.ClusterReport, call => call.Api.View.ClusterAsync()),
+        Get(OperatorsAndClients, "failures", "Schedules and dead letters that are blocked, and letters that nobody has handled",
+            ApiJson.Default.FailureReport, async call => (await call.Api.Failures.CurrentAsync(call.Caller)).Report()),
         Get(Operators, "nodes", "The nodes",
             ApiJson.Default.IReadOnlyListNodeRow, async call => (await call.Api.View.ClusterAsync()).Nodes),
         Change(KafkaClients, "POST", "nodes/{node}/drain", "Move all replicas of a node to other nodes",

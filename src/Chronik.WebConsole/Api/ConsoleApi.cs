@@ -14,6 +14,7 @@ internal sealed class ConsoleApi
         Searches = new SearchSlots(host.SearchLimits);
         Tunnels = new Tunnels(host);
         Lags = new LagWatches(this, host.Ended);
+        Failures = new FailureWatches(this);
         AllLogs = new(() => ClusterLogs.CollectAsync(host.Node, topics: null), TimeSpan.FromSeconds(1));
     }
 
@@ -26,6 +27,8 @@ internal sealed class ConsoleApi
     public SearchSlots Searches { get; }
 
     public Tunnels Tunnels { get; }
+
+    public FailureWatches Failures { get; }
 
     public LagWatches Lags { get; }
 

@@ -13,6 +13,9 @@ internal sealed record TopicSummary(
     /// <summary>True if the partitions have their trouble only because they are new.</summary>
     public bool IsStarting { get; init; }
 
+    /// <summary>Null if no failure is known.</summary>
+    public FailureMarks? Failures { get; init; }
+
     /// <summary>The offsets added each second since an earlier request; null for the first one, and if a leader did not answer.</summary>
     public double? RecordsPerSecond { get; init; }
 }

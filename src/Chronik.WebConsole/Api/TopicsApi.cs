@@ -31,8 +31,9 @@ internal static class TopicsApi
             _ => TopicNames.IsInternal(topic.Name) ? 0 : 1,
         }).ThenBy(topic => topic.Name, StringComparer.Ordinal));
         logs ??= await ClusterLogs.CollectAsync(call.Api.Node, [.. page.Select(topic => topic.Name)]);
+        SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
         return new TopicPage(
-            shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs))], seen.Length - shown.Length,
+            shown.Length, query.Offset, [.. page.Select(one => Summarize(call, one, logs, failures))], seen.Length - shown.Length,
             MayCreate(call) ? DefaultsOf(call) : null);
     }
 
@@ -51,8 +52,8 @@ internal static class TopicsApi
         };
     }
 
-    public static async Task<TopicSummary> SummarizeAsync(ApiCall call, TopicImage topic) =>
-        Summarize(call, topic, await ClusterLogs.CollectAsync(call.Api.Node, [topic.Name]));
+    public static async Task<TopicSummary> SummarizeAsync(ApiCall call, TopicImage topic) => Summarize(
+        call, topic, await ClusterLogs.CollectAsync(call.Api.Node, [topic.Name]), await call.Api.Failures.RecentAsync(call.Caller));
 
     public static Task<IReadOnlyList<SettingRow>> SettingsAsync(ApiCall call) =>
         TopicSettings.ReadAsync(call.Cluster, call.Topic(AclOperation.DescribeConfigs).Name, explains: true);
@@ -73,7 +74,7 @@ internal static class TopicsApi
         };
     }
 
-    private static TopicSummary Summarize(ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs)
+    private static TopicSummary Summarize(ApiCall call, TopicImage topic, Dictionary<string, LogFigures?[]> logs, SeenFailures failures)
     {
         LogFigures?[]? own = logs.GetValueOrDefault(topic.Name);
         (PartitionProblem trouble, int troubled, bool isStarting) = call.Api.View.States.TroubleOf(call.Metadata, topic);
@@ -83,6 +84,7 @@ internal static class TopicsApi
             TopicNames.IsInternal(topic.Name))
         {
             IsStarting = isStarting,
+            Failures = failures.OfTopic(topic.Name),
             RecordsPerSecond = call.Api.View.Traffic.RecordsPerSecond(topic.Id, own),
         };
     }

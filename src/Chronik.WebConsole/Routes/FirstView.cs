@@ -19,7 +19,7 @@ internal static class FirstView
     public static async Task SendAsync(HttpContext context)
     {
         // As the overview asks. Without the permission, a request for the cluster would leave a refusal in the audit log.
-        List<string> addresses = ["session", "topics?order=records&limit=5", "groups?order=lag&limit=5"];
+        List<string> addresses = ["session", "topics?order=records&limit=5", "groups?order=lag&limit=5", "failures"];
         if (HttpCaller.Of(context).Sees(AclResourceType.Cluster, AclRule.ClusterName)) addresses.Add("cluster");
         RouteTable routes = RouteTable.Of(context);
         Task<JsonElement?>[] answers = [.. addresses.Select(address => AskAsync(routes, RequestLike(context, address)))];

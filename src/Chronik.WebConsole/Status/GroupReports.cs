@@ -38,6 +38,9 @@ internal sealed record GroupReport(
     /// <summary>The age of the oldest unread record, among the partitions that lag most or stand still; null if unknown.</summary>
     public long? BehindSeconds { get; init; }
 
+    /// <summary>Null if no failure is known.</summary>
+    public FailureMarks? Failures { get; init; }
+
     /// <summary>The same group with these topics, and with the sums of their figures.</summary>
     public GroupReport With(IReadOnlyList<TopicLag> topics)
     {

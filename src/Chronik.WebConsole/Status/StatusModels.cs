@@ -12,6 +12,7 @@ internal sealed record NodeRequest
     public const string Groups = "groups";
     public const string Heard = "heard";
     public const string Logs = "logs";
+    public const string Blocked = "blocked";
     public const string Tunnel = "relay";
 
     /// <summary>The subject: one of the constants.</summary>
@@ -78,6 +79,8 @@ internal sealed record NodeAnswer
     public IReadOnlyList<HeardNode>? Heard { get; init; }
 
     public LogList? Logs { get; init; }
+
+    public BlockedList? Blocked { get; init; }
 
     /// <summary>The next bytes of a tunnelled connection.</summary>
     public byte[]? Relayed { get; init; }

@@ -4,6 +4,7 @@ import { go, link } from './address.js';
 import { groupPlace, usePolled } from './api.js';
 import { ChangeDialog, Opener } from './change.js';
 import { Chart } from './charts.js';
+import { lettersLink } from './failures.js';
 import { count, duration, known, plural } from './format.js';
 import { behindColumn, behindOf, GroupState } from './groups.js';
 import { Badge, Figure, Heading, Loaded, Pager, say, Section, Soft, Table } from './parts.js';
@@ -96,7 +97,10 @@ export function Group({ parts: [, id], params }) {
     <${Loaded} of=${answer}>${() => html`
       <div class="findings">
         ${group.findings.map(one => html`
-          <div class="notice ${one.level}"><b>${one.text}</b>${one.advice && html`<p>${one.advice}</p>`}</div>`)}
+          <div class="notice ${one.level}">
+            <b>${one.letterTopic ? html`<a class="within" href=${lettersLink(one.letterTopic, id)}>${one.text}</a>` : one.text}</b>
+            ${one.advice && html`<p>${one.advice}</p>`}
+          </div>`)}
       </div>
       <${Figures} group=${group} />
       <${Section} title="Partitions"><${Partitions} group=${group} order=${order} /><//>

@@ -2,6 +2,7 @@
 import { html } from './html.js';
 import { link } from './address.js';
 import { usePolled } from './api.js';
+import { GroupFailures } from './failures.js';
 import { count, duration } from './format.js';
 import { Badge, Figure, Filter, Heading, Loaded, Pager, Soft, Table } from './parts.js';
 
@@ -11,13 +12,14 @@ const conditions = {
 };
 
 /** The condition of a group that is not fine. Otherwise the state in Kafka's word, as its tools show it. */
-export function GroupState({ group: { state, condition } }) {
+export function GroupState({ group: { state, condition, failures } }) {
+  const failed = failures && html` <${GroupFailures} marks=${failures} />`;
   if (conditions[condition]) {
     const [kind, word] = conditions[condition];
-    return html`<${Badge} kind="condition ${kind}" title="Kafka's tools show the state ${state}">${word}<//>`;
+    return html`<${Badge} kind="condition ${kind}" title="Kafka's tools show the state ${state}">${word}<//>${failed}`;
   }
   const [kind, title] = state === 'Stable' ? ['good', 'The members work'] : state === 'Empty' ? ['', 'No consumer is running'] : ['warn'];
-  return html`<${Badge} kind=${kind} title=${title}>${state}<//>`;
+  return html`<${Badge} kind=${failures && kind === 'good' ? '' : kind} title=${title}>${state}<//>${failed}`;
 }
 
 /** The lag as time, of a group or of one of its partitions. */

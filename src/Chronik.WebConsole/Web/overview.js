@@ -50,7 +50,7 @@ const SlowGroups = ({ page, hasOutage }) => page.isIncomplete && hasOutage
   ? html`<${GroupTable} page=${{ ...page, isIncomplete: false }} isShort nothing="The groups are not known at the moment." />`
   : html`<${GroupTable} page=${page} isShort />`;
 
-export function Overview({ session, cluster, groups, groupFindings }) {
+export function Overview({ session, cluster, groups, failures, groupFindings }) {
   const topics = usePolled(session.refusal ? null : 'topics', largest);
   const report = cluster.data;
   const isFresh = topics.data?.total === 0 && session.mayCreateTopics;
@@ -60,7 +60,7 @@ export function Overview({ session, cluster, groups, groupFindings }) {
     <${Heading} title="Overview">${report && html`<${Soft}>Cluster ${report.clusterId}, seen by node ${report.self}<//>`}<//>
     ${session.isOperator && html`<${Loaded} of=${cluster}>${() => null}<//>`}
     <${Health} cluster=${cluster} groupFindings=${groupFindings}
-      lacksGroups=${!groups.data || groups.error || groups.data.isIncomplete} />
+      lacksGroups=${[groups, failures].some(one => !one.data || one.error || one.data.isIncomplete)} />
     ${isFresh ? html`<${Welcome} session=${session} defaults=${topics.data.defaults} />${picture}` : html`
       <${Facts} facts=${[
         !session.refusal && { name: 'Topics', href: link(['topics']), value: count(topics.data?.total) },

@@ -4,6 +4,7 @@ import { html } from './html.js';
 import { render } from './render.js';
 import { go, link, useAddress } from './address.js';
 import { firstAnswers, useLostNode, usePolled } from './api.js';
+import { findingsOfFailures } from './failures.js';
 import { plural, showsUtc, switchZone } from './format.js';
 import { Group } from './group.js';
 import { findingsOfGroups, useGroups } from './groupFindings.js';
@@ -94,7 +95,8 @@ function Console() {
   const cluster = usePolled(session?.isOperator || (session && page?.part === 'nodes') ? 'cluster' : null);
   const lost = useLostNode();
   const groups = useGroups(page?.view === Overview);
-  const groupFindings = lost ? [] : findingsOfGroups(groups);
+  const failures = usePolled('failures', {}, page?.view === Overview ? 5 : 10);
+  const groupFindings = lost ? [] : [...findingsOfFailures(failures), ...findingsOfGroups(groups)];
   const [hasHelp, setHelp] = useState(false);
   const [, setUtc] = useState(showsUtc());
   const main = useRef();
@@ -130,7 +132,7 @@ function Console() {
     </header>
     <main ref=${main} tabindex="-1">
       ${lost && html`<${NodeLost} lastAt=${lost.lastAt} session=${session} cluster=${cluster.data} />`}
-      ${session ? html`<${View} key=${place} ...${{ session, cluster, groups, groupFindings, parts, params }} />`
+      ${session ? html`<${View} key=${place} ...${{ session, cluster, groups, failures, groupFindings, parts, params }} />`
         : html`<${Loaded} of=${caller} />`}
       ${hasHelp && html`<${Help} onClose=${() => setHelp(false)} />`}
       <${Said} />

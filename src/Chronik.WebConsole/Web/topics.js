@@ -4,6 +4,7 @@ import { html } from './html.js';
 import { go, link } from './address.js';
 import { refresh, usePolled } from './api.js';
 import { ChangeDialog, Field, Opener } from './change.js';
+import { TopicFailures } from './failures.js';
 import { bytes, count, known, perSecond } from './format.js';
 import { MoreSettings, withMoreSettings } from './moreSettings.js';
 import { Trouble } from './partitions.js';
@@ -64,8 +65,10 @@ export function CreateTopic({ label, defaults }) {
 }
 
 export const TopicState = ({ topic }) => html`
-  <${Trouble} trouble=${topic.trouble} isStarting=${topic.isStarting}
-    before=${topic.troubled && topic.partitions > 1 ? `${count(topic.troubled)} ` : ''} />`;
+  ${(!topic.failures || topic.troubled > 0) && html`
+    <${Trouble} trouble=${topic.trouble} isStarting=${topic.isStarting}
+      before=${topic.troubled && topic.partitions > 1 ? `${count(topic.troubled)} ` : ''} />`}
+  ${topic.failures && html` <${TopicFailures} topic=${topic.name} marks=${topic.failures} />`}`;
 
 export const trafficHint = 'The records written each second, over the last 5 to 10 s';
 

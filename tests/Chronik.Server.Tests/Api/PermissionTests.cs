@@ -42,7 +42,7 @@ public sealed class PermissionTests(ConsoleBroker shared)
         foreach (ApiRoute route in ApiV1.Routes)
         {
             await nobody.RefusedAsync(HttpStatusCode.Unauthorized, route.Method, PathOf(route), BodyOf(route));
-            if (route.Path is "openapi.json" or "session" || route is { Method: "GET", Path: "topics" or "groups" or "subjects" }) continue;
+            if (route is { Method: "GET", Path: "openapi.json" or "session" or "topics" or "groups" or "subjects" or "failures" }) continue;
             await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, PathOf(route), BodyOf(route));
             if (!route.IsChange) continue;
             await alice.RefusedAsync(HttpStatusCode.Forbidden, route.Method, $"{PathOf(route)}?dry-run=true", BodyOf(route));

@@ -29,9 +29,13 @@ public sealed class GroupBrowserTests(ConsoleBroker broker)
         await using Tab tab = await broker.Browser.OpenAsync(broker.Host.HttpAddress, "#/");
         await tab.Page.RouteAsync(
             url => new Uri(url).AbsolutePath == "/api/v1/groups", route => route.FulfillAsync(new() { Body = answer }));
+
+        // Other tests leave dead letters in this broker.
+        const string NoFailures = """{"blocked":[],"letters":[],"more":0}""";
+        await tab.Page.RouteAsync("**/api/v1/failures", route => route.FulfillAsync(new() { Body = NoFailures }));
         await tab.ShowsAsync("Groups with most lag");
         Assert.Equal(["?order=lag&limit=5"], await RefreshGroupsAsync(tab));
-        await tab.ShowsAsync("The group frozen is stuck, 10 min", "It has not moved in refunds-0", "What to do:");
+        await tab.ShowsAsync("The group frozen is stuck, 10 min", "It has not moved in refunds-0", "What to do:", "1 problem");
         Assert.Equal("#/groups/frozen", await tab.Page.Locator(".finding.bad a").GetAttributeAsync("href"));
         Assert.Equal(0, await tab.Page.Locator(".notice.good").CountAsync());
         Assert.Empty(await tab.FindingsAsync());

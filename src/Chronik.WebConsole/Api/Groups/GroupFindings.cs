@@ -44,6 +44,10 @@ internal static class GroupFindings
         bool IsRead(LagRow row) => onlyMarkers.Contains(new TopicPartition(row.Topic, row.Partition));
     }
 
+    /// <summary>A group also gets rid of its lag by failing. So beside a finding about letters, none is good.</summary>
+    public static Finding[] Join(Finding[] ofLetters, IEnumerable<Finding> ofLag) =>
+        [.. ofLetters, .. ofLag.Select(one => one.Level == Good && ofLetters.Length > 0 ? one with { Level = Note } : one)];
+
     /// <summary>Records that are deleted unread lower the lag, which must not pass for reading.</summary>
     private static bool HasDeletedLag(GroupDetails group) =>
         group.Kind != GroupRoster.Share && group.Partitions.Any(row => row.Lag > 0 && row.Committed + row.Lag < row.End);

@@ -21,6 +21,9 @@ internal sealed record GroupAnswer(
     /// <summary>The same as in the list of groups; null if unknown.</summary>
     public LagCondition? Condition { get; init; }
 
+    /// <summary>Null if no failure is known.</summary>
+    public FailureMarks? Failures { get; init; }
+
     /// <summary>The age of the oldest unread record; null if unknown.</summary>
     public long? BehindSeconds { get; init; }
 }
@@ -39,7 +42,11 @@ internal sealed record MemberSummary(string Id, string Client, string Host, stri
 /// <summary>A fact about a group that explains its lag.</summary>
 /// <param name="Level">good, note, warn or bad.</param>
 /// <param name="Advice">What to do; null if nothing.</param>
-internal sealed record Finding(string Level, string Text, string? Advice = null);
+internal sealed record Finding(string Level, string Text, string? Advice = null)
+{
+    /// <summary>The topic whose dead letters show the cause; null for other findings.</summary>
+    public string? LetterTopic { get; init; }
+}
 
 /// <param name="Time">In milliseconds since 1970.</param>
 /// <param name="Lag">Null if it was unknown.</param>

@@ -10,8 +10,13 @@ internal static class GroupsApi
 {
     private const int RangesMax = 20;
 
-    public static Task<GroupPage> ListAsync(ApiCall call) => call.Api.View.Groups.PageAsync(
-        call.List with { Order = call.Choice("order", "name", "name", "lag", "condition") }, call.Text("topic"), call.Caller.Sees);
+    public static async Task<GroupPage> ListAsync(ApiCall call)
+    {
+        GroupPage page = await call.Api.View.Groups.PageAsync(
+            call.List with { Order = call.Choice("order", "name", "name", "lag", "condition") }, call.Text("topic"), call.Caller.Sees);
+        SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
+        return page with { Rows = [.. page.Rows.Select(row => row with { Failures = failures.OfGroup(row.Id) })] };
+    }
 
     public static async Task<GroupAnswer> DescribeAsync(ApiCall call)
     {
@@ -35,16 +40,19 @@ internal static class GroupsApi
         LagVerdict? verdict = lag == 0 ? null : await call.Api.View.Groups.VerdictAsync(group.Group, call.Caller.SeesTopic);
         PartitionLag[] page = await WithAgesAsync(
             call, group.Kind, query.PageOf<LagRow>(isRanked ? rows.OrderByDescending(row => row.Lag ?? long.MaxValue) : rows));
-        Finding[] findings =
+        SeenFailures failures = await call.Api.Failures.RecentAsync(call.Caller);
+        Finding[] ofLetters =
         [
             .. (await Backlogs.LetterProblemsAsync(call.Cluster, group)).Select(problem => new Finding("bad", problem)),
-            .. GroupFindings.Of(group, past, onlyMarkers, verdict),
+            .. failures.FindingsOf(group.Group),
         ];
+        Finding[] findings = GroupFindings.Join(ofLetters, GroupFindings.Of(group, past, onlyMarkers, verdict));
         return new GroupAnswer(
             group.Group, group.Kind, group.State, lag, [.. group.Partitions.Select(row => row.Topic).Distinct()],
             findings, group.Members.Count, [.. members], rows.Length, query.Offset, page, past,
             call.OperationsOn(AclResource.Group(group.Group)))
         {
+            Failures = failures.OfGroup(group.Group),
             Condition = lag == 0 ? LagCondition.Fine : verdict?.Condition,
             BehindSeconds = page.Select(row => row.BehindSeconds).Append(verdict?.AgeMs / 1000).Max(),
         };

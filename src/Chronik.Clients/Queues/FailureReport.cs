@@ -1,0 +1,22 @@
+namespace Chronik.Clients;
+
+/// <summary>The deliveries that stand still, and the dead letters that nobody has handled. The largest come first.</summary>
+/// <param name="More">How many rows are left out of the two lists.</param>
+/// <param name="IsIncomplete">True if a node did not answer, or if some letters are not counted yet.</param>
+internal sealed record FailureReport(
+    IReadOnlyList<BlockedDelivery> Blocked, IReadOnlyList<FailedRecords> Letters, int More, bool IsIncomplete);
+
+/// <param name="Topic">The topic in which the records wait.</param>
+/// <param name="Group">The group whose dead letters cannot be written; null for a schedule.</param>
+/// <param name="Waiting">The records that wait in the blocked partitions, also those that are not due.</param>
+/// <param name="Cause">That of one partition; null without Read on the topic.</param>
+internal sealed record BlockedDelivery(string Topic, string? Group = null, long Waiting = 0, string? Cause = null);
+
+/// <summary>The open letters of one group in one topic for dead letters.</summary>
+/// <param name="Group">Null for letters that name no group.</param>
+/// <param name="IsPartial">True if there may be more.</param>
+/// <param name="Doubt">Why handled letters are counted, too; null if they are not.</param>
+internal sealed record FailedRecords(string Topic, string? Group, long Count, bool IsPartial, string? Doubt)
+{
+    public string InWords() => $"{(IsPartial ? "at least " : "")}{Words.Count(Count, "open dead letter")} in {Topic}";
+}

@@ -1,0 +1,95 @@
+using System.Collections.Concurrent;
+using Chronik.Clients;
+using Chronik.Http;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.WebConsole;
+
+/// <summary>
+/// Counts the open letters that one caller may read. Counting reads the letters, so it works in short rounds, and skips topics that
+/// are empty or were just counted. Only one round may run at a time.
+/// </summary>
+internal sealed class LetterCounter(ConsoleApi api, HttpCaller caller)
+{
+    private const int RoundMs = 1_000;
+    private const int RestFactor = 20;
+    private const int RestMaxMs = 60_000;
+
+    private readonly ConcurrentDictionary<string, Counted> _counted = new();
+    private volatile Dictionary<string, Extent?>? _extents;
+
+    /// <summary>The last count of each topic that has one.</summary>
+    public IEnumerable<OpenLetters> Counts => _counted.Values.Select(one => one.Letters).OfType<OpenLetters>();
+
+    public bool IsComplete => _extents?.Keys.All(Knows) == true;
+
+    /// <summary>False if the topic may have letters that its count lacks.</summary>
+    public bool Knows(string topic) =>
+        _extents?.GetValueOrDefault(topic) is { } now && (now.IsEmpty || _counted.GetValueOrDefault(topic)?.Extent == now);
+
+    /// <returns>How many topics were due.</returns>
+    public async Task<int> RunRoundAsync()
+    {
+        Dictionary<string, Extent?> extents = _extents = await ExtentsAsync();
+        foreach (string topic in _counted.Keys)
+            if (!extents.TryGetValue(topic, out Extent? extent) || extent is { IsEmpty: true }) _counted.TryRemove(topic, out _);
+        string[] due =
+        [
+            .. extents.Keys.Where(topic => extents[topic] is { IsEmpty: false } && IsDue(topic))
+                .OrderBy(topic => _counted.GetValueOrDefault(topic)?.RestsUntilMs),
+        ];
+        using KafkaCluster cluster = api.Connect(caller.Client, ApiCall.ReadTimeout, CancellationToken.None);
+        long endMs = Environment.TickCount64 + RoundMs;
+        foreach (string topic in due.TakeWhile(_ => Environment.TickCount64 < endMs)) await CountAsync(cluster, topic, extents[topic]);
+        return due.Length;
+    }
+
+    /// <summary>A count that no mark can lower stays right until the log changes, or somebody deletes the marks.</summary>
+    private bool IsDue(string topic)
+    {
+        if (_counted.GetValueOrDefault(topic) is not { } last) return true;
+        bool isSettled = Knows(topic) && last.Letters is { Count: 0 } or { Doubt: not null };
+        return Environment.TickCount64 >= last.RestsUntilMs + (isSettled ? RestMaxMs : 0);
+    }
+
+    private async Task CountAsync(KafkaCluster cluster, string topic, Extent? extent)
+    {
+        long beganMs = Environment.TickCount64;
+        OpenLetters? letters = _counted.GetValueOrDefault(topic)?.Letters;
+        try
+        {
+            letters = await OpenLetters.CountAsync(cluster, topic);
+        }
+        catch (Exception e) when (ApiException.Of(e) is not null)
+        {
+            extent = null; // The old count stays, so that a failover does not hide letters.
+        }
+
+        long nowMs = Environment.TickCount64;
+        _counted[topic] = new(letters, extent, nowMs + Math.Min(RestMaxMs, RestFactor * (nowMs - beganMs)));
+    }
+
+    /// <summary>The extent of a topic is null if one of its leaders did not answer.</summary>
+    private async Task<Dictionary<string, Extent?>> ExtentsAsync()
+    {
+        TopicImage[] topics =
+        [
+            .. api.Node.Metadata.Topics.Values
+                .Where(topic => QueueSettings.TakesDeadLetters(topic) && caller.May(AclOperation.Read, AclResourceType.Topic, topic.Name)),
+        ];
+        Dictionary<string, LogFigures?[]> logs = await ClusterLogs.CollectAsync(api.Node, [.. topics.Select(topic => topic.Name)]);
+        return topics.ToDictionary(topic => topic.Name, topic => Extent.Of(topic.Id, logs.GetValueOrDefault(topic.Name)));
+    }
+
+    /// <summary>The sums of a topic's first and last offsets. They change whenever a letter arrives or expires.</summary>
+    private sealed record Extent(TopicId Id, long Starts, long Ends)
+    {
+        public bool IsEmpty => Starts == Ends;
+
+        public static Extent? Of(TopicId id, LogFigures?[]? logs) =>
+            (logs.Sum(log => log.Start), logs.Sum(log => log.End)) is (long starts, long ends) ? new(id, starts, ends) : null;
+    }
+
+    private sealed record Counted(OpenLetters? Letters, Extent? Extent, long RestsUntilMs);
+}

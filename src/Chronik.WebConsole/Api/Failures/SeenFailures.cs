@@ -1,0 +1,68 @@
+using Chronik.Clients;
+using Chronik.Http;
+using Chronik.Metadata;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The blocked deliveries and open letters that the caller of one request may see.</summary>
+/// <param name="isLate">True if the figures are those of an earlier request.</param>
+internal sealed class SeenFailures(HttpCaller caller, MetadataImage image, BlockedList blocked, LetterCounter counter, bool isLate)
+{
+    private BlockedDelivery[] Blocked => field ??=
+    [
+        .. blocked.Rows.Where(row => caller.SeesTopic(row.Topic) && (row.Group is null || caller.Sees(AclResourceType.Group, row.Group)))
+            .Select(row => MayRead(row.Topic) ? row : row with { Cause = null }),
+    ];
+
+    /// <summary>The letters name their groups, so Read on their topic is enough.</summary>
+    private FailedRecords[] Letters => field ??=
+    [
+        .. counter.Counts.Where(open => MayRead(open.Topic))
+            .SelectMany(open => open.ByGroup, (open, one) =>
+                new FailedRecords(open.Topic, one.Key is "" ? null : one.Key, one.Value, open.IsPartial, open.Doubt))
+            .OrderByDescending(row => row.Count).ThenBy(row => row.Topic, StringComparer.Ordinal),
+    ];
+
+    public FailureReport Report() => new(
+        [.. Blocked.Take(ListQuery.Rows)], [.. Letters.Take(ListQuery.Rows)],
+        More: Blocked.Skip(ListQuery.Rows).Count() + Letters.Skip(ListQuery.Rows).Count(),
+        IsIncomplete: isLate || blocked.IsIncomplete || !counter.IsComplete);
+
+    public FailureMarks? OfTopic(string topic) =>
+        MarksOf(Blocked.Any(row => row.Group is null && row.Topic == topic), [.. Letters.Where(row => row.Topic == topic)], false);
+
+    public FailureMarks? OfGroup(string group) =>
+        MarksOf(Blocked.Any(row => row.Group == group), [.. Letters.Where(row => row.Group == group)], UncountedTopicOf(group) is not null);
+
+    public IEnumerable<Finding> FindingsOf(string group)
+    {
+        foreach (BlockedDelivery row in Blocked.Where(row => row.Group == group && row.Cause is null))
+            yield return new("bad", $"Dead letters for {row.Topic} cannot be written.", "To see the cause, you need Read on that topic.");
+        FailedRecords[] own = [.. Letters.Where(row => row.Group == group)];
+        foreach (FailedRecords row in own)
+        {
+            string advice = $"These records have failed. Mend the cause, then send the letters back or dismiss them. {row.Doubt}";
+            yield return new("warn", $"The group has {row.InWords()}.", advice.TrimEnd()) { LetterTopic = row.Topic };
+        }
+
+        if (own.Length > 0 || UncountedTopicOf(group) is not { } topic) yield break;
+        const string Unknown = "It is not known whether the group has dead letters.";
+        yield return MayRead(topic)
+            ? new("note", Unknown, $"Not all letters in {topic} are counted.") { LetterTopic = topic }
+            : new("note", Unknown, "You need Read on their topic.");
+    }
+
+    private static FailureMarks? MarksOf(bool isBlocked, FailedRecords[] letters, bool isUncounted) =>
+        isBlocked || isUncounted || letters.Length > 0
+            ? new(isBlocked, letters.Sum(row => row.Count), isUncounted || letters.Any(row => row.IsPartial))
+            : null;
+
+    /// <summary>The group's topic for letters, if that may have letters that are not counted.</summary>
+    private string? UncountedTopicOf(string group) =>
+        QueueSettings.LetterTopicOf(image, group) is { } topic && image.Topics.ContainsKey(topic)
+        && (!MayRead(topic) || !counter.Knows(topic) || Letters.Any(row => row.IsPartial && row.Topic == topic))
+            ? topic
+            : null;
+
+    private bool MayRead(string topic) => caller.May(AclOperation.Read, AclResourceType.Topic, topic);
+}

@@ -1,0 +1,33 @@
+using Chronik.Broker;
+using Chronik.Clients;
+
+namespace Chronik.WebConsole;
+
+/// <summary>The blocked deliveries of a node or of the cluster, by topic and group. The largest come first.</summary>
+internal sealed record BlockedList(IReadOnlyList<BlockedDelivery> Rows, bool IsIncomplete)
+{
+    public static async Task<BlockedList> OfNodeAsync(ChronikNode node)
+    {
+        BlockedDelivery[] all = Merge((await node.FindBlockedMovesAsync().ConfigureAwait(false))
+            .Select(move => new BlockedDelivery(move.Topic, move.Group, move.Waiting, move.Cause)));
+        return new([.. all.Take(NodeAnswer.RowsMax)], IsIncomplete: all.Length > NodeAnswer.RowsMax);
+    }
+
+    /// <summary>Sends one request to each node that can be reached. The other nodes lose their leaderships.</summary>
+    public static async Task<BlockedList> CollectAsync(ChronikNode node)
+    {
+        bool hasSchedules = node.Metadata.Topics.Values.Any(topic => QueueSettings.ScheduleTargetOf(topic) is not null);
+        if (!hasSchedules && node.Metadata.GroupConfigs.Count == 0) return new([], IsIncomplete: false);
+        NodeReply[] replies = await node.RequestAllAsync(
+            node.Metadata.Brokers.Keys.Where(node.IsThere), _ => new NodeRequest { About = NodeRequest.Blocked }).ConfigureAwait(false);
+        BlockedList?[] lists = [.. replies.Select(reply => reply.Answer?.Blocked)];
+        bool isIncomplete = !node.Controller.IsSome || lists.Any(list => list?.IsIncomplete != false);
+        return new(Merge(lists.SelectMany(list => list?.Rows ?? [])), isIncomplete);
+    }
+
+    private static BlockedDelivery[] Merge(IEnumerable<BlockedDelivery> rows) =>
+    [
+        .. rows.GroupBy(row => (row.Topic, row.Group), (_, same) => same.First() with { Waiting = same.Sum(row => row.Waiting) })
+            .OrderByDescending(row => row.Waiting).ThenBy(row => row.Topic, StringComparer.Ordinal),
+    ];
+}

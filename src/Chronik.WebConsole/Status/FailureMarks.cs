@@ -1,0 +1,7 @@
+namespace Chronik.WebConsole;
+
+/// <summary>The failures of a topic or a group, for its badges.</summary>
+/// <param name="IsBlocked">True if the schedule cannot deliver, or if the group's letters cannot be written.</param>
+/// <param name="OpenLetters">Dead letters that are neither sent back nor dismissed.</param>
+/// <param name="IsPartial">True if there may be more open letters.</param>
+internal sealed record FailureMarks(bool IsBlocked, long OpenLetters, bool IsPartial);
