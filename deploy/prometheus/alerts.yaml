@@ -31,7 +31,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: 'Scheduled records or dead letters on {{ $labels.instance }} cannot reach their topic'
+          summary: 'Scheduled records or dead letters on {{ $labels.instance }} cannot reach their topic; chronik cluster status says why'
           runbook: docs/troubleshooting.md#scheduled-records-or-dead-letters-do-not-arrive
 
       - alert: ChronikProduceRefused
@@ -208,3 +208,10 @@ groups:
         annotations:
           summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires soon'
           runbook: docs/troubleshooting.md#a-certificate-expires
+
+      - alert: ChronikNewDeadLetters
+        expr: sum by (job) (increase(chronik_dead_letters_written_total[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: 'Records have failed and become dead letters; chronik cluster status names the groups'
+          runbook: docs/troubleshooting.md#a-group-has-dead-letters

@@ -12,4 +12,13 @@ public sealed class PromtoolTests
         (int code, string? output) = Promtool.Run("", "check", kind, Path.Combine(Repository.Root, "deploy/prometheus", file));
         Assert.True(code == 0, output);
     }
+
+    [PromtoolTheory]
+    [InlineData("queue-alerts.yaml")]
+    public void Alerts_fire_and_end_as_their_examples_say(string file)
+    {
+        string examples = Path.Combine(Repository.Root, "tests/Chronik.Unit.Tests/Architecture", file);
+        (int code, string? output) = Promtool.Run("", "test", "rules", examples);
+        Assert.True(code == 0, output);
+    }
 }
