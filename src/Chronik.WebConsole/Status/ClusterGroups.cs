@@ -1,4 +1,5 @@
 using Chronik.Broker;
+using Chronik.Clients;
 using Chronik.Metadata;
 using Chronik.Model;
 
@@ -82,6 +83,9 @@ internal sealed class ClusterGroups
         return Judge.VerdictOf(group);
     }
 
+    /// <summary>True for a group whose offsets mark handled letters. It reads nothing, so its lag raises no alarm.</summary>
+    public static bool HoldsMarks(string id) => id.StartsWith(LetterMarks.GroupPrefix, StringComparison.Ordinal);
+
     private static GroupReport Narrowed(GroupReport group, Func<string, bool> isShown) =>
         group.Topics?.All(read => isShown(read.Topic)) == false ? group.With([.. group.Topics.Where(read => isShown(read.Topic))]) : group;
 
@@ -97,7 +101,10 @@ internal sealed class ClusterGroups
 
         // While a coordinator moves, two nodes may report its groups.
         GroupReport[] groups =
-            [.. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)];
+        [
+            .. lists.SelectMany(list => list?.Groups ?? []).DistinctBy(group => group.Id).OrderBy(one => one.Id, StringComparer.Ordinal)
+                .Select(group => HoldsMarks(group.Id) ? group.With([]) : group),
+        ];
         await Judge.LoadWorstAsync(groups).ConfigureAwait(false);
         return new GroupSnapshot(
             groups, [.. nodes.Where((id, i) => lists[i] is null && _node.IsThere(id)).Select(id => id.Value)], !isComplete);

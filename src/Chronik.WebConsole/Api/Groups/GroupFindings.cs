@@ -20,6 +20,8 @@ internal static class GroupFindings
     public static IReadOnlyList<Finding> Of(
         GroupDetails described, IReadOnlyList<LagSample> past, IReadOnlySet<TopicPartition> onlyMarkers, LagVerdict? verdict)
     {
+        if (ClusterGroups.HoldsMarks(described.Group))
+            return [new(Note, "The offsets of this group mark which dead letters are handled.", "Deleting it makes them all open again.")];
         LagRow[] waiting = [.. described.Partitions.Select(row => IsRead(row) ? row with { Lag = 0 } : row)];
         GroupDetails group = described with { Partitions = waiting };
         long lag = group.Partitions.Sum(row => row.Lag ?? 0);
