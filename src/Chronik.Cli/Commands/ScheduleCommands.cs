@@ -19,7 +19,7 @@ internal static class ScheduleCommands
         {
             if (session.Get(count) is < 0 or > Schedules.ListedMax)
                 throw CommandException.Usage($"--count must be from 0 to {Schedules.ListedMax}");
-            WaitingList<KeyedPlace> waiting = await Schedules.ListAsync(
+            WaitingList<KeyedPlace> waiting = await WaitingPlaces.ListAsync(
                 session.Cluster, session.Get(topic), session.Get(count), (partition, in _, in record) =>
                     new KeyedPlace(partition, record.Offset.Value, record.IsKeyNull ? null : Encoding.UTF8.GetString(record.Key)));
             session.Show(waiting, Json.Default.WaitingListKeyedPlace, list =>
@@ -36,6 +36,7 @@ internal static class ScheduleCommands
             if (session.IsJson) return;
             if (waiting.Total > waiting.Rows.Count)
                 session.Note($"these are {waiting.Rows.Count} of {Words.Count(waiting.Total, "waiting record")}. --count lists more");
+            if (waiting.IsIncomplete) session.Note("it is not known how many records wait: some partitions are not counted at the moment");
             foreach (string problem in waiting.Problems) session.Note(Harmless.Line(problem));
         });
         return command;

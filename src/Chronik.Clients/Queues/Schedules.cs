@@ -7,15 +7,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Clients;
 
-/// <param name="Due">In milliseconds since 1970.</param>
-internal sealed record WaitingRow<T>(long Due, string? Id, T Record);
-
-/// <param name="Total">All records that wait.</param>
-/// <param name="Rows">The next ones, earliest first.</param>
-/// <param name="Problems">Why records are not delivered at the moment.</param>
-internal sealed record WaitingList<T>(long Total, IReadOnlyList<WaitingRow<T>> Rows, IReadOnlyList<string> Problems);
-
-/// <summary>Lists and cancels the records that wait in a topic with schedule.target.</summary>
+/// <summary>Cancels the records that wait in a topic with schedule.target.</summary>
 internal static class Schedules
 {
     public const int ListedMax = 10_000;
@@ -30,27 +22,6 @@ internal static class Schedules
         throw new ClientException(
             $"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. "
             + $"`chronik topic create NAME -c {ScheduleConfigs.Target}={topic}` creates a topic that delivers to it.");
-    }
-
-    public static async Task<WaitingList<T>> ListAsync<T>(KafkaCluster cluster, string topic, int count, RecordMapper<T> map)
-    {
-        await RequireAsync(cluster, topic);
-        List<DescribeWaitingResponse.Backlog> all = (await Backlogs.ListAsync(cluster, topic, count)).FindAll(one => one.GroupId is "");
-        ILookup<int, DescribeWaitingResponse.DueRecord> next = all.SelectMany(one => one.Next, (one, due) => (one.Partition, Due: due))
-            .OrderBy(one => one.Due.DueMs).Take(count).ToLookup(one => one.Partition, one => one.Due);
-        List<WaitingRow<T>> rows = [];
-        foreach (IGrouping<int, DescribeWaitingResponse.DueRecord> same in next)
-        {
-            Dictionary<long, long> times = same.ToDictionary(one => one.Offset, one => one.DueMs);
-            PartitionReader<WaitingRow<T>> reader = new(cluster, topic, same.Key, (partition, in batch, in record) =>
-                new(times[record.Offset.Value], record.HeaderText(ScheduleHeaders.Id), map(partition, batch, record)));
-            rows.AddRange((await reader.PickAsync(times.Keys)).Values);
-        }
-
-        IEnumerable<string> problems = all.Where(one => one.Problem is not null)
-            .GroupBy(one => one.Problem, one => $"{topic}-{one.Partition}")
-            .Select(same => $"Nothing is delivered from {Words.Some(same)}: {same.Key}");
-        return new(all.Sum(one => one.Waiting), [.. rows.OrderBy(row => row.Due)], [.. problems]);
     }
 
     /// <param name="partition">Null for all, because an id may hold only within its partition.</param>

@@ -13,7 +13,7 @@ internal static class QueuesApi
     public static ApiRoute[] Routes() =>
     [
         ApiRoute.Get(KafkaClients, "topics/{topic}/waiting", "The records that a topic with schedule.target delivers next",
-            ApiJson.Default.WaitingListShownRecord, WaitingAsync, Limit),
+            ApiJson.Default.WaitingListShownRecord, WaitingAsync, Limit, WaitingSearch.Filter),
         ApiRoute.Change(KafkaClients, "DELETE", "topics/{topic}/waiting/{partition}/{offset}", "Cancel a waiting record", CancelAsync),
     ];
 
@@ -21,7 +21,7 @@ internal static class QueuesApi
     {
         string topic = call.Topic(AclOperation.Read).Name;
         using IDisposable slot = await call.Api.Searches.TakeAsync(call.Context.RequestAborted);
-        return await Schedules.ListAsync(call.Cluster, topic, LimitOf(call), await ViewerAsync(call, topic));
+        return await WaitingSearch.RunAsync(call, topic, LimitOf(call), await ViewerAsync(call, topic));
     }
 
     private static async Task<Change> CancelAsync(ApiCall call)

@@ -18,7 +18,7 @@ export const valuesOf = form => Object.fromEntries(new FormData(form));
  * - confirm is a name that the user must type first, for changes that destroy data.
  * - details(plan) shows more of what will happen.
  */
-export function ChangeDialog({ title, verb, requestOf, confirm, details, onDone, onClose, children }) {
+export function ChangeDialog({ title, verb, dismiss = 'Cancel', requestOf, confirm, details, onDone, onClose, children }) {
   const [plan, setPlan] = useState(null);
   const [error, setError] = useState(null);
   const [isBusy, setBusy] = useState(false);
@@ -50,7 +50,7 @@ export function ChangeDialog({ title, verb, requestOf, confirm, details, onDone,
     steps.current.querySelector('form:not([hidden]) :is(input, textarea, select, [type=submit])')?.focus();
   }, [plan]);
 
-  const cancel = html`<button type="button" onClick=${onClose}>Cancel</button>`;
+  const cancel = html`<button type="button" onClick=${onClose}>${dismiss}</button>`;
   return html`
     <${Dialog} title=${title} onClose=${onClose}>
       <div ref=${steps} aria-busy=${isBusy}>

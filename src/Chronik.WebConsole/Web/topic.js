@@ -58,7 +58,9 @@ export function Topic({ session, parts: [, name, tab = ''], params }) {
   };
   const content = () => {
     if (tab === 'keys') return html`<${Keys} topic=${name} hasVersions=${answer.data.keyIndex === 'versions'} params=${params} />`;
-    if (tab === 'waiting') return html`<${Waiting} topic=${name} target=${answer.data.scheduleTarget} mayCancel=${may('Write')} />`;
+    if (tab === 'waiting') {
+      return html`<${Waiting} topic=${name} target=${answer.data.scheduleTarget} mayCancel=${may('Write')} filter=${params.filter} />`;
+    }
     if (tab === 'dead-letters') return html`<${DeadLetters} key=${name} topic=${name} params=${params} />`;
     if (tab === 'groups') return html`<${Readers} name=${name} params=${params} />`;
     if (tab === 'settings') return html`<${Settings} topic=${topic} may=${may} params=${params} />`;
