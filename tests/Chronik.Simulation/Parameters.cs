@@ -1,7 +1,6 @@
 using Chronik.Broker.Liveness;
 using Chronik.Model;
 using Chronik.Simulation.Store;
-using Chronik.Simulation.World;
 
 namespace Chronik.Simulation;
 

@@ -86,6 +86,12 @@ internal static class ConfigCommand
         Session session, SettingsOwner owner, List<(string Name, string? Value)> wanted)
     {
         await owner.AlterAsync(session.Cluster, wanted);
+        if (owner.Kind == ConfigResourceKind.Topic)
+        {
+            foreach (string warning in await StoppedDeliveries.WarningsAsync(session.Cluster, owner.Name, wanted))
+                session.Note(Harmless.Line(warning));
+        }
+
         long changed = Stopwatch.GetTimestamp();
         while (true)
         {

@@ -2,7 +2,7 @@ using Chronik.Metadata;
 
 namespace Chronik.Clients;
 
-/// <summary>Names the schedules and groups that can no longer deliver once a topic is deleted.</summary>
+/// <summary>Names the schedules and groups that can no longer deliver once a topic is deleted or changed.</summary>
 internal static class StoppedDeliveries
 {
     private const int NamesMax = 10;
@@ -28,10 +28,39 @@ internal static class StoppedDeliveries
         if (sources[false].Any()) yield return $"Without {topic}, schedules or groups that you may not see cannot deliver.";
     }
 
+    /// <summary>For the changes that a broker accepts, because they may stop only some records, or are meant to stop letters.</summary>
+    /// <param name="changes">A value of null resets its setting.</param>
+    public static async Task<string[]> WarningsAsync(KafkaCluster cluster, string topic, IEnumerable<(string Name, string? Value)> changes)
+    {
+        (ConfigResourceKind Kind, string Effect)[] effects = [.. changes.Select(EffectOf).OfType<(ConfigResourceKind, string)>()];
+        if (effects.Length == 0) return [];
+        ILookup<ConfigResourceKind, string> sources = (await MoveLinks.ReadAllAsync(cluster)).Targets
+            .Where(link => link.Value == topic).ToLookup(link => link.Key.Kind, link => link.Key.Name);
+        return
+        [
+            .. effects.Where(one => sources.Contains(one.Kind))
+                .Select(one => $"{topic} gets records from {Subject(one.Kind, [.. sources[one.Kind]])}. {one.Effect}"),
+        ];
+    }
+
+    private static (ConfigResourceKind, string)? EffectOf((string Name, string? Value) change) => change switch
+    {
+        (TopicConfigs.MaxMessageBytes, _) =>
+            (ConfigResourceKind.Topic, "A waiting record above the new limit stops its partition until you cancel it."),
+        (var name, { } value) when TopicConfigs.Compacts(name, value) =>
+            (ConfigResourceKind.Topic, "A waiting record without a key stops its partition until you cancel it."),
+        (DeadLetterConfigs.Consent, var value) when !bool.TryParse(value, out bool consents) || !consents =>
+            (ConfigResourceKind.Group, "These dead letters wait until the topic consents again."),
+        _ => null,
+    };
+
+    private static string Subject(ConfigResourceKind kind, string[] names) =>
+        $"the {(kind == ConfigResourceKind.Topic ? "schedule" : "group")}{(names.Length == 1 ? "" : "s")} "
+        + Words.Some(names.Order(StringComparer.Ordinal), NamesMax);
+
     private static string Warning(string topic, ConfigResourceKind kind, string[] names)
     {
-        (string source, string task) = kind == ConfigResourceKind.Topic ? ("schedule", "deliver records") : ("group", "write dead letters");
-        return $"Without {topic}, the {source}{(names.Length == 1 ? "" : "s")} {Words.Some(names.Order(StringComparer.Ordinal), NamesMax)} "
-            + $"cannot {task}. These wait until the topic exists again.";
+        string task = kind == ConfigResourceKind.Topic ? "deliver records" : "write dead letters";
+        return $"Without {topic}, {Subject(kind, names)} cannot {task}. These wait until the topic exists again.";
     }
 }

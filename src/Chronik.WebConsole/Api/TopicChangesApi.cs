@@ -59,11 +59,12 @@ internal static class TopicChangesApi
             changes.Select(one => $"{one.Key} from {before.GetValueOrDefault(one.Key) ?? "nothing"} to {one.Value ?? "its default"}");
         IEnumerable<string> arguments =
             changes.SelectMany(one => one.Value is null ? ["--reset", one.Key] : new[] { $"{one.Key}={one.Value}" });
+        string[] stopped = await StoppedDeliveries.WarningsAsync(call.Cluster, topic, changes.Select(one => (one.Key, one.Value)));
         return new Change($"In {topic}, change {string.Join(", and ", steps)}.", call.Command(["topic", "config", topic, .. arguments]))
         {
             Warnings = changes.Keys.Intersect(DeletingSettings).Any()
-                ? ["The broker soon deletes the records that the new value no longer keeps. You cannot get them back."]
-                : [],
+                ? ["The broker soon deletes the records that the new value no longer keeps. You cannot get them back.", .. stopped]
+                : stopped,
         };
     }
 

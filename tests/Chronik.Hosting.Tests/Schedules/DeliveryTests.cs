@@ -66,6 +66,19 @@ public sealed class DeliveryTests(BrokerFixture chronik) : IClassFixture<BrokerF
         await ArrivesAsync("full", "fits\n");
     }
 
+    [Fact]
+    public async Task A_change_that_may_stop_deliveries_names_them()
+    {
+        await chronik.OutputAsync("group config senders errors.deadletterqueue.topic.name=dlq.both");
+        await CreateAsync("dlq.both", "-p 1", ("errors.deadletterqueue.group.enable", "true"));
+        Assert.Equal("", await NotesAsync("retention.ms=1d"));
+        Assert.Matches("schedule dlq.both-later.*above the new limit", await NotesAsync("max.message.bytes=500"));
+        Assert.Matches("group senders.*wait", await NotesAsync("--reset errors.deadletterqueue.group.enable"));
+        Assert.Matches("schedule dlq.both-later.*without a key", await NotesAsync("cleanup.policy=compact"));
+
+        async Task<string> NotesAsync(string change) => (await chronik.RunAsync($"topic config dlq.both {change}")).Errors;
+    }
+
     private async Task CreateAsync(string target, string settings, params (string, string)[] ofTarget)
     {
         await chronik.Broker.CreateTopicAsync(target, 1, ofTarget);
