@@ -1,6 +1,3 @@
-using Chronik.Metadata;
-using Chronik.Protocol.Messages;
-
 namespace Chronik.Clients;
 
 /// <summary>How many letters of a topic are open: neither sent back nor dismissed.</summary>
@@ -12,8 +9,6 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
     private const int LettersMax = 10_000;
     private const int FirstRound = 500;
     private const int BytesMax = 16 << 20;
-    private const short ConfigsVersion = 2;
-    private const int TopicsAtOnce = 500;
 
     public long Count => ByGroup.Values.Sum();
 
@@ -41,24 +36,5 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
         }
 
         return new(range.Topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Doubt);
-    }
-
-    /// <summary>The topics that consent to letters, of those whose settings the caller may see.</summary>
-    /// <remarks>A node finds them in its own metadata, with <see cref="QueueSettings.TakesDeadLetters"/>.</remarks>
-    public static async Task<List<string>> TopicsAsync(KafkaCluster cluster)
-    {
-        const sbyte Kind = (sbyte)ConfigResourceKind.Topic;
-        List<string> topics = [];
-        foreach (string[] names in (await cluster.MetadataAsync(null)).Topics.Select(topic => topic.Name!).Chunk(TopicsAtOnce))
-        {
-            DescribeConfigsRequest request = new();
-            foreach (string name in names)
-                request.Resources.Add(new() { ResourceType = Kind, ResourceName = name, ConfigurationKeys = [DeadLetterConfigs.Consent] });
-            topics.AddRange((await cluster.AskAnyAsync(request, ConfigsVersion)).Results
-                .Where(result => result.Configs is [var consent] && bool.TryParse(consent.Value, out bool takes) && takes)
-                .Select(result => result.ResourceName));
-        }
-
-        return [.. topics.Order(StringComparer.Ordinal)];
     }
 }

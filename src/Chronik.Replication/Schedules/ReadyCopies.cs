@@ -24,6 +24,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
     private PriorityQueue<ValueTuple, WaitingRecord> _batches = new(); // The first record of each batch that is in no run yet.
     private long _bytes;
     private long _readBytes;
+    private bool _isInOrder; // The last run ends before the next batch begins. Such batches are needed one by one, and are not read early.
 
     private long Share => group.Node.ScheduleMemory.ShareOfCopies(waiting.Bytes);
 
@@ -51,6 +52,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
     {
         _readBytes = 0;
         Free(waiting.Next(1) is [var first] ? first : null);
+        if (_isInOrder && _runs.Count > 0) return false;
         if (!_batches.TryPeek(out _, out WaitingRecord next) || next.DueMs > nowMs + LeadMs || Room <= Share / 3) return false;
         ReadRun(nowMs);
         return true;
@@ -166,6 +168,7 @@ internal sealed class ReadyCopies(GroupContext group, StateMachine machine, Wait
         Array.Sort(offsets);
         Run run = new(new RecordCopier(bytes), offsets, batch.Compression, bytes + ((long)EntryBytes * count));
         _runs.Enqueue(run, _candidates[count - 1].Place);
+        _isInOrder = _batches.TryPeek(out _, out WaitingRecord other) && _candidates[count - 1].Place.CompareTo(other) < 0;
         Count(run.Bytes);
         int next = 0;
         foreach (RecordView record in batch.BoundedRecords())

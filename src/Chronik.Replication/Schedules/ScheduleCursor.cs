@@ -51,8 +51,13 @@ internal sealed record ScheduleCursor(long Oldest, long Mark, WaitingRecord Last
         && (config.ResumeVersion, config.ResumeAtMs).CompareTo((ResumeVersion, ResumedAtMs)) > 0;
 
     /// <summary>Makes the records wait again that were due from schedule.resume.at on.</summary>
-    public ScheduleCursor Resume(ScheduleConfig config, long end) => BackTo(config.ResumeAtMs)
-        with { Oldest = 0, ResumedAtMs = config.ResumeAtMs, ResumeVersion = config.ResumeVersion, RepeatsTo = end };
+    public ScheduleCursor Resume(ScheduleConfig config, long end) => BackTo(config.ResumeAtMs) with
+    {
+        Oldest = 0,
+        ResumedAtMs = config.ResumeAtMs,
+        ResumeVersion = config.ResumeVersion,
+        RepeatsTo = end,
+    };
 
     /// <summary>The cursor after a move.</summary>
     public ScheduleCursor Advance(long oldest, long mark, WaitingRecord last)

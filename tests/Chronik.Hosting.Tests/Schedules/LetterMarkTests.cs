@@ -27,7 +27,6 @@ public sealed class LetterMarkTests(SecuredFixture broker) : LetterRig(broker)
         {
             OpenLetters open = await OpenLetters.CountAsync(kafka, Letters);
             Assert.Equal((count, isPartial), (open.Count, open.IsPartial));
-            Assert.Equal([Letters], (await OpenLetters.TopicsAsync(kafka)).Intersect([Letters, Jobs]));
         });
     }
 
