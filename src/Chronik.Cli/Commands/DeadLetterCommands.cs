@@ -9,6 +9,9 @@ internal sealed record LetterCount(string Group, int Open);
 /// <summary><c>chronik dead-letter</c>: lists and counts dead letters, sends their records back, and dismisses them.</summary>
 internal sealed class DeadLetterCommands(Runner run)
 {
+    private const string WhichTopic =
+        "Name the group's errors.deadletterqueue.topic.name; `chronik cluster status` lists those with letters";
+
     private readonly Argument<string> _topic = run.Topic<string>("TOPIC");
     private readonly PlaceOptions _place = new();
     private readonly Option<string?> _from = new("--from") { Description = $"Only from here on: {Position.Forms}", HelpName = "POSITION" };
@@ -27,7 +30,7 @@ internal sealed class DeadLetterCommands(Runner run)
 
     public Command Create()
     {
-        Command list = new("list", "Lists the open letters in a topic: origin, group, deliveries and cause")
+        Command list = new("list", "Lists the open letters in a topic: origin, group, deliveries and cause. " + WhichTopic)
         {
             _topic, _group, _place.Partition, _from, _handled,
         };
@@ -64,7 +67,7 @@ internal sealed class DeadLetterCommands(Runner run)
         }
 
         if (hasRecords && !hasLetters)
-            throw new CommandException($"{choice.Topic} has no letters. Name the group's errors.deadletterqueue.topic.name");
+            throw new CommandException($"{choice.Topic} has no letters. {WhichTopic}");
     }
 
     private async Task ListAsync(Session session)

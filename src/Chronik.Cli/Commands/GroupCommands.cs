@@ -41,8 +41,12 @@ internal static class GroupCommands
             List<GroupDetails> groups = [];
             foreach (string name in session.Get(names)) groups.Add(await GroupDescription.OfAsync(session.Cluster, name));
             foreach (GroupDetails group in groups)
-                foreach (string problem in await Backlogs.LetterProblemsAsync(session.Cluster, group))
-                    session.Note(Harmless.Line($"{group.Group}: {problem}"));
+            {
+                List<string> problems = await Backlogs.LetterProblemsAsync(session.Cluster, group);
+                if (await OpenLetters.DescribeAsync(session.Cluster, group) is { } open) problems.Add(open);
+                foreach (string problem in problems) session.Note(Harmless.Line($"{group.Group}: {problem}"));
+            }
+
             if (session.IsJson)
             {
                 session.Show(groups, Json.Default.IReadOnlyListGroupDetails, _ => new Table());

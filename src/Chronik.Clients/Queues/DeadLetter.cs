@@ -23,6 +23,9 @@ internal sealed record DeadLetter(
 
     internal bool IsOfSubscription { get; private init; }
 
+    /// <summary>Null if the letter does not name the id of its origin.</summary>
+    internal string? TopicId { get; private init; }
+
     public static DeadLetter Read(int partition, in RecordView record)
     {
         LetterOrigin? origin = OriginOf(record, DeadLetterHeaders.Topic, DeadLetterHeaders.Partition, DeadLetterHeaders.Offset);
@@ -37,6 +40,7 @@ internal sealed record DeadLetter(
         return new(partition, record.Offset.Value, record.Timestamp, origin, group, deliveries, cause, hasCopy)
         {
             IsWhole = copied == "true",
+            TopicId = record.HeaderText(DeadLetterHeaders.TopicId),
         };
     }
 

@@ -21,7 +21,7 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
         Dictionary<long, NewRecord> originals;
         try
         {
-            if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await cluster.TopicAsync(origin.Topic);
+            if (!_topics.ContainsKey(origin.Topic)) _topics[origin.Topic] = await DescribeAsync(origin.Topic);
             _topics[origin.Topic].Choose([origin.Partition]);
             PartitionReader<NewRecord> reader = new(cluster, origin.Topic, origin.Partition, (_, in _, in record) => Copy(record));
             originals = await reader.PickAsync(parcels.Where(one => needsProof || !one.Letter.IsWhole).Select(one => one.Origin.Offset));
@@ -50,10 +50,18 @@ internal sealed class LetterOriginals(KafkaCluster cluster, LetterProof proof)
         }
     }
 
+    private async Task<MetadataResponse.MetadataResponseTopic> DescribeAsync(string topic)
+    {
+        MetadataResponse.MetadataResponseTopic described = await cluster.TopicAsync(topic);
+        described.TopicId = (await cluster.MetadataAsync([topic], withIds: true)).Topics[0].TopicId;
+        return described;
+    }
+
     private async Task FillAsync(Parcel parcel, NewRecord? original, bool needsProof)
     {
         // The original has the headers that some copies lack. But after a topic was mirrored, another record may be at its offset.
         DeadLetter letter = parcel.Letter;
+        if (letter.TopicId is { } id && id != $"{new TopicId(_topics[parcel.Origin.Topic].TopicId)}") original = null;
         if (original is { } record && !letter.IsWhole && (!letter.HasCopy || Fingerprint.Of(record) == parcel.Print))
             parcel.Record = record;
         if (original is null && !letter.HasCopy) parcel.Refusal = $"it has no copy of the record, and {parcel.Origin} is deleted.";

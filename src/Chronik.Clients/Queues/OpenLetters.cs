@@ -1,3 +1,5 @@
+using Chronik.Metadata;
+
 namespace Chronik.Clients;
 
 /// <summary>How many letters of a topic are open: neither sent back nor dismissed.</summary>
@@ -36,5 +38,23 @@ internal sealed record OpenLetters(string Topic, IReadOnlyDictionary<string, lon
         }
 
         return new(range.Topic, counts, IsPartial: all.Length > LettersMax || bytes > BytesMax, marks.Doubt);
+    }
+
+    /// <summary>A sentence about a share group's open letters; null if it has none, or if they cannot be read.</summary>
+    public static async Task<string?> DescribeAsync(KafkaCluster cluster, GroupDetails group)
+    {
+        if (group.Kind != GroupRoster.Share) return null;
+        MoveLinks links = await MoveLinks.ReadAsync(cluster, [ConfigResource.OfGroup(group.Group)], created: []);
+        if (links.Targets.Values.FirstOrDefault() is not { } topic) return null;
+        try
+        {
+            OpenLetters open = await CountAsync(cluster, topic);
+            FailedRecords own = new(topic, group.Group, open.ByGroup.GetValueOrDefault(group.Group), open.IsPartial, open.Doubt);
+            return own.Count == 0 ? null : $"{own.InWords()}. {own.Doubt}".TrimEnd();
+        }
+        catch (ClientException)
+        {
+            return null;
+        }
     }
 }

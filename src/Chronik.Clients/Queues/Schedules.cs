@@ -19,9 +19,12 @@ internal static class Schedules
     {
         await cluster.TopicAsync(topic);
         if (await Backlogs.AreKnownAsync(cluster) && await HasTargetAsync(cluster, topic)) return;
-        throw new ClientException(
-            $"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. "
-            + $"`chronik topic create NAME -c {ScheduleConfigs.Target}={topic}` creates a topic that delivers to it.");
+        string[] schedules = [.. (await MoveLinks.ReadAllAsync(cluster)).Targets
+            .Where(link => link.Value == topic && link.Key.Kind == ConfigResourceKind.Topic).Select(link => link.Key.Name)];
+        string advice = schedules.Length > 0
+            ? $"Its records wait in {Words.Some(schedules)}."
+            : $"`chronik topic create NAME -c {ScheduleConfigs.Target}={topic}` creates a topic that delivers to it.";
+        throw new ClientException($"{topic} has no {ScheduleConfigs.Target}, so no record waits in it. {advice}");
     }
 
     /// <param name="partition">Null for all, because an id may hold only within its partition.</param>

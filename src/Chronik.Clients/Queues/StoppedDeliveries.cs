@@ -46,7 +46,7 @@ internal static class StoppedDeliveries
     private static (ConfigResourceKind, string)? EffectOf((string Name, string? Value) change) => change switch
     {
         (TopicConfigs.MaxMessageBytes, _) =>
-            (ConfigResourceKind.Topic, "A waiting record above the new limit stops its partition until you cancel it."),
+            (ConfigResourceKind.Topic, "If a waiting record is above the new limit, it stops its partition until you cancel it."),
         (var name, { } value) when TopicConfigs.Compacts(name, value) =>
             (ConfigResourceKind.Topic, "A waiting record without a key stops its partition until you cancel it."),
         (DeadLetterConfigs.Consent, var value) when !bool.TryParse(value, out bool consents) || !consents =>
@@ -60,7 +60,9 @@ internal static class StoppedDeliveries
 
     private static string Warning(string topic, ConfigResourceKind kind, string[] names)
     {
-        string task = kind == ConfigResourceKind.Topic ? "deliver records" : "write dead letters";
-        return $"Without {topic}, {Subject(kind, names)} cannot {task}. These wait until the topic exists again.";
+        (string task, string advice) = kind == ConfigResourceKind.Topic
+            ? ("deliver records", " Its groups skip them then, unless they start at the earliest record (share.auto.offset.reset).")
+            : ("write dead letters", "");
+        return $"Without {topic}, {Subject(kind, names)} cannot {task}. These wait until the topic exists again.{advice}";
     }
 }

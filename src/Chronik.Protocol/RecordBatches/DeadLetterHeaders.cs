@@ -17,6 +17,9 @@ internal static class DeadLetterHeaders
     /// <summary>Not in Kafka. Why the letter has no copy, although its group asks for one.</summary>
     public const string Remark = Prefix + "remark";
 
+    /// <summary>Not in Kafka. In a letter without a copy: the id of the record's topic, whose name may go to a new one.</summary>
+    public const string TopicId = Prefix + "topic.id";
+
     // Kafka's two values of Message. Programs compare them for equality.
     public const string Rejected = "Offset rejected by client.";
     public const string DeliveredTooOften = "Offset delivery count exceeded the threshold.";

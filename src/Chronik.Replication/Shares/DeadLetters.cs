@@ -10,6 +10,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly long _begunAt = group.Node.Time.GetTimestamp();
+    private readonly string _topicId = $"{group.Id.Topic}";
 
     public string? Topic => ConfigOf(group, groupId)?.Topic;
 
@@ -64,16 +65,17 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         foreach (ShareRange record in dead)
         {
             if (!picker.TryPick(record.First.Value, out Range? copy)) return;
-            string? remark = copiesRecords ? " The record is no longer on the broker." : null;
-            if (picker.WhyTooLarge(record.First.Value) is { } limit) remark = $" The record is too large to be copied: {limit}.";
+            string? remark = copiesRecords ? "The record is no longer on the broker." : null;
+            if (picker.WhyTooLarge(record.First.Value) is { } limit) remark = $"The record is too large to be copied: {limit}.";
             if (copy is { } whole)
             {
                 if (batch.TryAdd(letters[whole], picker.Compression)) continue;
                 if (batch.Count > 0) return; // It may fit alone.
-                remark = $" The record is too large to be copied: {batch.Limit}.";
+                remark = $"The record is too large to be copied: {batch.Limit}.";
             }
 
             letters.BeginEmpty();
+            letters.AddHeader(DeadLetterHeaders.TopicId, _topicId);
             if (!batch.TryAdd(letters[End(letters, record, remark)], picker.Compression)) return;
         }
     }
@@ -87,7 +89,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         letter.AddHeader(DeadLetterHeaders.Group, groupId);
         letter.AddHeader(DeadLetterHeaders.DeliveryCount, "", record.Deliveries);
         letter.AddHeader(DeadLetterHeaders.Message, cause);
-        if (remark is not null) letter.AddHeader(DeadLetterHeaders.Remark, remark.TrimStart());
+        if (remark is not null) letter.AddHeader(DeadLetterHeaders.Remark, remark);
         return letter.End();
     }
 }

@@ -143,12 +143,15 @@ public sealed class BackupTests : IDisposable
         await using NodeFixture trial = await StartAsync(_store);
         await trial.Node.Restore.RestoreAsync(new RestoreRequest(From: _folder));
         await DescribedAsync(cluster => cluster.Topics.Count == 1);
-        await DeleteAsync(trial, await ServedAsync(trial), "topic");
+        Partition first = await ServedAsync(trial);
+        await DeleteAsync(trial, first, "topic");
         await DescribedAsync(cluster => cluster.Topics.Count == 0);
         await Eventually.TrueAsync(() => trial.Node.Find(new TopicPartition("orders", 0)) is null);
         Interlocked.Add(ref _storeTicks, Keep.Ticks / 2);
         await trial.Node.Restore.RestoreAsync(new RestoreRequest(From: _folder));
-        Partition restored = await ServedAsync(trial);
+
+        // The topic has its id again, so the deleted replica is found until it has stopped.
+        Partition restored = await Eventually.GetAsync(() => ServedAsync(trial), served => served != first);
         await Eventually.TrueAsync(() => restored.View.Remote.End.Value == 3 + Gap);
         await DescribedAsync(cluster => cluster.Topics.Count == 1);
 

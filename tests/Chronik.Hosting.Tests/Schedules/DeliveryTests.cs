@@ -79,6 +79,25 @@ public sealed class DeliveryTests(BrokerFixture chronik) : IClassFixture<BrokerF
         async Task<string> NotesAsync(string change) => (await chronik.RunAsync($"topic config dlq.both {change}")).Errors;
     }
 
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_letter_without_a_copy_sends_no_record_of_a_new_topic_with_the_same_name()
+    {
+        await CreateAsync("jobs", "-p 1");
+        await chronik.RefusedAsync("schedule list jobs", "wait in jobs-later");
+        await chronik.OutputAsync("topic create dlq.jobs -c errors.deadletterqueue.group.enable=true");
+        await chronik.OutputAsync("group config workers errors.deadletterqueue.topic.name=dlq.jobs share.auto.offset.reset=earliest");
+        await chronik.OutputAsync("produce jobs", "failed");
+        await chronik.OutputAsync("consume jobs --share-group workers -n 1 --reject");
+        await Eventually.GetAsync(() => chronik.RunAsync("group describe workers"), one => one.Errors.Contains("1 open dead letter"));
+        Assert.StartsWith("Would send 1", await chronik.OutputAsync("dead-letter resend dlq.jobs --all --dry-run"));
+
+        await chronik.OutputAsync("topic delete jobs");
+        await chronik.Broker.CreateTopicAsync("jobs");
+        await chronik.OutputAsync("produce jobs", "other");
+        await chronik.RefusedAsync("dead-letter resend dlq.jobs --all", "jobs-0@0 is deleted");
+    }
+
     private async Task CreateAsync(string target, string settings, params (string, string)[] ofTarget)
     {
         await chronik.Broker.CreateTopicAsync(target, 1, ofTarget);
