@@ -1,6 +1,6 @@
 namespace Chronik.Clients;
 
-/// <summary>The deliveries that stand still, and the dead letters that nobody has handled. The largest come first.</summary>
+/// <summary>The deliveries that stand still, and the open dead letters. The largest come first.</summary>
 /// <param name="More">How many rows are left out of the two lists.</param>
 /// <param name="IsIncomplete">True if a node did not answer, or if some letters are not counted yet.</param>
 internal sealed record FailureReport(

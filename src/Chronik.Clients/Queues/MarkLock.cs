@@ -5,7 +5,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Clients;
 
-/// <summary>Makes its holder the only member of the group that has a topic's marks, so that nobody else can change them.</summary>
+/// <summary>Makes its holder the only member of the group that has a topic's marks, so that no other run can change them.</summary>
 internal sealed class MarkLock(KafkaCluster cluster, string topic) : IAsyncDisposable
 {
     private const int SessionSeconds = 45;

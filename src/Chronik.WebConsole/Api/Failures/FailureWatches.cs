@@ -20,14 +20,14 @@ internal sealed class FailureWatches(ConsoleApi api)
     /// <summary>For a list, which must not wait for a slow count. It then shows the previous one.</summary>
     public Task<SeenFailures> RecentAsync(HttpCaller caller) => WithinAsync(caller, TimeSpan.FromMilliseconds(250));
 
-    private async Task<SeenFailures> WithinAsync(HttpCaller caller, TimeSpan patience)
+    private async Task<SeenFailures> WithinAsync(HttpCaller caller, TimeSpan timeout)
     {
         Watch watch = WatchOf(caller);
         Task<BlockedList> blocked = _blocked.GetAsync();
         bool isLate = false;
         try
         {
-            await Task.WhenAll(blocked, watch.Round.GetAsync()).WaitAsync(patience);
+            await Task.WhenAll(blocked, watch.Round.GetAsync()).WaitAsync(timeout);
         }
         catch (TimeoutException)
         {
