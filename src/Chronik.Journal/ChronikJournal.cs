@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Chronik.Clients;
@@ -8,12 +9,12 @@ using Chronik.Clients;
 namespace Chronik.Journal;
 
 /// <summary>The journal plugin of Akka.Persistence. A failed write stops its actor; after a rejected one, the actor continues.</summary>
-internal sealed class ChronikJournal : AsyncWriteJournal
+internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
 {
     public const string Identifier = "akka.persistence.journal.chronik-journal";
 
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
-    private readonly JournalStore _store = JournalStore.Of(Context.System);
+    private readonly JournalStore _store = JournalStore.Of(Context.System, JournalSettings.Read(section));
     private readonly ActorQueues _queues = new();
 
     // If event 5 has lost, event 6 would fit the winner's 5. So an incarnation writes nothing after a failure.
@@ -73,10 +74,11 @@ internal sealed class ChronikJournal : AsyncWriteJournal
         string writer = EventsOf(writes[0])[0].WriterGuid ?? "";
         if (_failedWriters.TryGetValue(writer, out Exception? earlier))
             throw new ChronikJournalException($"An earlier write of {persistenceId} has failed: {earlier.Message}", earlier);
-        List<NewRecord[]> groups = [];
-        ImmutableArray<Exception?> rejections = [.. writes.Select(write => Serialize(write, groups))];
         try
         {
+            await _store.Events.OpenAsync();
+            List<NewRecord[]> groups = [];
+            ImmutableArray<Exception?> rejections = [.. writes.Select(write => Serialize(write, groups))];
             foreach (NewRecord[] records in Join(groups))
             {
                 cancel.ThrowIfCancellationRequested();

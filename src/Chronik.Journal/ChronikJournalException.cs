@@ -10,4 +10,7 @@ public sealed class ChronikJournalException : Exception
 
     /// <summary>True if another incarnation of the actor has written first.</summary>
     public bool IsConflict { get; internal init; }
+
+    /// <summary>True if only temporary problems have used up the timeout.</summary>
+    internal bool IsTimeout { get; init; }
 }

@@ -1,3 +1,6 @@
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
@@ -7,9 +10,11 @@ namespace Chronik.Journal;
 /// <summary>Stores the events and snapshots of persistent actors in a Chronik cluster.</summary>
 public static class ChronikJournalExtensions
 {
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, List<ChronikJournalOptions>> Added = [];
+
     /// <summary>
-    /// Sets the default journal and snapshot store, and adds <see cref="ChronikReadJournal"/>. Creates or checks their topics when the
-    /// application starts. Call this method once, after WithChronik or WithRemoteChronik, and before you add persistent actors.
+    /// Adds a journal, its snapshot store and a <see cref="ChronikReadJournal"/>. Creates or checks their topics when the application
+    /// starts. Call this method after WithChronik or WithRemoteChronik.
     /// </summary>
     /// <param name="akka">The application's actor system.</param>
     /// <param name="name">The topics are NAME-events and NAME-snapshots.</param>
@@ -20,49 +25,71 @@ public static class ChronikJournalExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ChronikJournalOptions options = new();
         configure?.Invoke(options);
-        ArgumentOutOfRangeException.ThrowIfLessThan(options.Timeout, TimeSpan.FromSeconds(1));
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromHours(1));
-        Config plugins = PluginsFor(options.Timeout);
+        Check(options, Added.GetOrCreateValue(akka));
+        string journal = $"akka.persistence.journal.{options.Identifier}";
+        Config plugins = PluginsFor(journal, name, options);
         return akka
-            .WithJournal(new Plugin(plugins.GetConfig(ChronikJournal.Identifier)), options.Adapters)
+            .WithJournal(new Plugin(options, plugins.GetConfig(journal)), options.Adapters)
             .AddHocon(plugins, HoconAddMode.Prepend)
-            .AddHocon(RecoveryTimeoutFor(options.Timeout), HoconAddMode.Append)
-            .WithActors((system, _) => JournalStore.StartAsync(system, name, options))
-            .WithHealthCheck("chronik-journal", (system, _, cancel) => JournalStore.CheckHealthAsync(system, cancel), tags: ["ready"]);
+            .AddHocon(RecoveryTimeoutFor(journal, options.Timeout), HoconAddMode.Append)
+            .WithActors((system, _) => StoreOf(system).StartAsync(system.Log))
+            .WithHealthCheck(options.Identifier, (system, _, cancel) => StoreOf(system).CheckHealthAsync(cancel), tags: ["ready"]);
+
+        JournalStore StoreOf(ActorSystem system) => JournalStore.Of(system, JournalSettings.At(system, journal));
+    }
+
+    private static void Check(ChronikJournalOptions options, List<ChronikJournalOptions> others)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.Timeout, JournalSettings.ShortestTimeout);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, JournalSettings.LongestTimeout);
+        ArgumentException.ThrowIfNullOrEmpty(options.Identifier);
+        if (!options.Identifier.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_'))
+            throw new ArgumentException($"Identifier = {options.Identifier}: use only letters, digits, - and _.");
+        if (others.Exists(other => other.Identifier == options.Identifier || (other.IsDefault && options.IsDefault)))
+            throw new InvalidOperationException("Each Chronik journal needs its own Identifier, and all but one need IsDefault = false.");
+        others.Add(options);
     }
 
     // Akka counts a conflict as a failure, and an open circuit breaker fails all actors. So the breaker never opens.
     // The replay filter looks for events of two writers, which the broker has refused already.
-    private static Config PluginsFor(TimeSpan timeout)
+    private static Config PluginsFor(string journal, string name, ChronikJournalOptions options)
     {
+        string snapshots = $"akka.persistence.snapshot-store.{options.Identifier}";
         string common = $"""
             plugin-dispatcher = akka.actor.default-dispatcher
             circuit-breaker.max-failures = {int.MaxValue}
-            circuit-breaker.call-timeout = {(long)(3 * timeout.TotalMilliseconds)}ms
+            circuit-breaker.call-timeout = {(long)(3 * options.Timeout.TotalMilliseconds)}ms
             """;
         return ConfigurationFactory.ParseString($$"""
-            {{ChronikJournal.Identifier}} {
+            {{journal}} {
               class = "{{typeof(ChronikJournal).AssemblyQualifiedName}}"
+              name = {{JsonSerializer.Serialize(name)}}
+              timeout = {{(long)options.Timeout.TotalMilliseconds}}ms
+              {{(options.ReplicationFactor is { } factor ? FormattableString.Invariant($"replication-factor = {factor}") : "")}}
               replay-filter.mode = off
               {{common}}
             }
-            akka.persistence.snapshot-store.plugin = {{ChronikSnapshotStore.Identifier}}
-            {{ChronikSnapshotStore.Identifier}} {
+            {{(options.IsDefault ? $"akka.persistence.snapshot-store.plugin = {snapshots}" : "")}}
+            {{snapshots}} {
               class = "{{typeof(ChronikSnapshotStore).AssemblyQualifiedName}}"
+              write-plugin = {{journal}}
               {{common}}
             }
-            {{ChronikReadJournal.Identifier}}.class = "{{typeof(ReadJournalProvider).AssemblyQualifiedName}}"
+            akka.persistence.query.journal.{{options.Identifier}} {
+              class = "{{typeof(ReadJournalProvider).AssemblyQualifiedName}}"
+              write-plugin = {{journal}}
+            }
             """);
     }
 
     // Akka's default of 30 s would end a recovery that the journal still retries. The application's own setting comes first.
-    private static Config RecoveryTimeoutFor(TimeSpan timeout) => timeout <= new ChronikJournalOptions().Timeout
+    private static Config RecoveryTimeoutFor(string journal, TimeSpan timeout) => timeout <= JournalSettings.DefaultTimeout
         ? Config.Empty
-        : $"{ChronikJournal.Identifier}.recovery-event-timeout = {(long)(3 * timeout.TotalMilliseconds)}ms";
+        : $"{journal}.recovery-event-timeout = {(long)(3 * timeout.TotalMilliseconds)}ms";
 
-    private sealed class Plugin(Config defaults) : JournalOptions(isDefault: true)
+    private sealed class Plugin(ChronikJournalOptions options, Config defaults) : JournalOptions(options.IsDefault)
     {
-        public override string Identifier { get; set; } = "chronik-journal";
+        public override string Identifier { get; set; } = options.Identifier;
 
         protected override Config InternalDefaultConfig => defaults;
     }

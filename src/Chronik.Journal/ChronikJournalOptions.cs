@@ -6,11 +6,20 @@ namespace Chronik.Journal;
 public sealed class ChronikJournalOptions
 {
     /// <summary>How long a write or a read is retried, for example during an election. Then it fails. From 1 second to 1 hour.</summary>
-    public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(20);
+    public TimeSpan Timeout { get; set; } = JournalSettings.DefaultTimeout;
 
     /// <summary>The number of replicas of new topics. Null for one on each running broker, at most 3.</summary>
     public short? ReplicationFactor { get; set; }
 
     /// <summary>Adds event adapters, for example one that tags events.</summary>
     public Action<AkkaPersistenceJournalBuilder>? Adapters { get; set; }
+
+    /// <summary>
+    /// The last part of the plugins' ids, such as akka.persistence.journal.chronik-journal, and the name of the health check. Each journal
+    /// of an actor system needs its own. Letters, digits, - and _.
+    /// </summary>
+    public string Identifier { get; set; } = "chronik-journal";
+
+    /// <summary>Whether actors that name no plugin use this journal and its snapshot store.</summary>
+    public bool IsDefault { get; set; } = true;
 }

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Akka;
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
@@ -25,11 +26,11 @@ public sealed class ChronikReadJournal :
     private readonly JournalStore _store;
     private readonly EventAdapters _adapters;
 
-    internal ChronikReadJournal(ActorSystem system)
+    internal ChronikReadJournal(ActorSystem system, string writePlugin)
     {
         _system = system;
-        _store = JournalStore.Of(system);
-        _adapters = global::Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(ChronikJournal.Identifier);
+        _store = JournalStore.Of(system, JournalSettings.At(system, writePlugin));
+        _adapters = global::Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin);
     }
 
     /// <inheritdoc />
@@ -41,16 +42,18 @@ public sealed class ChronikReadJournal :
         SourceOf(() => EventsOfAsync(persistenceId, fromSequenceNr, toSequenceNr, isLive: false));
 
     /// <inheritdoc />
-    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => Scan(offset, isLive: true, _store.Reader.Read);
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => Scan(offset, isLive: true, tag: null);
 
     /// <inheritdoc />
-    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => Scan(offset, isLive: false, _store.Reader.Read);
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => Scan(offset, isLive: false, tag: null);
 
     /// <inheritdoc />
-    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => Scan(offset, isLive: true, WithTag(tag));
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) =>
+        Scan(offset, isLive: true, tag ?? throw new ArgumentNullException(nameof(tag)));
 
     /// <inheritdoc />
-    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => Scan(offset, isLive: false, WithTag(tag));
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) =>
+        Scan(offset, isLive: false, tag ?? throw new ArgumentNullException(nameof(tag)));
 
     /// <inheritdoc />
     public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
@@ -74,23 +77,26 @@ public sealed class ChronikReadJournal :
     private RecordSelector<StoredEvent> WithTag(string tag) =>
         (in record) => JournalHeaders.Tags(record).Contains(tag) ? _store.Reader.Read(record) : null;
 
-    private Source<EventEnvelope, NotUsed> Scan(Offset? offset, bool isLive, RecordSelector<StoredEvent> select)
+    private Source<EventEnvelope, NotUsed> Scan(Offset? offset, bool isLive, string? tag)
     {
-        if (offset is FromEnd last) return SourceOf(() => ScanLastAsync(last.Count, isLive, select));
+        RecordSelector<StoredEvent> select = tag is null ? _store.Reader.Read : WithTag(tag);
+        byte[]? interest = tag is null ? null : Encoding.UTF8.GetBytes(tag);
+        if (offset is FromEnd last) return SourceOf(() => ScanLastAsync(last.Count, isLive, select, interest));
         long from = offset switch
         {
             null or NoOffset => 0,
             Sequence { Value: >= 0 } sequence => sequence.Value,
             _ => throw new ArgumentException("A query starts at NoOffset, at FromEnd, or at a Sequence from 0 on.", nameof(offset)),
         };
-        return SourceOf(() => _store.Events.ScanAsync(from, isLive, select));
+        return SourceOf(() => _store.Events.ScanAsync(from, isLive, select, interest));
     }
 
     private async IAsyncEnumerable<StoredEvent> ScanLastAsync(
-        int count, bool isLive, RecordSelector<StoredEvent> select, [EnumeratorCancellation] CancellationToken cancel = default)
+        int count, bool isLive, RecordSelector<StoredEvent> select, byte[]? interest,
+        [EnumeratorCancellation] CancellationToken cancel = default)
     {
         long from = await _store.Events.FindLastAsync(count, select, cancel);
-        await foreach (StoredEvent stored in _store.Events.ScanAsync(from, isLive, select, cancel)) yield return stored;
+        await foreach (StoredEvent stored in _store.Events.ScanAsync(from, isLive, select, interest, cancel)) yield return stored;
     }
 
     private Source<EventEnvelope, NotUsed> SourceOf(Func<IAsyncEnumerable<StoredEvent>> read) =>
@@ -116,7 +122,7 @@ public sealed class ChronikReadJournal :
     }
 }
 
-internal sealed class ReadJournalProvider(ExtendedActorSystem system) : IReadJournalProvider
+internal sealed class ReadJournalProvider(ExtendedActorSystem system, Config section) : IReadJournalProvider
 {
-    public IReadJournal GetReadJournal() => new ChronikReadJournal(system);
+    public IReadJournal GetReadJournal() => new ChronikReadJournal(system, JournalSettings.WritePluginOf(section));
 }

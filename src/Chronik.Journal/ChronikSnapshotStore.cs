@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Snapshot;
 using Chronik.Protocol.RecordBatches;
@@ -6,15 +7,14 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.Journal;
 
 /// <summary>The snapshot store plugin of Akka.Persistence.</summary>
-internal sealed class ChronikSnapshotStore : SnapshotStore
+internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
 {
-    public const string Identifier = "akka.persistence.snapshot-store.chronik-journal";
-
     // Each save writes the whole index, so an actor that never deletes snapshots would outgrow max.message.bytes.
     private const int KeptSnapshots = 100;
 
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
-    private readonly JournalStore _store = JournalStore.Of(Context.System);
+    private readonly JournalStore _store =
+        JournalStore.Of(Context.System, JournalSettings.At(Context.System, JournalSettings.WritePluginOf(section)));
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
         _store.Snapshots.CheckHealthAsync(cancellationToken);

@@ -62,7 +62,7 @@ internal sealed class EventReader(JournalTopic topic)
         while (page.Next is not null);
 
         if (!isLive) yield break;
-        await foreach (StoredEvent stored in topic.ScanAsync(page.End, isLive, ReadOwn, cancel)) yield return stored;
+        await foreach (StoredEvent stored in topic.ScanAsync(page.End, isLive, ReadOwn, key, cancel)) yield return stored;
 
         StoredEvent? ReadOwn(in RecordView record) => record.Key.SequenceEqual(key) ? Read(record) : null;
     }

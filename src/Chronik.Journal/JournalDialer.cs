@@ -10,22 +10,25 @@ internal sealed class Failover(string address)
 }
 
 /// <summary>Tells all clients of a journal about a failover, so that only the first one waits for a lost leader. Thread-safe.</summary>
-internal sealed class JournalDialer(IActorCluster cluster) : IDialer
+/// <param name="findCluster">A plugin may be created before its actor system has a cluster.</param>
+internal sealed class JournalDialer(Func<IActorCluster> findCluster) : IDialer
 {
     public Failover? LastFailover { get; set; }
 
-    public ClientHealth Health => cluster.Health;
+    public ClientHealth Health => Cluster.Health;
 
-    public bool IsStopping => cluster.IsStopping;
+    public bool IsStopping => Cluster.IsStopping;
 
-    public IEnumerable<string> First => LastFailover is { } last ? cluster.Dialer.First.Prepend(last.Address) : cluster.Dialer.First;
+    public IEnumerable<string> First => LastFailover is { } last ? Cluster.Dialer.First.Prepend(last.Address) : Cluster.Dialer.First;
 
-    public string AdviceForFirst => cluster.Dialer.AdviceForFirst;
+    public string AdviceForFirst => Cluster.Dialer.AdviceForFirst;
 
-    public string AdviceForNamed => cluster.Dialer.AdviceForNamed;
+    public string AdviceForNamed => Cluster.Dialer.AdviceForNamed;
 
-    public string AddressOf(int id, string host, int port) => cluster.Dialer.AddressOf(id, host, port);
+    private IActorCluster Cluster => field ??= findCluster();
+
+    public string AddressOf(int id, string host, int port) => Cluster.Dialer.AddressOf(id, host, port);
 
     public Task<ClientConnection> OpenAsync(string address, TimeSpan timeout, CancellationToken stop) =>
-        cluster.Dialer.OpenAsync(address, timeout, stop);
+        Cluster.Dialer.OpenAsync(address, timeout, stop);
 }

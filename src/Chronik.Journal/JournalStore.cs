@@ -1,44 +1,35 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
-using Chronik.Clients;
 using Chronik.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Chronik.Journal;
 
-/// <summary>What the journal, the snapshot store and the queries of an actor system share.</summary>
-internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots, EventReader Reader, ActorIndexes Indexes) : IExtension
+/// <summary>The topics of one journal, for its three plugins. It connects at its first use.</summary>
+internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots, EventReader Reader, ActorIndexes Indexes)
 {
-    /// <exception cref="ChronikJournalException">The cluster does not answer, or a topic is not suitable.</exception>
-    public static async Task StartAsync(ActorSystem system, string name, ChronikJournalOptions options)
-    {
-        if (system.HasExtension<JournalStore>())
-            throw new InvalidOperationException($"The actor system {system.Name} has a journal already: call WithChronikJournal once.");
-        JournalDialer dialer = new(IActorCluster.Of(system));
-        CancellationTokenSource stop = new();
-        system.RegisterOnTermination(stop.Cancel);
-        JournalTopic events = await OpenAsync(TopicSetup.ForEvents(name));
-        JournalTopic snapshots = await OpenAsync(TopicSetup.ForSnapshots(name));
-        EventReader reader = new(events);
-        system.RegisterExtension(new Id(new JournalStore(events, snapshots, reader, new ActorIndexes(snapshots, reader))));
+    public static JournalStore Of(ActorSystem system, JournalSettings settings) => system.WithExtension<Stores, Id>().Of(settings);
 
-        async Task<JournalTopic> OpenAsync(TopicSetup setup)
+    /// <summary>Creates or checks the topics. If the cluster does not answer, the first use tries again.</summary>
+    /// <exception cref="ChronikJournalException">A topic is not suitable, or the cluster refuses.</exception>
+    public async Task StartAsync(ILoggingAdapter log)
+    {
+        try
         {
-            using TopicClient client = new(dialer, setup.Name, options.Timeout, stop.Token);
-            TopicInfo topic = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, options.ReplicationFactor));
-            return new JournalTopic(dialer, topic, options.Timeout, stop.Token);
+            await Events.OpenAsync();
+            await Snapshots.OpenAsync();
+        }
+        catch (ChronikJournalException e) when (e.IsTimeout)
+        {
+            log.Warning("{0} The application starts, and the journal tries again when it is used.", e.Message);
         }
     }
 
-    public static JournalStore Of(ActorSystem system) => system.TryGetExtension(out JournalStore store)
-        ? store
-        : throw new InvalidOperationException(
-            $"The actor system {system.Name} has no journal yet: call WithChronikJournal before you add actors that use it.");
-
-    public static async Task<HealthCheckResult> CheckHealthAsync(ActorSystem system, CancellationToken cancel)
+    public async Task<HealthCheckResult> CheckHealthAsync(CancellationToken cancel)
     {
-        if (!system.TryGetExtension(out JournalStore store)) return HealthCheckResult.Unhealthy("the journal has not started");
-        foreach (JournalTopic topic in (JournalTopic[])[store.Events, store.Snapshots])
+        foreach (JournalTopic topic in (JournalTopic[])[Events, Snapshots])
         {
             if (await topic.CheckHealthAsync(cancel) is { Status: not PersistenceHealthStatus.Healthy } failed)
                 return HealthCheckResult.Unhealthy(failed.Description);
@@ -47,8 +38,30 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
         return HealthCheckResult.Healthy();
     }
 
-    private sealed class Id(JournalStore store) : ExtensionIdProvider<JournalStore>
+    private sealed class Stores(ActorSystem system, CancellationToken stop) : IExtension
     {
-        public override JournalStore CreateExtension(ExtendedActorSystem system) => store;
+        private readonly ConcurrentDictionary<JournalSettings, JournalStore> _all = new();
+
+        public JournalStore Of(JournalSettings settings) => _all.GetOrAdd(settings, Create);
+
+        private JournalStore Create(JournalSettings settings)
+        {
+            IActorCluster? own = settings.OwnCluster();
+            JournalDialer dialer = new(() => own ?? IActorCluster.Of(system));
+            JournalTopic events = new(dialer, TopicSetup.ForEvents(settings.Name), settings, stop);
+            JournalTopic snapshots = new(dialer, TopicSetup.ForSnapshots(settings.Name), settings, stop);
+            EventReader reader = new(events);
+            return new JournalStore(events, snapshots, reader, new ActorIndexes(snapshots, reader));
+        }
+    }
+
+    private sealed class Id : ExtensionIdProvider<Stores>
+    {
+        public override Stores CreateExtension(ExtendedActorSystem system)
+        {
+            CancellationTokenSource stop = new();
+            system.RegisterOnTermination(stop.Cancel);
+            return new Stores(system, stop.Token);
+        }
     }
 }

@@ -69,7 +69,7 @@ internal sealed class TopicClient : IDisposable
     }
 
     public ChronikJournalException TimedOut(string problem) =>
-        new($"{_topic}: the journal has given up after {_timeout.TotalSeconds} s (its option Timeout): {problem}");
+        new($"{_topic}: the journal has given up after {_timeout.TotalSeconds} s (its option Timeout): {problem}") { IsTimeout = true };
 
     public async ValueTask<int> LeaderAsync()
     {
@@ -82,25 +82,34 @@ internal sealed class TopicClient : IDisposable
     {
         while (from < end)
         {
-            List<T> items = [];
-            from = (await FetchAsync(from)).Read((in _, in record) =>
-            {
-                if (record.Offset.Value >= end) return false;
-                if (select(record) is { } item) items.Add(item);
-                return true;
-            });
+            (List<T> items, from) = Select(await FetchAsync(from), end, select);
             foreach (T item in items) yield return item;
         }
     }
 
     /// <summary>The leader answers as soon as it has records. They are valid until the next call.</summary>
     /// <exception cref="ChronikJournalException">The topic lacks the offset, is a new one, or cannot be read.</exception>
-    private async Task<FetchedPartition> FetchAsync(long offset)
+    public async Task<FetchedPartition> FetchAsync(long offset)
     {
         // The timeout begins with the first failure, because a quota may delay an answer for longer.
         FetchedPartition answer = await RetryAsync(() => _fetcher.FetchAsync(Partition, offset), new RetryTimeout(_timeout));
-        if (answer.RestartAt is null) return answer;
-        throw new ChronikJournalException(Refusal.Of(_topic, KafkaError.OffsetOutOfRange, $"the offset {offset} cannot be read").Message);
+        return answer.RestartAt is null ? answer : throw OutOfRange(_topic, offset);
+    }
+
+    public static ChronikJournalException OutOfRange(string topic, long offset) =>
+        new(Refusal.Of(topic, KafkaError.OffsetOutOfRange, $"the offset {offset} cannot be read").Message);
+
+    /// <summary>Returns the wanted records before an offset, and the offset to fetch next.</summary>
+    public static (List<T> Items, long Next) Select<T>(FetchedPartition fetched, long end, RecordSelector<T> select)
+    {
+        List<T> items = [];
+        long next = fetched.Read((in _, in record) =>
+        {
+            if (record.Offset.Value >= end) return false;
+            if (select(record) is { } item) items.Add(item);
+            return true;
+        });
+        return (items, next);
     }
 
     public void Dispose() => Cluster.Dispose();

@@ -145,7 +145,8 @@ internal sealed class Reading
 
     private async Task ScanAsync()
     {
-        using TopicClient client = new(new JournalDialer(new RemoteCluster(_cluster.Servers, _login)), _topic, Eventually.Timeout, _stop);
+        JournalDialer dialer = new(() => new RemoteCluster(_cluster.Servers, _login));
+        using TopicClient client = new(dialer, _topic, Eventually.Timeout, _stop);
         await foreach (string value in client.ScanAsync(0, long.MaxValue, TextOf)) Add(value);
     }
 

@@ -11,16 +11,17 @@ internal sealed class Notebook
 
     private readonly Channel<object> _answers = Channel.CreateUnbounded<object>();
 
-    private Notebook(ActorSystem system, string id) => Ref = system.ActorOf(Props.Create<Writer>(id, _answers.Writer));
+    private Notebook(ActorSystem system, string id, string plugin) => Ref = system.ActorOf(Props.Create<Writer>(id, plugin, _answers.Writer));
 
     public IActorRef Ref { get; }
 
     /// <summary>The words after the recovery, with those of a snapshot in brackets; or the failure.</summary>
     public object? Recovered { get; private set; }
 
-    public static async Task<Notebook> OpenAsync(ActorSystem system, string id)
+    /// <param name="plugin">The identifier of a journal; empty for the default.</param>
+    public static async Task<Notebook> OpenAsync(ActorSystem system, string id, string plugin = "")
     {
-        Notebook notebook = new(system, id);
+        Notebook notebook = new(system, id, plugin);
         notebook.Recovered = await notebook.NextAsync();
         return notebook;
     }
@@ -44,8 +45,10 @@ internal sealed class Notebook
     {
         private readonly ChannelWriter<object> _answers;
 
-        public Writer(string id, ChannelWriter<object> answers)
+        public Writer(string id, string plugin, ChannelWriter<object> answers)
         {
+            if (plugin.Length > 0)
+                (JournalPluginId, SnapshotPluginId) = ($"akka.persistence.journal.{plugin}", $"akka.persistence.snapshot-store.{plugin}");
             PersistenceId = id;
             _answers = answers;
             List<string> recovered = [];

@@ -1,0 +1,143 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Threading.Channels;
+using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>
+/// Reads the end of a topic once for all its live queries, while there are any. It never waits for a query: one that falls behind is
+/// dropped, and reads alone until it has caught up. Thread-safe.
+/// </summary>
+internal sealed class LiveReader(Func<CancellationToken, TopicClient> newClient, CancellationToken stop)
+{
+    private const int WaitingBytesMax = 512 << 10; // For each query.
+    private const int Everything = 0;
+
+    private readonly Dictionary<int, HashSet<Listener>> _listeners = []; // By the hash of their key or tag. A collision only wakes one.
+    private readonly Lock _lock = new();
+    private CancellationTokenSource? _running;
+    private long _next;
+
+    /// <param name="interest">The query wants only records with this key or tag; null for all.</param>
+    /// <param name="end">The end of the log, where the reader begins if it does not run yet.</param>
+    public Listener Join(byte[]? interest, long end)
+    {
+        lock (_lock)
+        {
+            if (_running is null)
+            {
+                CancellationTokenSource run = CancellationTokenSource.CreateLinkedTokenSource(stop);
+                (_running, _next) = (run, end);
+                _ = Task.Run(() => RunAsync(run, end));
+            }
+
+            Listener listener = new(this, interest is null ? Everything : HashOf(interest), _next);
+            (CollectionsMarshal.GetValueRefOrAddDefault(_listeners, listener.Interest, out _) ??= []).Add(listener);
+            return listener;
+        }
+    }
+
+    private static int HashOf(ReadOnlySpan<byte> text)
+    {
+        HashCode hash = default;
+        hash.AddBytes(text);
+        return hash.ToHashCode();
+    }
+
+    private async Task RunAsync(CancellationTokenSource run, long from)
+    {
+        using (run)
+        {
+            try
+            {
+                using TopicClient client = newClient(run.Token);
+                while (Publish(run, await client.FetchAsync(from)) is { } next) from = next;
+            }
+            catch (Exception failure)
+            {
+                lock (_lock)
+                {
+                    if (_running != run) return;
+                    foreach (Listener listener in _listeners.Values.SelectMany(same => same)) listener.Fail(failure);
+                    _listeners.Clear();
+                    _running = null;
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the offset to fetch next; null if this run has ended.</summary>
+    private long? Publish(CancellationTokenSource run, FetchedPartition fetched)
+    {
+        HashSet<int> interests = [];
+        long next = fetched.Read((in _, in record) =>
+        {
+            interests.Add(Everything);
+            interests.Add(HashOf(record.Key));
+            foreach (RecordHeaderView header in record.Headers)
+                if (Ascii.Equals(header.Key, JournalHeaders.Tag)) interests.Add(HashOf(header.Value));
+            return true;
+        });
+        lock (_lock)
+        {
+            if (_running != run) return null;
+            FetchedPartition? kept = null;
+            foreach (Listener listener in interests.Where(_listeners.ContainsKey).SelectMany(interest => _listeners[interest]))
+                listener.Offer(kept ??= fetched with { Bytes = fetched.Bytes.ToArray() });
+            return _next = next;
+        }
+    }
+
+    private void Leave(Listener listener)
+    {
+        lock (_lock)
+        {
+            if (!_listeners.TryGetValue(listener.Interest, out HashSet<Listener>? same) || !same.Remove(listener)) return;
+            if (same.Count == 0) _listeners.Remove(listener.Interest);
+            if (_listeners.Count > 0) return;
+            CancellationTokenSource run = _running!;
+            _running = null;
+            run.Cancel();
+        }
+    }
+
+    /// <summary>One query's place at the reader.</summary>
+    public sealed class Listener(LiveReader reader, int interest, long from) : IDisposable
+    {
+        private readonly Channel<FetchedPartition> _waiting = Channel.CreateUnbounded<FetchedPartition>(new() { SingleReader = true });
+        private long _bytes;
+
+        public int Interest => interest;
+
+        /// <summary>The query must read the records before this offset itself.</summary>
+        public long From => from;
+
+        /// <summary>The first offset that the query has not got, because it was too slow; null while it keeps up.</summary>
+        public long? DroppedAt { get; private set; }
+
+        /// <summary>Null after the last answer before <see cref="DroppedAt"/>.</summary>
+        public async ValueTask<FetchedPartition?> NextAsync(CancellationToken cancel)
+        {
+            if (!await _waiting.Reader.WaitToReadAsync(cancel) || !_waiting.Reader.TryRead(out FetchedPartition? next)) return null;
+            Interlocked.Add(ref _bytes, -next.Bytes.Length);
+            return next;
+        }
+
+        public void Offer(FetchedPartition fetched)
+        {
+            if (Volatile.Read(ref _bytes) > WaitingBytesMax)
+            {
+                DroppedAt ??= fetched.From;
+                _waiting.Writer.TryComplete();
+            }
+
+            if (_waiting.Writer.TryWrite(fetched)) Interlocked.Add(ref _bytes, fetched.Bytes.Length);
+        }
+
+        public void Fail(Exception failure) => _waiting.Writer.TryComplete(failure);
+
+        public void Dispose() => reader.Leave(this);
+    }
+}
