@@ -35,6 +35,7 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
             replicas = short.TryParse(factor, out short count) ? count : throw Invalid($"has replication-factor = {factor}. Use a number");
         string? servers = Text("bootstrap-servers");
         if (servers is null && Array.Find(ConnectionKeys, section.HasPath) is { } key) throw Invalid($"needs bootstrap-servers for {key}");
+        if (Text("sasl-mechanism") == "PLAIN" && !section.HasPath("tls")) throw Invalid("needs tls = on or off for PLAIN passwords");
         return new JournalSettings(name, servers, timeout, replicas)
         {
             Connection = (Text("user"), Text("password"), Text("sasl-mechanism"), section.GetBoolean("tls"), Text("ca-file")),

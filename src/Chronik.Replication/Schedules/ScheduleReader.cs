@@ -18,6 +18,7 @@ internal sealed class ScheduleReader
     private bool _isExtended; // The cursor may have the parts of level 6.
     private long _countedBytes;
     private long _halvedAt;
+    private bool _isRecounted; // A recount may meet the same peak again, so only the first one is early.
 
     public ScheduleReader(GroupContext group, StateMachine machine)
     {
@@ -62,7 +63,7 @@ internal sealed class ScheduleReader
     /// <summary>The records that are left out may fit by now, or be replaced.</summary>
     private bool ShouldRecount => Waiting.LeftOut > 0 && HasReadStable && _group.Node.Time.GetElapsedTime(_halvedAt) > RecountAfter;
 
-    private TimeSpan RecountAfter => WouldAllFit ? TimeSpan.FromSeconds(10) : TimeSpan.FromMinutes(10);
+    private TimeSpan RecountAfter => WouldAllFit && !_isRecounted ? TimeSpan.FromSeconds(10) : TimeSpan.FromMinutes(10);
 
     private bool WouldAllFit => _group.Node.ScheduleMemory.Account.Admits(
         _group.Name.Topic, Waiting.LeftOut * (WaitingRecords.RecordBytes + WaitingIds.RecordBytes));
@@ -77,7 +78,7 @@ internal sealed class ScheduleReader
         if (HasNewestLevel && !_isExtended) ReadAgain(Cursor);
         if (Oldest < _machine.Log.LogStartOffset.Value) ReadAgain(Cursor); // An operator has deleted waiting records.
         if (HasReachedHorizon) ReadAgain(Cursor, Waiting.FromHorizon(_read.Value));
-        else if (ShouldRecount) ReadAgain(Cursor);
+        else if (ShouldRecount) Recount();
         try
         {
             _scanner.Step(_read);
@@ -91,6 +92,7 @@ internal sealed class ScheduleReader
         Tail.ReadOn(_read);
         FitMemory();
         HasCounted |= HasReadStable;
+        if (HasReadStable && Waiting.LeftOut == 0) _isRecounted = false;
         return !HasReadStable || HasReachedHorizon || Tail is { IsRead: false, IsFull: false };
     }
 
@@ -128,6 +130,12 @@ internal sealed class ScheduleReader
         Copies = new ReadyCopies(_group, _machine, Waiting, marksSpent: _isExtended);
         Tail.End();
         Tail = new UnstableTail(_group, _machine, later => Obey(later));
+    }
+
+    private void Recount()
+    {
+        _isRecounted = true;
+        ReadAgain(Cursor!);
     }
 
     private bool IsBehind(WaitingRecord record) => !_isExtended && Cursor!.HasPassed(record);

@@ -13,6 +13,7 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 {
     private const int EntryBytes = 200;
     private const int AlwaysAllowed = 5_000; // Entries, even if other partitions have filled the memory.
+    private const int FullPercent = 88; // Above the limit for new records, and below the one at which partitions must shrink.
 
     private readonly KeyHash _hash = Instruction.HashOf(group.Id.Topic);
     private readonly Queue<(long Offset, KeyId Id, long? RemovedOffset)> _entries = new();
@@ -25,7 +26,7 @@ internal sealed class UnstableTail(GroupContext group, StateMachine machine, Act
 
     public bool IsRead => Next >= machine.Log.NextOffset;
 
-    public bool IsFull => _entries.Count > AlwaysAllowed && !group.Node.ScheduleMemory.Account.Admits(group.Name.Topic, 0);
+    public bool IsFull => _entries.Count > AlwaysAllowed && !group.Node.ScheduleMemory.Account.Admits(group.Name.Topic, 0, FullPercent);
 
     private KafkaOffset Next => new(Math.Max(_read.Value, Math.Max(Scanner.End.Value, machine.Log.LogStartOffset.Value)));
 

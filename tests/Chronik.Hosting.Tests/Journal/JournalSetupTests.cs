@@ -61,6 +61,7 @@ public sealed class JournalSetupTests
     [InlineData("timeout = 5s", "needs the key name")]
     [InlineData("name = a, timeout = 5ms", "timeout = 5ms")]
     [InlineData("name = a, replication-factor = all", "replication-factor = all")]
+    [InlineData("name = a, bootstrap-servers = b, sasl-mechanism = PLAIN, ssl = on", "needs tls")]
     [InlineData("name = a, tls = on", "needs bootstrap-servers for tls")]
     public void A_section_that_is_not_understood_is_refused(string section, string cause) =>
         Assert.Contains(cause, Assert.Throws<ConfigurationException>(() => JournalSettings.Read(section)).Message);
