@@ -11,7 +11,8 @@ internal sealed class Notebook
 
     private readonly Channel<object> _answers = Channel.CreateUnbounded<object>();
 
-    private Notebook(ActorSystem system, string id, string plugin) => Ref = system.ActorOf(Props.Create<Writer>(id, plugin, _answers.Writer));
+    private Notebook(ActorSystem system, string id, string plugin) =>
+        Ref = system.ActorOf(Props.Create<Writer>(id, plugin, _answers.Writer));
 
     public IActorRef Ref { get; }
 
