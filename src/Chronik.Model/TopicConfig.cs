@@ -104,6 +104,15 @@ public sealed record TopicConfig
     /// <summary>With key.index=versions: the number of partitions, which then never changes.</summary>
     internal int VersionedPartitions { get; init; }
 
+    /// <summary>key.erase.ms: the time in which deleted records leave all files; null if the topic erases nothing.</summary>
+    internal long? EraseMs { get; init; }
+
+    /// <summary>key.index.header: records can be read by the values of this header; null for none.</summary>
+    internal string? IndexedHeader { get; init; }
+
+    /// <summary>key.required.headers: a list with commas, whose items may name alternatives with |.</summary>
+    internal string RequiredHeaders { get; init; } = "";
+
     /// <summary>Null without schedule.target.</summary>
     internal ScheduleConfig? Schedule { get; init; }
 }

@@ -18,6 +18,7 @@ internal enum ReplicaTask
     ExpireShares, // Take records back from members of share groups whose time is over.
     RenewLease, // A request has found the leader asleep without a lease.
     IndexKeys,
+    IndexHeader,
     MoveRecords,
 }
 

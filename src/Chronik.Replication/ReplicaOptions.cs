@@ -35,6 +35,8 @@ internal sealed record ReplicaServices(
 
     public KeyMemory KeyMemory { get; } = new(Limits.KeyIndexMemory > 0 ? Limits.KeyIndexMemory : HeapBytes / 4);
 
+    public RecordPositions.Budget PositionMemory { get; } = new(HeapBytes / 32);
+
     public ScheduleMemory ScheduleMemory { get; } = new(Limits.ScheduleMemory > 0 ? Limits.ScheduleMemory : HeapBytes / 8);
 
     /// <summary>In milliseconds since 1970.</summary>

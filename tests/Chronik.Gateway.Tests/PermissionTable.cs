@@ -66,6 +66,7 @@ internal static class PermissionTable
         [ApiKey.DescribeCluster] = [(Describe, Cluster)],
         [ApiKey.DescribeProducers] = [(Read, Topic)],
         [ApiKey.ReadKey] = [(Read, Topic)],
+        [ApiKey.ReadKeys] = [(Read, Topic)],
         [ApiKey.DescribeWaiting] = [(Read, Topic)],
         [ApiKey.UnregisterBroker] = [(Alter, Cluster)],
         [ApiKey.DescribeTransactions] = [(Describe, TransactionalId), (Describe, Topic)],

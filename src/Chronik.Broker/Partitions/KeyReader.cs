@@ -12,6 +12,8 @@ namespace Chronik.Broker.Partitions;
 internal static class KeyReader
 {
     private const int RecordsMax = 2_000;
+    private const int QuestionsMax = 1_000;
+    private const int KeysMax = 100_000; // Each page of keys passes over the whole index, so these pages are long.
 
     /// <summary>The index follows a commit within moments. After these attempts, the client is told to ask again.</summary>
     private const int Attempts = 20;
@@ -28,44 +30,90 @@ internal static class KeyReader
             return Refused(KafkaError.InvalidRequest, "only a topic with key.index=versions has versions");
         if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return Refused(KafkaError.LeaderNotAvailable, null);
         long fromVersion = mode == KeyIndexMode.Versions ? body.FromVersion : 0;
-        try
+        KeyQuery query = new(body.Key, body.FromOffset, fromVersion, Math.Clamp(body.MaxRecords, 1, RecordsMax));
+        (KeyRead? read, KafkaError error, string? message) = await ReadAsync(partition, partition.Published, query, time);
+        if (read is null) return Refused(error, message);
+        return new ReadKeyResponse
         {
-            KeyQuery query = new(body.Key, body.FromOffset, fromVersion, Math.Clamp(body.MaxRecords, 1, RecordsMax));
-            return await ReadAsync(partition.Published, query, time);
-        }
-        catch (Exception failure) when (failure is IOException or ObjectDisposedException)
+            HasVersions = mode == KeyIndexMode.Versions,
+            KeyVersion = read.Version,
+            EndOffset = read.End.Value,
+            NextOffset = read.Next.Value,
+            Batches = read.Batches,
+        };
+    }
+
+    /// <summary>Answers the first questions, as many as fit into about one page. One confirmation serves them all.</summary>
+    public static async Task<ReadKeysResponse> ReadAsync(ReadKeysRequest body, Partition partition, MetadataImage image, TimeProvider time)
+    {
+        if (!image.Topics.TryGetValue(body.Topic, out TopicImage? topic)) return RefusedAll(KafkaError.NotLeaderOrFollower, null);
+        if (KeyIndexConfigs.ModeOf(topic.Configs) != KeyIndexMode.Versions)
+            return RefusedAll(KafkaError.InvalidConfig, "it does not have key.index=versions");
+        if (body.Questions.Find(question => !Enum.IsDefined((KeyQueryKind)question.Kind)) is { } unknown)
+            return RefusedAll(KafkaError.InvalidRequest, $"a question has the unknown kind {unknown.Kind}");
+        if (!await partition.ConfirmReadAsync().ConfigureAwait(Awaiting.Later)) return RefusedAll(KafkaError.LeaderNotAvailable, null);
+        (PartitionView view, ReadKeysResponse response) = (partition.Published, new());
+        (long bytes, long readBytes) = (0, 0);
+        foreach (ReadKeysRequest.Question question in body.Questions.Take(QuestionsMax))
         {
-            if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
-            return Refused(KafkaError.KafkaStorageError, null);
+            KeyQueryKind kind = (KeyQueryKind)question.Kind;
+            bool isList = kind == KeyQueryKind.AllKeys;
+            KeyQuery query = new(question.Key, question.FromOffset, question.FromVersion, isList ? KeysMax : RecordsMax, kind);
+            (KeyRead? read, KafkaError error, string? message) = await ReadAsync(partition, view, query, time, body.Header);
+            if (read is null) return response.Answers.Count > 0 ? response : RefusedAll(error, message);
+            response.Answers.Add(AnswerOf(read));
+            (bytes, readBytes) = (bytes + read.Batches.Length, readBytes + read.ReadBytes);
+            if (isList || bytes >= KeyRead.PageBytes || readBytes >= KeyRead.ReadBytesMax) break;
         }
-        catch (ProtocolException failure)
-        {
-            return Refused(KafkaError.MessageTooLarge, failure.Message);
-        }
+
+        return response;
     }
 
     public static ReadKeyResponse Refused(KafkaError error, string? message) => new() { ErrorCode = (short)error, ErrorMessage = message };
 
-    private static async Task<ReadKeyResponse> ReadAsync(PartitionView view, KeyQuery query, TimeProvider time)
+    public static ReadKeysResponse RefusedAll(KafkaError error, string? message) =>
+        new() { ErrorCode = (short)error, ErrorMessage = message };
+
+    private static ReadKeysResponse.Answer AnswerOf(KeyRead read) => new()
     {
-        for (int attempt = 0; attempt < Attempts && view.Keys is { } index; attempt++)
+        KeyVersion = read.Version,
+        DeletedTo = read.DeletedTo,
+        EndOffset = read.End.Value,
+        NextOffset = read.Next.Value,
+        Batches = read.Batches,
+    };
+
+    private static async ValueTask<(KeyRead? Read, KafkaError Error, string? Message)> ReadAsync(
+        Partition partition, PartitionView view, KeyQuery query, TimeProvider time, string? header = null)
+    {
+        try
         {
-            if (KeyRead.From(view, index, query) is { } read)
+            if (query.Kind == KeyQueryKind.Header) return (ReadByHeader(view, query, header), KafkaError.None, null);
+            for (int attempt = 0; attempt < Attempts && view.Keys is { } index; attempt++)
             {
-                return new ReadKeyResponse
-                {
-                    HasVersions = view.Config.KeyIndex == KeyIndexMode.Versions,
-                    KeyVersion = read.Version,
-                    EndOffset = read.End.Value,
-                    NextOffset = read.Next.Value,
-                    Batches = read.Batches,
-                };
+                if (KeyRead.From(view, index, query) is { } read) return (read, KafkaError.None, null);
+                await Task.Delay(Pause, time);
             }
 
-            await Task.Delay(Pause, time);
+            string state = view.Keys?.Problem ?? $"it is at offset {view.Keys?.End.Value ?? 0} of {view.LastStableOffset}";
+            return (null, KafkaError.OffsetNotAvailable, $"the key index is not complete: {state}");
         }
+        catch (Exception failure) when (failure is IOException or ObjectDisposedException)
+        {
+            if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
+            return (null, KafkaError.KafkaStorageError, null);
+        }
+        catch (ProtocolException failure)
+        {
+            return (null, KafkaError.MessageTooLarge, failure.Message);
+        }
+    }
 
-        string state = view.Keys?.Problem ?? $"it is at offset {view.Keys?.End.Value ?? 0} of {view.LastStableOffset}";
-        return Refused(KafkaError.OffsetNotAvailable, $"the key index is not complete: {state}");
+    /// <summary>Without an index for the offset, the page ends where it begins. The client then fetches, and need not wait.</summary>
+    private static KeyRead ReadByHeader(PartitionView view, in KeyQuery query, string? header)
+    {
+        KafkaOffset from = new(Math.Max(0, query.FromOffset));
+        KeyIndex? index = view.HeaderValues?.Header == header && from >= view.LogStartOffset ? view.HeaderValues : null;
+        return (index is null ? null : KeyRead.From(view, index, query)) ?? new KeyRead(0, 0, from, from, default, 0);
     }
 }

@@ -81,6 +81,7 @@ internal sealed class ApiTable
             new AlterShareGroupOffsetsHandler(services),
             new DeleteShareGroupOffsetsHandler(services),
             new ReadKeyHandler(services),
+            new ReadKeysHandler(services),
             new DescribeWaitingHandler(services),
         ];
         _byKey = new ApiHandler?[All.Max(handler => (int)handler.Key) + 1];

@@ -59,6 +59,8 @@ internal sealed class ConnectionQuota(KafkaConnection connection)
             pause = Math.Max(pause, Count(request, QuotaKeys.ProducerByteRate, (long)request.Size + request.ScheduledBytes));
         if (request.Response is ReadKeyResponse read)
             pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, read.Batches.Length));
+        if (request.Response is ReadKeysResponse reads)
+            pause = Math.Max(pause, Count(request, QuotaKeys.ConsumerByteRate, reads.Answers.Sum(one => one.Batches.Length)));
         if (pause == 0) return;
         if (request.Response is IThrottledResponse answer) answer.ThrottleTimeMs = (int)Math.Min(pause, int.MaxValue);
         connection.Pause(TimeSpan.FromMilliseconds(pause));

@@ -1,10 +1,15 @@
+using System.Text;
 using Chronik.Model;
 
 namespace Chronik.Metadata;
 
-/// <summary>The config key.index, and what it demands of a topic.</summary>
+/// <summary>The configs key.*, and what they demand of a topic.</summary>
 internal static class KeyIndexConfigs
 {
+    public const string EraseMs = "key.erase.ms";
+    public const string IndexedHeader = "key.index.header";
+    public const string RequiredHeaders = "key.required.headers";
+
     private const string Name = TopicConfigs.KeyIndex;
 
     public static ConfigKey Key => new()
@@ -17,6 +22,41 @@ internal static class KeyIndexConfigs
         Doc = "Whether records can be read by their key (on). With versions, which only a new topic can get, a record with the header "
             + "chronik.version must also be the next version of its key.",
     };
+
+    public static ConfigKey[] KeysForVersions =>
+    [
+        new()
+        {
+            Name = EraseMs,
+            Type = ConfigType.Long,
+            Default = "-1",
+            Check = value => ConfigValues.Long(value) is -1 or >= 1000 ? null : "must be -1, or at least 1000",
+            Since = FeatureLevel.Recoverable,
+            Doc = "With key.index=versions: the time in which deleted records leave all disks and the backup. It allows the header "
+                + "chronik.delete-to. A topic that has a time cannot return to -1, which is off.",
+        },
+        new()
+        {
+            Name = IndexedHeader,
+            Type = ConfigType.String,
+            Default = "",
+            Check = value => Ascii.IsValid(value) && !value.Contains(',') ? null : "must be the name of one header, in ASCII",
+            Since = FeatureLevel.Recoverable,
+            Doc = "With key.index=versions and no compaction: a header whose values are indexed too. The journal finds tags by it.",
+        },
+        new()
+        {
+            Name = RequiredHeaders,
+            Type = ConfigType.List,
+            Default = "",
+            Check = value => Ascii.IsValid(value) ? null : "must be names of headers, in ASCII",
+            Since = FeatureLevel.Recoverable,
+            Doc = "With key.index=versions: the headers that each record must have. The item a|b demands one of the two.",
+        },
+    ];
+
+    public static long? EraseMsOf(IReadOnlyDictionary<string, string> configs) =>
+        configs.TryGetValue(EraseMs, out string? value) && ConfigValues.Long(value) is > 0 and long ms ? ms : null;
 
     public static KeyIndexMode ModeOf(IReadOnlyDictionary<string, string> configs) => configs.GetValueOrDefault(Name) switch
     {
@@ -39,4 +79,20 @@ internal static class KeyIndexConfigs
             ? $"A topic with {Name}=versions keeps its {TopicConfigs.CleanupPolicy}."
             : null;
     }
+
+    public static string? RefuseWithoutVersions(IReadOnlyDictionary<string, string> configs)
+    {
+        ConfigKey? used = Array.Find(KeysForVersions, key => configs.GetValueOrDefault(key.Name, key.Default) != key.Default);
+        return used is null || ModeOf(configs) == KeyIndexMode.Versions ? null : $"{used.Name} needs {Name}=versions.";
+    }
+
+    public static string? RefuseCompactedHeaderIndex(Func<string, string> value) =>
+        value(IndexedHeader).Length > 0 && TopicConfigs.Compacts(TopicConfigs.CleanupPolicy, value(TopicConfigs.CleanupPolicy))
+            ? $"A compacted topic cannot have {IndexedHeader}."
+            : null;
+
+    public static string? RefuseEndOfErasure(TopicChange change) =>
+        EraseMsOf(change.Before.Configs) is not null && EraseMsOf(change.Configs) is null
+            ? $"A topic keeps {EraseMs}, because acknowledged deletions may still wait. Choose a longer time instead."
+            : null;
 }

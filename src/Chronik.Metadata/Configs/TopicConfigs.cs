@@ -110,6 +110,9 @@ public static class TopicConfigs
             RestoredPartitions = topic.RestoredPartitions,
             SchemaChecks = SchemaConfigs.ChecksOf(topic.Configs),
             KeyIndex = keys,
+            EraseMs = KeyIndexConfigs.EraseMsOf(topic.Configs),
+            IndexedHeader = Value(KeyIndexConfigs.IndexedHeader) is { Length: > 0 } header ? header : null,
+            RequiredHeaders = Value(KeyIndexConfigs.RequiredHeaders),
             Schedule = ScheduleConfigs.Parse(topic.Configs, image.ConfigVersion),
             VersionedPartitions = keys == KeyIndexMode.Versions ? topic.Partitions.Length : 0,
         };

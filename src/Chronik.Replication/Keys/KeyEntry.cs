@@ -62,6 +62,21 @@ internal struct KeyEntry(IndexedRecord first, long version)
         if (left == 0) _versionOrTombstone = 0;
     }
 
+    /// <summary>The entry with only the versions above a number; null if there are none.</summary>
+    public readonly KeyEntry? VersionsAfter(long version)
+    {
+        KeyEntry? kept = null;
+        for (int index = Math.Max(0, IndexOf(version + 1)); index < Count; index++)
+        {
+            if (!this[index].HasVersion) continue;
+            KeyEntry entry = kept ?? new KeyEntry(this[index], Version);
+            if (kept is not null) entry.Add(this[index], Version);
+            kept = entry;
+        }
+
+        return kept;
+    }
+
     /// <summary>How many records lie before an offset.</summary>
     public readonly int CountBefore(long offset)
     {

@@ -1,25 +1,17 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <param name="FromOffset">Where the history begins; negative for only the last record.</param>
-/// <param name="FromVersion">If above 0, the history begins no earlier than this version.</param>
-internal readonly record struct KeyQuery(ReadOnlyMemory<byte> Key, long FromOffset, long FromVersion, int MaxRecords)
-{
-    public bool IsForLast => FromOffset < 0;
-}
-
-/// <param name="End">The index has all records before this offset.</param>
-internal readonly record struct KeyLookup(KafkaOffset End, long Version, IndexedRecord[] Records, bool HasMore);
-
 /// <summary>
 /// The offsets and the version of each key in a partition's log. Only the replica changes it (<see cref="KeyIndexer"/>); any thread reads.
 /// </summary>
 /// <param name="evicted">Called on any thread when the index must give its memory back.</param>
-internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory, KeyHash hash, Action evicted)
+/// <param name="header">The values of this header stand for the keys; null for the records' own keys.</param>
+internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory, KeyHash hash, Action evicted, string? header = null)
 {
     /// <summary>Growing or sweeping a small table holds the replica up for milliseconds; one large table would for a second.</summary>
     public const int Tables = 64;
@@ -27,11 +19,18 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     private const int SlotBytes = 52; // An entry of a table, with its bucket.
 
     private readonly Dictionary<KeyId, KeyEntry>?[] _tables = new Dictionary<KeyId, KeyEntry>?[Tables];
+    private readonly Dictionary<KeyId, Mark>?[] _marks = new Dictionary<KeyId, Mark>?[Tables]; // The newest one of each key.
     private readonly Lock _lock = new();
     private KafkaOffset _addedTo; // Beyond End while the index has only a part of a batch.
+    private int _clearings;
     private volatile bool _isEvicted;
 
     public string Topic => topic;
+
+    public string? Header => header;
+
+    /// <summary>Null if reads take whole batches.</summary>
+    public RecordPositions? Positions { get; init; }
 
     public long Bytes { get; private set; }
 
@@ -59,19 +58,32 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     public KeyEntry? EntryOf(KeyId key) =>
         _tables[key.High % Tables] is { } table && table.TryGetValue(key, out KeyEntry entry) ? entry : null;
 
-    public KeyLookup Find(in KeyQuery query, KafkaOffset logStart)
+    /// <summary>Null for a key without records. Only for the replica's thread.</summary>
+    public KeyState? StateOf(KeyId key, KafkaOffset logStart)
     {
+        (long? version, Mark? mark) = (EntryOf(key)?.VersionFrom(logStart.Value), MarkOf(key, logStart));
+        if (version is null && mark is null) return null;
+        return new KeyState(Math.Max(version ?? 0, mark?.To ?? 0), mark?.To ?? 0);
+    }
+
+    public KeyLookup Find(in KeyQuery query, KafkaOffset logStart, bool isCompacted = false)
+    {
+        if (query.Kind == KeyQueryKind.AllKeys) return FindOneOfEach(query, logStart, isCompacted);
         KeyId key = IdOf(query.Key.Span);
         lock (_lock)
         {
             if (_addedTo > End) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
-            if (EntryOf(key) is not { } entry) return new KeyLookup(End, 0, [], HasMore: false);
+            KeyState state = StateOf(key, logStart) ?? default;
+            KeyLookup found = new(End, state.Version, [], HasMore: false, state.DeletedTo);
+            if (query.Kind == KeyQueryKind.State && state.Version > 0) return found;
+            if (EntryOf(key) is not { } entry || entry[^1].Offset < logStart.Value)
+                return query.IsForLast && MarkOf(key, logStart) is { } mark ? found with { Records = [mark.Record] } : found;
             int first = entry.CountBefore(Math.Max(logStart.Value, query.FromOffset));
             if (query.IsForLast) first = Math.Max(first, entry.Count - 1);
             else if (query.FromVersion > 0) first = Math.Max(first, entry.IndexOf(query.FromVersion));
             IndexedRecord[] records = new IndexedRecord[Math.Min(query.MaxRecords, entry.Count - first)];
             for (int i = 0; i < records.Length; i++) records[i] = entry[first + i];
-            return new KeyLookup(End, entry.VersionFrom(logStart.Value), records, first + records.Length < entry.Count);
+            return found with { Records = records, HasMore = first + records.Length < entry.Count };
         }
     }
 
@@ -86,7 +98,9 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
                 bytes += record.Bytes;
                 if (record.IsKeyNull || record.Offset < End || record.Offset < _addedTo) continue;
                 if (!MayGrow) return bytes;
-                Add(record, hasVersions ? VersionHeader.Read(record) : VersionHeader.Missing);
+                if (header is not null) AddHeaders(record);
+                else if (hasVersions && DeletionMark.Read(record) is { } to) Erase(IdOf(record.Key), record, to);
+                else Add(IdOf(record.Key), record, hasVersions ? VersionHeader.Read(record) : VersionHeader.Missing);
                 _addedTo = record.Offset + 1;
             }
 
@@ -102,8 +116,10 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     }
 
     /// <summary>Frees the memory of the records in one table that retention or compaction has removed. Returns its size.</summary>
-    public int Sweep(int number, KafkaOffset logStart, CleaningState cleaning)
+    /// <param name="compactedTo">Of a key's records before this offset, only the last is left.</param>
+    public int Sweep(int number, KafkaOffset logStart, KafkaOffset compactedTo, KafkaOffset tombstonesTo)
     {
+        SweepMarks(number, logStart);
         if (_tables[number] is not { } table) return 0;
         lock (_lock)
         {
@@ -112,9 +128,9 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             foreach (KeyId key in table.Keys)
             {
                 ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrNullRef(table, key);
-                int gone = Math.Max(entry.CountBefore(logStart.Value), entry.CountBefore(cleaning.CleanedTo.Value) - 1);
+                int gone = Math.Max(entry.CountBefore(logStart.Value), entry.CountBefore(compactedTo.Value) - 1);
                 bytes -= entry.ArrayBytes;
-                if (gone == entry.Count || (entry[^1].IsTombstone && entry[^1].Offset < cleaning.TombstonesTo.Value))
+                if (gone == entry.Count || (entry[^1].IsTombstone && entry[^1].Offset < tombstonesTo.Value))
                 {
                     table.Remove(key);
                     continue;
@@ -144,20 +160,110 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         lock (_lock)
         {
             Array.Clear(_tables);
+            Array.Clear(_marks);
+            Positions?.Clear();
+            _clearings++;
             End = _addedTo = KafkaOffset.Zero;
             Count(-Bytes);
         }
     }
 
-    private void Add(in RecordView record, long version)
-    {
-        KeyId key = IdOf(record.Key);
-        Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables] ??= [];
-        int capacity = table.Capacity;
+    private Mark? MarkOf(KeyId key, KafkaOffset logStart) =>
+        _marks[key.High % Tables] is { } marks && marks.TryGetValue(key, out Mark mark) && mark.Record.Offset >= logStart.Value
+            ? mark
+            : null;
 
-        // By itself, a table would double.
+    /// <summary>
+    /// One record of each key, from an offset on: its mark, or else the first that compaction keeps. That place only moves forward, so
+    /// pages may repeat a key, but never miss one. The replica gets the lock between two tables.
+    /// </summary>
+    private KeyLookup FindOneOfEach(KeyQuery query, KafkaOffset logStart, bool isCompacted)
+    {
+        PriorityQueue<IndexedRecord, long> firsts = new(); // The latest is on top.
+        KafkaOffset end;
+        int clearings;
+        lock (_lock) (end, clearings) = (End, _clearings);
+        for (int number = 0; number < Tables; number++)
+        {
+            lock (_lock)
+            {
+                if (clearings != _clearings) return new KeyLookup(KafkaOffset.Unknown, 0, [], HasMore: false);
+                foreach ((KeyId key, KeyEntry entry) in _tables[number] ?? [])
+                {
+                    if (entry[^1].IsTombstone || entry[^1].Offset < logStart.Value) continue;
+                    int first = entry[0].Offset >= logStart.Value ? 0 : entry.CountBefore(logStart.Value);
+                    if (MarkOf(key, logStart) is null) Offer(isCompacted ? entry[^1] : entry[first]);
+                }
+
+                foreach ((_, Mark mark) in _marks[number] ?? []) Offer(mark.Record);
+            }
+        }
+
+        IndexedRecord[] records = [.. firsts.UnorderedItems.Select(item => item.Element).OrderBy(record => record.Offset)];
+        return new KeyLookup(end, 0, records, HasMore: records.Length == query.MaxRecords);
+
+        void Offer(IndexedRecord record)
+        {
+            if (record.Offset < Math.Max(query.FromOffset, logStart.Value)) return;
+            if (firsts.Count < query.MaxRecords) firsts.Enqueue(record, -record.Offset);
+            else firsts.EnqueueDequeue(record, -record.Offset);
+        }
+    }
+
+    private void SweepMarks(int number, KafkaOffset logStart)
+    {
+        if (_marks[number] is not { } marks) return;
+        lock (_lock)
+        {
+            int capacity = marks.Capacity;
+            foreach ((KeyId key, Mark mark) in marks)
+                if (mark.Record.Offset < logStart.Value) marks.Remove(key);
+            if (marks.Count < capacity / 2) marks.TrimExcess();
+            Count((long)SlotBytes * (marks.Capacity - capacity));
+        }
+    }
+
+    private void Erase(KeyId key, in RecordView mark, long to)
+    {
+        if (EntryOf(key) is { } entry)
+        {
+            Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables]!;
+            (KeyEntry? kept, int capacity) = (entry.VersionsAfter(to), table.Capacity);
+            if (kept is null) table.Remove(key);
+            else table[key] = kept.Value;
+
+            // Marks are accepted when memory is short, so the keys that they empty must pay for them soon.
+            if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
+            Count((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)SlotBytes * (table.Capacity - capacity)));
+        }
+
+        TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(mark, hasVersion: false), to);
+    }
+
+    private void AddHeaders(in RecordView record)
+    {
+        foreach (RecordHeaderView one in record.Headers)
+        {
+            if (!Ascii.Equals(one.Key, header)) continue;
+            KeyId value = IdOf(one.Value);
+            if (EntryOf(value)?[^1].Offset != record.Offset.Value) Add(value, record, VersionHeader.Missing);
+        }
+    }
+
+    /// <summary>The key's table, with room for the key. By itself, a table would double.</summary>
+    private Dictionary<KeyId, T> TableFor<T>(KeyId key, Dictionary<KeyId, T>?[] tables)
+    {
+        Dictionary<KeyId, T> table = tables[key.High % Tables] ??= [];
+        int capacity = table.Capacity;
         if (table.Count == capacity && !table.ContainsKey(key))
             Count((long)SlotBytes * (table.EnsureCapacity(capacity + (capacity / 4) + 1) - capacity));
+        return table;
+    }
+
+    private void Add(KeyId key, in RecordView record, long version)
+    {
+        if (record.IsValueNull) _marks[key.High % Tables]?.Remove(key); // After a tombstone, the versions begin again.
+        Dictionary<KeyId, KeyEntry> table = TableFor(key, _tables);
         ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(table, key, out bool isKnown);
         IndexedRecord indexed = IndexedRecord.Of(record, hasVersion: version > 0);
         long bytes = entry.ArrayBytes;
@@ -172,4 +278,6 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         if (hasVersions) memory.AddForVersions(topic, bytes);
         else memory.Resize(this, Bytes);
     }
+
+    private readonly record struct Mark(IndexedRecord Record, long To);
 }

@@ -8,7 +8,9 @@ namespace Chronik.Replication;
 /// Lets the <see cref="KeyIndex"/> follow the log up to the last stable offset. It always reads the log, so a commit, a restart and a
 /// snapshot take the same way. Each step is short, and other inputs of the replica get their turn between two steps.
 /// </summary>
-internal sealed class KeyIndexer(GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox)
+/// <param name="task">Says which of the replica's two indexes this is: that of the keys, or that of a header's values.</param>
+internal sealed class KeyIndexer(
+    GroupContext group, StateMachine machine, DamagedLog damage, LeadershipTransfer transfer, Outbox outbox, ReplicaTask task)
 {
     private const int SweptSlots = 50_000; // In one step.
 
@@ -17,6 +19,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
 
     private (KafkaOffset LogStart, KafkaOffset CleanedTo, KafkaOffset TombstonesTo) _swept;
     private KafkaOffset _tombstonesTo;
+    private KafkaOffset _cleanedTo;
     private int _unswept; // Tables.
     private IndexEviction _eviction = new(group);
     private TimeSpan _pause = Pause;
@@ -25,23 +28,47 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     private bool _wasComplete;
     private string? _damage; // Reporting it steps the replica, which must not happen inside another step.
 
-    private bool HasVersions => group.Config.KeyIndex == KeyIndexMode.Versions;
+    private bool IsForHeader => task == ReplicaTask.IndexHeader;
+
+    private bool HasVersions => !IsForHeader && group.Config.KeyIndex == KeyIndexMode.Versions;
+
+    /// <summary>False if passes over this log only erase records. The index of the keys has obeyed those marks already.</summary>
+    private bool MayBeCompacted => group.Config.KeyIndex != KeyIndexMode.Versions || group.Config.IsCompacted;
+
+    private string Subject => $"{group.Name}: the {(IsForHeader ? "header" : "key")} index";
+
+    private KeyIndex? Index
+    {
+        get => IsForHeader ? machine.HeaderValues : machine.Keys;
+        set
+        {
+            if (IsForHeader) machine.HeaderValues = value;
+            else machine.Keys = value;
+        }
+    }
 
     private LogScanner Scanner => field ??= new(group, machine, Add);
 
     /// <summary>Begins or ends the index, as the topic's settings say.</summary>
     public void Configure()
     {
-        if (group.Config.KeyIndex == KeyIndexMode.Off) End();
-        else machine.Keys ??= new KeyIndex(group.Name.Topic, HasVersions, group.Node.KeyMemory, group.Node.NewKeyHash(), RunSoon);
+        string? header = IsForHeader ? group.Config.IndexedHeader : null;
+        bool isWanted = IsForHeader ? header is not null : group.Config.KeyIndex != KeyIndexMode.Off;
+        if (!isWanted || Index?.Header != header) End();
+        if (!isWanted) return;
+        Index ??= new KeyIndex(group.Name.Topic, HasVersions, group.Node.KeyMemory, group.Node.NewKeyHash(), RunSoon, header)
+        {
+            Positions = HasVersions ? new RecordPositions(group.Node.PositionMemory) : null,
+        };
     }
 
     public void End()
     {
-        if (machine.Keys is not { } index) return;
+        if (Index is not { } index) return;
         Report(index, problem: null);
+        index.Positions?.Close();
         index.Clear();
-        (machine.Keys, _eviction) = (null, new IndexEviction(group));
+        (Index, _eviction) = (null, new IndexEviction(group));
     }
 
     public void TaskDue()
@@ -49,14 +76,15 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         if (_damage is not null) damage.Report(_damage);
         (_damage, _isScheduled) = (null, false);
         Advance();
-        if (machine.Keys is { IsFitToLead: false }) transfer.TransferAway();
+        if (Index is { IsFitToLead: false }) transfer.TransferAway();
     }
 
     /// <summary>Called after each change of the log.</summary>
     public void Advance()
     {
-        if (machine.Keys is not { } index || _isScheduled || machine.IsAhead) return;
+        if (Index is not { } index || _isScheduled || machine.IsAhead) return;
         KafkaOffset stable = Scanner.End;
+        if (IsForHeader && !index.IsEvicted && machine.Keys?.End < stable) return; // Writes wait for the keys, so those come first.
         string? problem = _eviction.Check(index);
         SkipDeleted(index);
         problem ??= MissingRecords() ?? (index.End < stable ? Read(index) : null);
@@ -65,7 +93,7 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         if (HasVersions) TellLeader(index, stable);
         Sweep(index);
         _isScheduled = problem is not null || index.End < stable || _unswept > 0;
-        if (_isScheduled) group.Effects.Schedule(ReplicaTask.IndexKeys, problem is null || _unswept > 0 ? TimeSpan.Zero : _pause);
+        if (_isScheduled) group.Effects.Schedule(task, problem is null || _unswept > 0 ? TimeSpan.Zero : _pause);
     }
 
     private void SkipDeleted(KeyIndex index)
@@ -74,6 +102,10 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         KafkaOffset tombstonesTo = machine.Log.Cleaning.TombstonesTo;
         if (tombstonesTo != _tombstonesTo && index.End < tombstonesTo && !group.Has(ReplicaFault.KeepStaleKeys)) index.Clear();
         _tombstonesTo = tombstonesTo;
+
+        // A header's index does not know the keys, so it cannot tell which of its records a pass has erased.
+        if (IsForHeader && machine.Log.Cleaning.CleanedTo != _cleanedTo) index.Clear();
+        _cleanedTo = machine.Log.Cleaning.CleanedTo;
         if (index.End < machine.Log.LogStartOffset) index.SkipTo(machine.Log.LogStartOffset);
     }
 
@@ -82,12 +114,12 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         : null;
 
     /// <summary>Any thread.</summary>
-    private void RunSoon() => group.Effects.Schedule(ReplicaTask.IndexKeys);
+    private void RunSoon() => group.Effects.Schedule(task);
 
     private void Report(KeyIndex index, string? problem)
     {
-        if (problem is not null && index.Problem is null) group.Effects.Log($"{group.Name}: the key index waits: {problem}");
-        if (problem is null && index.Problem is not null) group.Effects.Log($"{group.Name}: the key index no longer waits");
+        if (problem is not null && index.Problem is null) group.Effects.Log($"{Subject} waits: {problem}");
+        if (problem is null && index.Problem is not null) group.Effects.Log($"{Subject} no longer waits");
         if (problem is null != index.Problem is null) group.Node.KeyMemory.CountBlocked(problem is null ? -1 : 1);
         index.Problem = problem;
     }
@@ -126,10 +158,11 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
     private long Add(in RecordBatchView batch, bool isVisible)
     {
         if (_isStopped) return 0;
-        KeyIndex index = machine.Keys!;
+        KeyIndex index = Index!;
         long bytes = 0;
         if (isVisible || group.Has(ReplicaFault.IndexAborted)) bytes = index.Add(batch);
         else index.SkipTo(batch.NextOffset);
+        index.Positions?.Add(machine.Log, batch);
         _isStopped = index.End < batch.NextOffset;
         return bytes;
     }
@@ -139,7 +172,14 @@ internal sealed class KeyIndexer(GroupContext group, StateMachine machine, Damag
         PartitionLog log = machine.Log;
         (KafkaOffset, KafkaOffset, KafkaOffset) removed = (log.LogStartOffset, log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo);
         if (removed != _swept) _eviction.LogShrank();
-        if (_unswept == 0 && removed != _swept) (_swept, _unswept) = (removed, KeyIndex.Tables);
-        for (int slots = 0; _unswept > 0 && slots < SweptSlots;) slots += index.Sweep(--_unswept, log.LogStartOffset, log.Cleaning);
+        if (_unswept == 0 && removed != _swept)
+        {
+            (_swept, _unswept) = (removed, KeyIndex.Tables);
+            index.Positions?.Clear();
+        }
+
+        (KafkaOffset cleanedTo, KafkaOffset tombstonesTo) = MayBeCompacted ? (log.Cleaning.CleanedTo, log.Cleaning.TombstonesTo) : default;
+        for (int slots = 0; _unswept > 0 && slots < SweptSlots;)
+            slots += index.Sweep(--_unswept, log.LogStartOffset, cleanedTo, tombstonesTo);
     }
 }

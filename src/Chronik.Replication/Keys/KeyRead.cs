@@ -5,66 +5,108 @@ using Chronik.Storage;
 
 namespace Chronik.Replication;
 
-/// <summary>A page of the records of one key.</summary>
+/// <summary>A page of the answer to a <see cref="KeyQuery"/>.</summary>
 /// <param name="End">The answer is complete up to this offset.</param>
 /// <param name="Next">Where the next page begins; unknown after the last page.</param>
-/// <param name="Batches">The log's batches, with only these records.</param>
-internal sealed record KeyRead(long Version, KafkaOffset End, KafkaOffset Next, ReadOnlyMemory<byte> Batches)
+/// <param name="Batches">The log's batches, with only these records. For all keys: a new batch, whose records have only keys.</param>
+/// <param name="ReadBytes">The bytes of the log that were read for this page.</param>
+internal sealed record KeyRead(
+    long Version, long DeletedTo, KafkaOffset End, KafkaOffset Next, ReadOnlyMemory<byte> Batches, long ReadBytes)
 {
-    private const int PageBytes = 1 << 20;
+    public const int PageBytes = 1 << 20;
 
     /// <summary>A page ends after so many bytes of the log, in which the key's records lie among others.</summary>
-    private const int ReadBytes = 64 << 20;
+    public const int ReadBytesMax = 64 << 20;
 
     /// <summary>Any thread. Null if the index is not as new as the view, so that the caller must ask again.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public static KeyRead? From(PartitionView view, KeyIndex index, in KeyQuery query, ReplicaFault fault = ReplicaFault.None)
     {
-        KeyLookup found = index.Find(query, view.LogStartOffset);
+        KeyLookup found = index.Find(query, view.LogStartOffset, view.Config.IsCompacted);
         if (view.LogStartOffset < view.Log.LogStartOffset) return null;
-        if (found.End < view.LastStableOffset && fault != ReplicaFault.ReadBeforeIndexed) return null;
-        Collector page = new(found.Records);
-        while (page.Next is { } next && page.Batches.WrittenCount < PageBytes && page.ReadBytes < ReadBytes)
-            if (!page.TryRead(view.Log, next, found.End)) return null;
+        bool isBehind = found.End < view.LastStableOffset && fault != ReplicaFault.ReadBeforeIndexed;
 
-        // A newer record has made compaction remove the last one meanwhile.
+        // A header's index answers for the part of the log that it has.
+        if (isBehind && (query.Kind != KeyQueryKind.Header || found.End.Value <= Math.Max(0, query.FromOffset))) return null;
+        KafkaOffset next = isBehind ? found.End : KafkaOffset.Unknown;
+        if (found.Records is not [.., var last]) return new KeyRead(found.Version, found.DeletedTo, found.End, next, default, 0);
+        Collector page = new(view.Log, view.Keys?.Positions, found.Records, query.Kind == KeyQueryKind.AllKeys ? new() : null);
+        if (!page.TryFill()) return null;
+
+        // A newer record has made compaction remove a wanted one meanwhile. The index knows that record now.
         bool isAtEnd = page.Next is null && !found.HasMore;
-        if (isAtEnd && found.Records is [.., { IsTombstone: false } last] && page.LastFound != last.Offset) return null;
-        KafkaOffset following = isAtEnd ? KafkaOffset.Unknown : page.Next ?? new KafkaOffset(found.Records[^1].Offset + 1);
-        return new KeyRead(found.Version, found.End, following, page.Batches.WrittenMemory);
+        bool isOutdated = query.Kind switch
+        {
+            KeyQueryKind.Header => false,
+            KeyQueryKind.AllKeys => page.HasMissed,
+            _ => isAtEnd && (!last.IsTombstone || found.Version > 0) && page.LastFound != last.Offset,
+        };
+        if (!isAtEnd) next = page.Next ?? new KafkaOffset(last.Offset + 1);
+        return isOutdated ? null : new KeyRead(found.Version, found.DeletedTo, found.End, next, page.Build(), page.ReadBytes);
     }
 
     /// <summary>Cuts the wanted records out of their batches.</summary>
-    private sealed class Collector(IndexedRecord[] wanted)
+    /// <param name="keys">Takes the keys, if only they are wanted.</param>
+    private sealed class Collector(PartitionLog log, RecordPositions? positions, IndexedRecord[] wanted, RecordBatchBuilder? keys)
     {
-        private readonly RecordBatchFilter _filter = new();
-        private int _done;
+        private const int SingleReadsMax = 16; // For more records of one batch, reading all of it is faster.
 
-        public ArrayBufferWriter<byte> Batches { get; } = new();
+        private readonly ArrayBufferWriter<byte> _batches = new();
+        private int _done;
+        private int _found;
 
         public long ReadBytes { get; private set; }
 
         public long LastFound { get; private set; } = -1;
 
+        public bool HasMissed => _found < _done;
+
         public KafkaOffset? Next => _done < wanted.Length ? new KafkaOffset(wanted[_done].Offset) : null;
 
-        /// <summary>Reads the one batch that has an offset. False if it was deleted.</summary>
-        public bool TryRead(PartitionLog log, KafkaOffset offset, KafkaOffset end) =>
-            log.WalkWhile(() => Next == offset, offset, end, maxBytes: 1, Cut) > offset;
+        private RecordBatchFilter Filter => field ??= new();
 
-        private void Cut(in RecordBatchView batch)
+        /// <summary>False if retention has deleted a wanted batch.</summary>
+        public bool TryFill()
         {
-            if (batch.RecordCount > 0) Batches.Write(_filter.Apply(batch, IsWanted));
-            SkipBefore(batch.NextOffset);
+            while (Next is { } next && (keys?.RecordBytes ?? _batches.WrittenCount) < PageBytes && ReadBytes < ReadBytesMax)
+            {
+                RecordPositions.Batch? known = positions?.Find(next);
+                bool wantsMany = _done + SingleReadsMax < wanted.Length && wanted[_done + SingleReadsMax].Offset <= known?.Last.Value;
+                if (!wantsMany && known is { } batch && TryReadRecord(batch, next)) continue;
+                if (!TryReadBatch(next, wantsMany ? null : positions)) return false;
+            }
+
+            return true;
         }
 
-        private bool IsWanted(in RecordView record)
+        public ReadOnlyMemory<byte> Build() => keys is { Count: > 0 } ? keys.Build() : _batches.WrittenMemory;
+
+        private bool TryReadRecord(RecordPositions.Batch batch, KafkaOffset offset)
+        {
+            ReadOnlySpan<byte> alone = batch.Read(log, offset, _batches);
+            if (alone.IsEmpty) return false;
+            foreach (RecordView record in new RecordBatchView(alone).BoundedRecords())
+                if (Take(record)) _batches.Advance(alone.Length);
+            return true;
+        }
+
+        private bool TryReadBatch(KafkaOffset offset, RecordPositions? cache) =>
+            offset < log.WalkWhile(() => Next == offset, offset, log.NextOffset, maxBytes: 1, (in batch) =>
+            {
+                if (batch.RecordCount > 0) _batches.Write(Filter.Apply(batch, Take));
+                SkipBefore(batch.NextOffset);
+                cache?.Add(log, batch);
+            });
+
+        /// <summary>True if the whole record belongs in the page.</summary>
+        private bool Take(in RecordView record)
         {
             ReadBytes += record.Bytes;
             SkipBefore(record.Offset);
             if (Next != record.Offset) return false;
-            LastFound = record.Offset.Value;
-            return true;
+            (LastFound, _done, _found) = (record.Offset.Value, _done + 1, _found + 1);
+            keys?.Add(timestamp: 0, record.Key.ToArray(), []);
+            return keys is null;
         }
 
         private void SkipBefore(KafkaOffset offset)

@@ -12,6 +12,7 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
     private const int ProposedBytes = 256; // A proposed key: its places in the collections here, and its future place in the index.
     private const int RecordBytes = 16; // A further record of a key in the index.
     private const int KnownKeysPercent = 90;
+    private const int MarksPercent = 97; // A key's first deletion mark needs memory, and usually frees more.
     private const int SpareSlots = 256;
 
     private readonly Dictionary<KeyId, Proposed> _newest = [];
@@ -80,15 +81,17 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         foreach (RecordView record in batch.BoundedRecords())
         {
             long version = VersionHeader.Read(record);
-            if (Flaw(record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
+            if (VersionedRecords.Flaw(group, record, version, request.Acks) is { } flaw) return BatchRefusal.Of(number, flaw);
             KeyId key = machine.Keys!.IdOf(record.Key);
-            long? current = VersionOf(key);
+            KeyState? known = StateOf(key);
+            (KeyState current, long? mark) = (known ?? default, DeletionMark.Read(record));
             bytes += _counted.Add(key) ? ProposedBytes + GrowthOf(key) : RecordBytes;
-            bool needsMemory = !(record.IsValueNull && current > 0);
-            string? obstacle = needsMemory ? Shortage(bytes, isNewKey: current is null) : null;
-            obstacle ??= Conflict(version, current ?? 0, request.MayRead);
+            bool needsMemory = mark is null ? !(record.IsValueNull && current.Version > 0) : current.DeletedTo == 0;
+            string? obstacle = needsMemory ? Shortage(bytes, isNewKey: known is null, isMark: mark is not null) : null;
+            obstacle ??= mark is { } to ? ConflictOfMark(to, known, request.MayRead) : Conflict(version, current.Version, request.MayRead);
             if (obstacle is not null) return BatchRefusal.Of(number, obstacle, KafkaError.PolicyViolation);
-            if (version != VersionHeader.Missing) _ofBatch[key] = new Proposed(next + number, record.IsValueNull ? 0 : version);
+            bool changesKey = version != VersionHeader.Missing || mark is not null || known is null;
+            if (changesKey) _ofBatch[key] = new Proposed(next + number, current.After(version, record.IsValueNull, mark));
             number++;
         }
 
@@ -131,27 +134,14 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         Unreserve(0, indexed);
     }
 
-    private string? Flaw(in RecordView record, long version, RequiredAcks acks)
-    {
-        const string Header = $"the header {VersionHeader.Name}";
-        if (record.IsKeyNull) return "a topic with key.index=versions needs a key";
-        int home = Partitioner.PartitionOf(record.Key, group.Config.VersionedPartitions);
-        if (home != group.Name.Partition) return $"its key belongs in partition {home}. With librdkafka, set partitioner=murmur2_random";
-        if (version == VersionHeader.Invalid) return $"{Header} must appear once, with a decimal number from 1 as text";
-        if (version != VersionHeader.Missing) return acks == RequiredAcks.All ? null : $"{Header} needs acks=all";
-        if (VersionHeader.IsMisspelt(record)) return $"a header looks like {VersionHeader.Name}, but must be spelt exactly so";
-        if (record.IsValueNull) return $"a tombstone needs {Header}";
-        return group.Config.IsCompacted ? $"a compacted topic with key.index=versions needs {Header}" : null;
-    }
-
     /// <summary>Null for a key without records.</summary>
-    private long? VersionOf(KeyId key) => _ofBatch.TryGetValue(key, out Proposed proposed) || _newest.TryGetValue(key, out proposed)
-        ? proposed.Version
-        : machine.Keys!.EntryOf(key)?.VersionFrom(machine.LogStartOffset.Value);
+    private KeyState? StateOf(KeyId key) => _ofBatch.TryGetValue(key, out Proposed proposed) || _newest.TryGetValue(key, out proposed)
+        ? proposed.State
+        : machine.Keys!.StateOf(key, machine.LogStartOffset);
 
-    private string? Shortage(long bytes, bool isNewKey)
+    private string? Shortage(long bytes, bool isNewKey, bool isMark)
     {
-        int percent = isNewKey ? MemoryAccount.NewPercent : KnownKeysPercent;
+        int percent = isNewKey ? MemoryAccount.NewPercent : isMark ? MarksPercent : KnownKeysPercent;
         if (Memory.Versions.Admits(group.Name.Topic, bytes, percent)) return null;
         string advice = Memory.Versions.Admits(group.Name.Topic, ProposedBytes, percent) ? ". A smaller batch may fit" : "";
         return $"{(isNewKey ? "its key is new, and " : "")}{Memory.Shortage}. With this batch, they would pass {percent} %{advice}";
@@ -161,5 +151,15 @@ internal sealed class KeyVersions(GroupContext group, StateMachine machine)
         ? null
         : $"version {version} is not the next version of its key{(mayRead ? $", which is at version {current}" : "")}";
 
-    private readonly record struct Proposed(KafkaOffset Offset, long Version);
+    /// <summary>Marks never go back, so that a key's newest mark says all that its earlier ones did.</summary>
+    private string? ConflictOfMark(long to, KeyState? known, bool mayRead)
+    {
+        if (known is not { } key) return null; // The mark erases nothing, and lets a new key begin at a later version.
+        if (group.Config.EraseMs is null) return $"{DeletionMark.Name} needs the topic's setting key.erase.ms";
+        if (to >= key.DeletedTo && (to <= key.Version || key.Version == 0)) return null;
+        string range = mayRead ? $": from {key.DeletedTo} to {key.Version}" : "";
+        return $"{DeletionMark.Name} is {to}, but must lie between the key's last deletion and its version{range}";
+    }
+
+    private readonly record struct Proposed(KafkaOffset Offset, KeyState State);
 }

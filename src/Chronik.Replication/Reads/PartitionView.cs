@@ -43,6 +43,9 @@ public sealed record PartitionView
     /// <summary>Null for a topic without key.index. Unlike the view, it changes.</summary>
     internal KeyIndex? Keys { get; init; }
 
+    /// <summary>Null without key.index.header.</summary>
+    internal KeyIndex? HeaderValues { get; init; }
+
     /// <summary>True while the partition is being restored from the object store. It serves no clients until that is complete.</summary>
     public bool IsRestoring { get; init; }
 

@@ -47,6 +47,7 @@ internal sealed class ViewPublisher(GroupContext group, StateMachine machine, Le
             Shares = machine.Shares,
             Moves = machine.Moves,
             Keys = machine.Keys,
+            HeaderValues = machine.HeaderValues,
             IsRestoring = machine.IsRestoring,
             Failure = Failure ?? (machine.IsRestoring ? "it is being restored from the object store" : null),
         };

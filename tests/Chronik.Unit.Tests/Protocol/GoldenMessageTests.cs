@@ -55,7 +55,8 @@ public class GoldenMessageTests
     }
 
     private static IEnumerable<MessageType> KafkasMessages() => MessageType.All.ExceptBy(
-        ["ReadKeyRequest", "ReadKeyResponse", "DescribeWaitingRequest", "DescribeWaitingResponse"], type => type.Name);
+        ["ReadKeyRequest", "ReadKeyResponse", "ReadKeysRequest", "ReadKeysResponse", "DescribeWaitingRequest", "DescribeWaitingResponse"],
+        type => type.Name);
 
     private static string[] Lines() => File.ReadAllLines(Path.Combine(AppContext.BaseDirectory, "Golden", "messages.txt"));
 

@@ -1,0 +1,42 @@
+using System.Globalization;
+using System.Text;
+
+namespace Chronik.Protocol.RecordBatches;
+
+/// <summary>A record that erases its key's versions up to a number. It has the header with that number, no value and no version.</summary>
+/// <remarks>Below level 6, topics with versions refuse such a record. So no older record can be mistaken for a mark.</remarks>
+internal static class DeletionMark
+{
+    public const string Name = "chronik.delete-to";
+
+    /// <summary>A key that begins after its mark must have versions left.</summary>
+    private const long NumberMax = 1L << 62;
+
+    /// <summary>Null if the record is not a valid mark.</summary>
+    public static long? Read(in RecordView record)
+    {
+        if (!record.IsValueNull || record.IsKeyNull || VersionHeader.Read(record) != VersionHeader.Missing) return null;
+        long? found = null;
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (!Ascii.Equals(header.Key, Name)) continue;
+            if (found is not null || header.Value.Contains((byte)0)) return null; // The parser would ignore zero bytes at the end.
+            if (!long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out long number)) return null;
+            found = number;
+        }
+
+        return found <= NumberMax ? found : null;
+    }
+
+    /// <summary>True if the record has the header, or a near miss of it.</summary>
+    public static bool IsMeant(in RecordView record)
+    {
+        foreach (RecordHeaderView header in record.Headers)
+        {
+            if (Math.Abs(header.Key.Length - Name.Length) > 1) continue; // Spares chronik.version the slow comparison.
+            if (Ascii.Equals(header.Key, Name) || NearMiss.Of(header.Key, Name)) return true;
+        }
+
+        return false;
+    }
+}
