@@ -22,6 +22,11 @@ internal sealed class ChronikProcess(string program) : IDisposable
         return _process.WorkingSet64;
     }
 
+    /// <summary>Includes the reads from the page cache. Needs Linux.</summary>
+    public long BytesRead() => long.Parse(File.ReadLines($"/proc/{_process!.Id}/io").First().Split(' ')[1]);
+
+    public TimeSpan ProcessorTime() => _process!.TotalProcessorTime;
+
     public async Task StartAsync(string untilServes)
     {
         _process = Process.Start(program, ["--data", _folder.FullName, "--kafka", Servers, "--http", Http.BaseAddress!.Authority]);

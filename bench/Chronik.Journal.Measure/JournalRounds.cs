@@ -1,100 +1,120 @@
-using System.Text;
+using System.Diagnostics;
 using Akka.Actor;
-using Akka.Persistence.Sql.Hosting;
-using Chronik.Hosting;
-using Confluent.Kafka;
-using LinqToDB;
 
 namespace Chronik.Journal.Measure;
 
 /// <summary>Measures Chronik.Journal beside Akka.Persistence.Sql. They take turns, so other load on the machine hits both.</summary>
-internal static class JournalRounds
+/// <param name="scale">1,000 for a real run. A smaller number tests this program quickly.</param>
+internal sealed class JournalRounds(ChronikProcess chronik, Application[] apps, int size, int scale)
 {
-    private const string Topic = "measure-events";
-    private const int Actors = 1000;
     private const int WriteRounds = 7;
     private const int EventsPerRound = 15;
-    private const int EventsPerActor = 2 * WriteRounds * EventsPerRound;
-    private const int RecoveryRounds = 101;
-    private const int SpreadEvents = 1000;
+    private const int ReadRounds = JournalGrowth.SpreadActors / 2;
 
-    public static async Task RunAsync(ChronikProcess chronik, int events)
+    private static readonly TimeSpan RowTime = TimeSpan.FromSeconds(25);
+
+    private readonly string _spread = $"spread-{size}-";
+    private readonly int _crowd = 100 * scale;
+
+    public static async Task RunAsync(ChronikProcess chronik, int[] sizes, bool isAlone)
     {
-        using Postgres postgres = new();
-        await using Application ours = await Application.StartAsync(
-            "Chronik", akka => akka.WithRemoteChronik(chronik.Servers).WithChronikJournal("measure"));
-        await using Application sql = await Application.StartAsync(
-            "PostgreSQL", akka => akka.WithSqlPersistence(postgres.ConnectionString, ProviderName.PostgreSQL15));
-        Application[] both = [ours, sql];
-
-        await WriteAsync(both);
-        await postgres.ExecuteAsync("VACUUM ANALYZE");
-        await AlternateAsync(
-            $"ms to recover {EventsPerActor} events of one writer", both, RecoveryRounds, app => app.RecoverAsync("w500", EventsPerActor));
-
-        int gap = events / SpreadEvents - 1;
-        await Task.WhenAll(FillAsync(ours, chronik, gap), FillAsync(sql, postgres, gap));
-        await AlternateAsync(
-            $"ms to recover {SpreadEvents} among {events} events", both, RecoveryRounds, app => app.RecoverAsync("spread", SpreadEvents));
-    }
-
-    private static async Task WriteAsync(Application[] both)
-    {
-        Dictionary<Application, IActorRef[]> writers =
-            both.ToDictionary(app => app, app => Enumerable.Range(0, Actors).Select(i => app.NewWriter($"w{i}")).ToArray());
-        await AlternateAsync($"events a second from {Actors} actors", both, WriteRounds, async app =>
+        using Postgres? postgres = isAlone ? null : new();
+        int events = 0;
+        foreach (int size in sizes)
         {
-            TimeSpan time = await Machine.TimeAsync(
-                () => Task.WhenAll(writers[app].Select(writer => writer.Ask<int>(EventsPerRound, Machine.Timeout))));
-            return Actors * EventsPerRound / time.TotalSeconds;
-        });
-    }
-
-    /// <summary>Runs as many rounds to warm up as it counts.</summary>
-    private static async Task AlternateAsync(string name, Application[] both, int rounds, Func<Application, Task<double>> measure)
-    {
-        Dictionary<Application, List<double>> results = both.ToDictionary(app => app, _ => new List<double>());
-        for (int round = 0; round < 2 * rounds; round++)
-            foreach (Application app in both)
-                results[app].Add(await measure(app));
-        foreach (Application app in both) Machine.Print($"{name}, {app.Name} (first {results[app][0]:N2})", results[app].Skip(rounds));
-    }
-
-    private static async Task FillAsync(Application app, ChronikProcess chronik, int gap)
-    {
-        using IProducer<string, byte[]> producer = chronik.NewProducer(batchBytes: 900_000);
-        await SpreadAsync(app, filler => Task.Run(() =>
-        {
-            for (int version = 1; version <= gap; version++)
-            {
-                Headers headers = [new Header("chronik.version", Encoding.UTF8.GetBytes($"{version}"))];
-                producer.Produce(Topic, new Message<string, byte[]> { Key = filler, Value = Writer.Event, Headers = headers });
-            }
-
-            producer.Flush(Machine.Timeout);
-        }));
-        chronik.RequireRecords(Topic, Actors * EventsPerActor + SpreadEvents * (gap + 1));
-    }
-
-    private static async Task FillAsync(Application app, Postgres postgres, int gap)
-    {
-        await SpreadAsync(app, filler => postgres.ExecuteAsync($"""
-            INSERT INTO journal (created, deleted, persistence_id, sequence_number, message, manifest, identifier)
-            SELECT created, deleted, '{filler}', number, message, manifest, identifier
-            FROM (SELECT * FROM journal ORDER BY ordering DESC LIMIT 1) AS newest, generate_series(1, {gap}) AS number
-            """));
-        await postgres.ExecuteAsync("VACUUM ANALYZE");
-        await postgres.ExecuteAsync("CHECKPOINT");
-    }
-
-    /// <summary>After each event of one actor, loads the events of another persistence id in bulk.</summary>
-    private static async Task SpreadAsync(Application app, Func<string, Task> load)
-    {
-        IActorRef actor = app.NewWriter("spread");
-        for (int i = 0; i < SpreadEvents; i++)
-        {
-            await actor.Ask<int>(1, Machine.Timeout);
-            await load($"x{i:D4}");
+            // After its first query, Akka.Persistence.Sql polls for ever. With new actor systems, that slows no other row.
+            await using Application ours = await Application.StartAsync(chronik);
+            await using Application? sql = postgres is null ? null : await Application.StartAsync(postgres);
+            JournalRounds rounds = new(chronik, sql is null ? [ours] : [ours, sql], size, Math.Min(1000, sizes[0] / 1000));
+            await rounds.GrowAsync(events);
+            if (postgres is not null) await postgres.SettleAsync();
+            events = size + await rounds.MeasureAsync();
         }
+    }
+
+    private static async Task<double> MillisecondsAsync(Func<Task> work) => (await Machine.TimeAsync(work)).TotalMilliseconds;
+
+    private Task GrowAsync(int events) => Task.WhenAll(apps.Select(async app =>
+    {
+        if (events == 0) await JournalGrowth.AddCrowdAsync(app, _crowd);
+        await JournalGrowth.AddAsync(app, _spread, scale, size - Math.Max(events, _crowd * JournalGrowth.CrowdEvents));
+    }));
+
+    /// <summary>Returns how many events it has added to each journal.</summary>
+    private async Task<int> MeasureAsync()
+    {
+        Console.WriteLine($"With {size:N0} events:");
+        await AlternateAsync(
+            $"ms to recover {scale:N0} events", ReadRounds, (app, n) => MillisecondsAsync(() => app.OpenAsync($"{_spread}{n}", scale)));
+        await RecoverCrowdAsync();
+        int added = await WriteAsync();
+        await AlternateAsync(
+            $"ms for {JournalGrowth.TaggedEvents} events of a rare tag", ReadRounds,
+            (app, n) => MillisecondsAsync(() => app.QueryAsync($"{_spread}{n}", JournalGrowth.TaggedEvents)));
+
+        chronik.Kill();
+        TimeSpan restart = await Machine.TimeAsync(async () =>
+        {
+            await chronik.StartAsync(untilServes: "/health/ready");
+            await apps[0].OpenAsync($"{JournalGrowth.Crowd}0", JournalGrowth.CrowdEvents);
+        });
+        Console.WriteLine($"seconds from the restart of the killed broker until an actor has recovered: {restart.TotalSeconds:N2}");
+        return added;
+    }
+
+    private async Task<int> WriteAsync()
+    {
+        Dictionary<Application, IActorRef[]> writers = [];
+        foreach (Application app in apps) writers[app] = await app.OpenAllAsync($"writer-{size}-", scale);
+        int rounds = await AlternateAsync($"events a second from {scale:N0} actors", WriteRounds, async (app, _) =>
+        {
+            TimeSpan time = await Machine.TimeAsync(() => Task.WhenAll(writers[app].Select(one => new Write(EventsPerRound).SendTo(one))));
+            return scale * EventsPerRound / time.TotalSeconds;
+        });
+        return rounds * scale * EventsPerRound;
+    }
+
+    /// <summary>Runs once, because it is long. The single recoveries before it have warmed up the code.</summary>
+    private async Task RecoverCrowdAsync()
+    {
+        List<double> seconds = [];
+        foreach (Application app in apps)
+        {
+            GC.Collect();
+            (long bytes, TimeSpan busy, Stopwatch time) = (chronik.BytesRead(), chronik.ProcessorTime(), Stopwatch.StartNew());
+            IActorRef[] crowd = await app.OpenAllAsync(JournalGrowth.Crowd, _crowd, JournalGrowth.CrowdEvents);
+            seconds.Add(time.Elapsed.TotalSeconds);
+            Console.WriteLine($"seconds to recover {_crowd:N0} actors at once, {app.Name}: {seconds[^1]:N2}");
+            (bytes, busy) = (chronik.BytesRead() - bytes, chronik.ProcessorTime() - busy);
+            if (app == apps[0]) Console.WriteLine($"  the broker has read {bytes / 1e6:N0} MB, and used {busy.TotalSeconds:N1} CPU s");
+            await Application.StopAsync(crowd);
+        }
+
+        PrintRatio(seconds);
+    }
+
+    private static void PrintRatio(List<double> results)
+    {
+        if (results is [var ours, var sql]) Console.WriteLine($"  Chronik to PostgreSQL: {ours / sql:N2} x");
+    }
+
+    /// <summary>The first half of the rounds warms up. A slow row ends early. Returns the number of all rounds.</summary>
+    private async Task<int> AlternateAsync(string name, int counted, Func<Application, int, Task<double>> measure)
+    {
+        GC.Collect();
+        Dictionary<Application, List<double>> results = apps.ToDictionary(app => app, _ => new List<double>());
+        Stopwatch time = new();
+        int rounds = 0;
+        for (; rounds < 2 * counted && time.Elapsed < RowTime; rounds++)
+        {
+            foreach (Application app in apps) results[app].Add(await measure(app, rounds));
+            time.Start(); // The first query of Akka.Persistence.Sql waits until its plugin has looked for gaps in the whole table.
+        }
+
+        List<double> medians = [];
+        foreach ((Application app, List<double> all) in results)
+            medians.Add(Machine.Print($"{name}, {app.Name} (first {all[0]:N2}, {rounds - rounds / 2} rounds)", all.Skip(rounds / 2)));
+        PrintRatio(medians);
+        return rounds;
     }
 }

@@ -22,9 +22,13 @@ internal static class Machine
         return Stopwatch.GetElapsedTime(start);
     }
 
-    public static void Print(string name, IEnumerable<double> rounds)
+    public static void Progress(string text) => Console.Error.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {text}");
+
+    /// <summary>Returns the median.</summary>
+    public static double Print(string name, IEnumerable<double> rounds)
     {
         double[] sorted = [.. rounds.Order()];
         Console.WriteLine($"{name}: median {sorted[sorted.Length / 2]:N2}, from {sorted[0]:N2} to {sorted[^1]:N2}");
+        return sorted[sorted.Length / 2];
     }
 }

@@ -18,7 +18,14 @@ internal sealed class Postgres : IDisposable
     /// <summary>The pool stays below the server's limit of 100 connections.</summary>
     public string ConnectionString => $"Host=127.0.0.1;Port={_port};Username=measure;Database=postgres;Maximum Pool Size=90";
 
-    public async Task ExecuteAsync(string sql)
+    /// <summary>Gives the planner its statistics, and ends the background work of a fill before a measurement begins.</summary>
+    public async Task SettleAsync()
+    {
+        await ExecuteAsync("VACUUM ANALYZE");
+        await ExecuteAsync("CHECKPOINT");
+    }
+
+    private async Task ExecuteAsync(string sql)
     {
         await using NpgsqlConnection connection = new(ConnectionString);
         await connection.OpenAsync();

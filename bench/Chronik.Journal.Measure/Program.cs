@@ -1,22 +1,23 @@
 using Chronik.Journal.Measure;
 
-if (args is not [("journal" or "keys" or "hosting") and var mode, var program, var size]
-    || !int.TryParse(size, out int count) || count < 10_000)
+const string Alone = "--only-chronik";
+int[] sizes = [.. args.Skip(2).Where(word => word != Alone).Select(word => int.TryParse(word, out int size) ? size : 0).Distinct().Order()];
+if (args is not (["journal", ..] or ["keys" or "hosting", _, _]) || sizes is not [>= 10_000 and var count, ..])
 {
-    Console.Error.WriteLine("Arguments: `journal CHRONIK EVENTS`, `keys CHRONIK KEYS` or `hosting CHRONIK RECORDS`.");
-    Console.Error.WriteLine("CHRONIK is the path of the program chronik. The number is at least 10000.");
+    Console.Error.WriteLine($"Arguments: `journal CHRONIK EVENTS... [{Alone}]`, `keys CHRONIK KEYS` or `hosting CHRONIK RECORDS`.");
+    Console.Error.WriteLine("CHRONIK is the path of the program chronik. Each number is at least 10000.");
     return 2;
 }
 
 try
 {
-    using ChronikProcess chronik = new(program);
+    using ChronikProcess chronik = new(args[1]);
     await chronik.StartAsync(untilServes: "/health/ready");
-    await (mode switch
+    await (args[0] switch
     {
         "keys" => KeyRounds.RunAsync(chronik, count),
         "hosting" => HostingRounds.RunAsync(chronik.Servers, count),
-        _ => JournalRounds.RunAsync(chronik, count),
+        _ => JournalRounds.RunAsync(chronik, sizes, args.Contains(Alone)),
     });
     return 0;
 }
