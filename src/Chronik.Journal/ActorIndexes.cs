@@ -1,11 +1,13 @@
+using Akka.Persistence;
 using Chronik.Clients;
 
 namespace Chronik.Journal;
 
 /// <summary>Reads and changes each actor's <see cref="ActorIndex"/>. An index and its snapshots change in one batch. Thread-safe.</summary>
-internal sealed class ActorIndexes(JournalTopic topic, EventReader events)
+internal sealed class ActorIndexes(JournalTopic topic, EventReader events, JournalTopic eventsTopic)
 {
     private const int Attempts = 5;
+    private const int FillersPerWrite = 100;
 
     private readonly ActorQueues _queues = new();
 
@@ -21,6 +23,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events)
         ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
         if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
         await events.RequireWholeAsync(persistenceId);
+        if (await _queues.RunAsync(persistenceId, () => TryFillAsync(persistenceId, found.LastEvent))) return found;
         return await ChangeAsync(persistenceId, (index, highest) =>
             index.Without(entry => entry.LastEvent > highest) with { DeletedTo = index.DeletedTo > highest ? 0 : index.DeletedTo });
     }
@@ -46,6 +49,21 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events)
                 }
             }
         });
+
+    /// <summary>An actor with erased events cannot do without its snapshot. So the lost numbers are filled, and it stays.</summary>
+    private async Task<bool> TryFillAsync(string persistenceId, long lastEvent)
+    {
+        (long highest, long erasedTo) = await events.StateAsync(persistenceId);
+        if (erasedTo == 0) return false;
+        while (highest < lastEvent)
+        {
+            NewRecord[] fillers = new NewRecord[Math.Min(FillersPerWrite, lastEvent - highest)];
+            for (int i = 0; i < fillers.Length; i++) fillers[i] = StoredEvent.FillerOf(new Persistent("", ++highest, persistenceId));
+            await eventsTopic.WriteAsync(persistenceId, fillers);
+        }
+
+        return true;
+    }
 
     private Task WriteAsync(string persistenceId, ActorIndex before, ActorIndex after, StoredPayload? snapshot)
     {

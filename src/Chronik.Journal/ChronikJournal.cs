@@ -28,8 +28,9 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         _queues.RunAsync(persistenceId, async () =>
         {
             Task<long> highest = _store.Reader.HighestAsync(persistenceId);
-            await Task.WhenAll(highest, _store.Indexes.RepairAsync(persistenceId));
-            return await highest;
+            Task<ActorIndex> index = _store.Indexes.RepairAsync(persistenceId);
+            await Task.WhenAll(highest, index);
+            return Math.Max(await highest, (await index).LastEvent); // A repair may have filled numbers meanwhile.
         });
 
     public override async Task ReplayMessagesAsync(
@@ -62,7 +63,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        _queues.RunAsync(persistenceId, () => _store.Indexes.ChangeAsync(persistenceId, (index, highest) =>
+        _queues.RunAsync(persistenceId, () => _store.DeleteAsync(persistenceId, (index, highest) =>
             index with { DeletedTo = Math.Max(index.DeletedTo, Math.Min(toSequenceNr, highest)) }));
 
     private static IImmutableList<IPersistentRepresentation> EventsOf(AtomicWrite write) =>

@@ -42,6 +42,7 @@ public static class ChronikJournalExtensions
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Timeout, JournalSettings.ShortestTimeout);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, JournalSettings.LongestTimeout);
+        if (options.EraseWithin is { } eraseWithin) ArgumentOutOfRangeException.ThrowIfLessThan(eraseWithin, TimeSpan.FromSeconds(1));
         ArgumentException.ThrowIfNullOrEmpty(options.Identifier);
         if (!options.Identifier.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_'))
             throw new ArgumentException($"Identifier = {options.Identifier}: use only letters, digits, - and _.");
@@ -66,6 +67,8 @@ public static class ChronikJournalExtensions
               name = {{JsonSerializer.Serialize(name)}}
               timeout = {{(long)options.Timeout.TotalMilliseconds}}ms
               {{(options.ReplicationFactor is { } factor ? FormattableString.Invariant($"replication-factor = {factor}") : "")}}
+              {{(options.EraseWithin is { } time ? $"erase-within = {(long)time.TotalMilliseconds}ms" : "")}}
+              {{(options.SkippedOffsets.Count > 0 ? $"skipped-offsets = [{string.Join(',', options.SkippedOffsets)}]" : "")}}
               replay-filter.mode = off
               {{common}}
             }

@@ -22,4 +22,13 @@ public sealed class ChronikJournalOptions
 
     /// <summary>Whether actors that name no plugin use this journal and its snapshot store.</summary>
     public bool IsDefault { get; set; } = true;
+
+    /// <summary>
+    /// Erases deleted events and snapshots, also those that were deleted earlier: the brokers get this time to remove them from all disks
+    /// and the backup. At least 1 second. Null lets queries and Kafka consumers read deleted events.
+    /// </summary>
+    public TimeSpan? EraseWithin { get; set; }
+
+    /// <summary>Kafka offsets of unreadable records in NAME-events. Recoveries and queries treat them as rejected events.</summary>
+    public IReadOnlyCollection<long> SkippedOffsets { get; set; } = [];
 }

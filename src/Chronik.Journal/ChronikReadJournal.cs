@@ -13,7 +13,7 @@ namespace Chronik.Journal;
 
 /// <summary>
 /// The queries of Akka.Persistence.Query. An event's <see cref="Sequence"/> is its Kafka offset plus 1. A query starts after the offset
-/// that it is given. Only the queries by persistence id omit deleted events.
+/// that it is given. Queries by persistence id omit deleted events at once; the others omit them once they are erased.
 /// </summary>
 public sealed class ChronikReadJournal :
     IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery, IAllEventsQuery, ICurrentAllEventsQuery,
@@ -66,21 +66,21 @@ public sealed class ChronikReadJournal :
     // With the buffer, a query starts at once, and completes without further demand.
     private static Source<T, NotUsed> ReadAhead<T>(Source<T, NotUsed> source) => source.Buffer(1, OverflowStrategy.Backpressure);
 
-    private Source<string, NotUsed> Ids(bool isLive) => ReadAhead(Source.From(() => _store.Events.ScanAsync(0, isLive, KeyOf))
-        .Merge(Source.From(() => _store.Snapshots.ScanAsync(0, isLive, ActorIndex.PersistenceIdOf)))
+    private Source<string, NotUsed> Ids(bool isLive) => ReadAhead(Source.From(() => _store.Events.KeysAsync(isLive, KeyOf))
+        .Merge(Source.From(() => _store.Snapshots.KeysAsync(isLive, ActorIndex.PersistenceIdOf)))
         .StatefulSelectMany<string, string, NotUsed>(() =>
         {
             HashSet<string> seen = [];
             return id => seen.Add(id) ? [id] : [];
         }));
 
-    private RecordSelector<StoredEvent> WithTag(string tag) =>
-        (in record) => JournalHeaders.Tags(record).Contains(tag) ? _store.Reader.Read(record) : null;
+    private RecordSelector<FoundEvent> WithTag(string tag) =>
+        (in record) => JournalHeaders.Tags(record).Contains(tag) ? _store.Reader.Find(record) : null;
 
     private Source<EventEnvelope, NotUsed> Scan(Offset? offset, bool isLive, string? tag)
     {
-        RecordSelector<StoredEvent> select = tag is null ? _store.Reader.Read : WithTag(tag);
-        byte[]? interest = tag is null ? null : Encoding.UTF8.GetBytes(tag);
+        RecordSelector<FoundEvent> select = tag is null ? _store.Reader.Find : WithTag(tag);
+        Interest? interest = tag is null ? null : new(Encoding.UTF8.GetBytes(tag), IsTag: true);
         if (offset is FromEnd last) return SourceOf(() => ScanLastAsync(last.Count, isLive, select, interest));
         long from = offset switch
         {
@@ -91,34 +91,50 @@ public sealed class ChronikReadJournal :
         return SourceOf(() => _store.Events.ScanAsync(from, isLive, select, interest));
     }
 
-    private async IAsyncEnumerable<StoredEvent> ScanLastAsync(
-        int count, bool isLive, RecordSelector<StoredEvent> select, byte[]? interest,
+    private async IAsyncEnumerable<FoundEvent> ScanLastAsync(
+        int count, bool isLive, RecordSelector<FoundEvent> select, Interest? interest,
         [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        long from = await _store.Events.FindLastAsync(count, select, cancel);
-        await foreach (StoredEvent stored in _store.Events.ScanAsync(from, isLive, select, interest, cancel)) yield return stored;
+        long from = await FindLastAsync(count, select, interest, cancel);
+        await foreach (FoundEvent found in _store.Events.ScanAsync(from, isLive, select, interest, cancel)) yield return found;
     }
 
-    private Source<EventEnvelope, NotUsed> SourceOf(Func<IAsyncEnumerable<StoredEvent>> read) =>
+    /// <summary>The offset of the earliest of the last matches; 0 if there are fewer. Reads backwards, in windows that double.</summary>
+    private async Task<long> FindLastAsync(int count, RecordSelector<FoundEvent> select, Interest? interest, CancellationToken cancel)
+    {
+        for (long end = await _store.Events.EndAsync(), width = count; end > 0; end -= width, width *= 2)
+        {
+            List<long> last = await _store.Events.RangeAsync(Math.Max(0, end - width), end, select, interest, cancel)
+                .Where(found => found.Event is not { Payload: null }).Select(found => found.Offset).TakeLast(count).ToListAsync(cancel);
+            count -= last.Count;
+            if (count == 0) return last[0];
+        }
+
+        return 0;
+    }
+
+    private Source<EventEnvelope, NotUsed> SourceOf(Func<IAsyncEnumerable<FoundEvent>> read) =>
         ReadAhead(Source.From(read).SelectMany(EnvelopesOf));
 
-    private IEnumerable<EventEnvelope> EnvelopesOf(StoredEvent stored)
+    private IEnumerable<EventEnvelope> EnvelopesOf(FoundEvent found)
     {
+        StoredEvent stored = found.Open();
         if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) return [];
         Offset offset = Offset.Sequence(stored.Place.Offset + 1);
         return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events
             .Select(adapted => new EventEnvelope(offset, stored.PersistenceId, stored.SequenceNr, adapted, stored.Ticks, stored.Tags));
     }
 
-    private async IAsyncEnumerable<StoredEvent> EventsOfAsync(
+    private async IAsyncEnumerable<FoundEvent> EventsOfAsync(
         string persistenceId, long from, long to, bool isLive, [EnumeratorCancellation] CancellationToken cancel = default)
     {
         long deletedTo = (await _store.Indexes.ReadAsync(persistenceId)).DeletedTo;
-        long highest = await _store.Reader.HighestAsync(persistenceId);
+        (long highest, long erasedTo) = await _store.Reader.StateAsync(persistenceId);
         if (deletedTo > highest) deletedTo = 0; // As the actor's next recovery will decide.
         if (!isLive) to = Math.Min(to, highest);
-        await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, Math.Max(from, deletedTo + 1), to, isLive, cancel))
-            yield return stored;
+        from = Math.Max(from, Math.Max(deletedTo, erasedTo) + 1);
+        await foreach (FoundEvent found in _store.Reader.FindAsync(persistenceId, from, to, isLive, skipsErased: true, cancel))
+            yield return found;
     }
 }
 

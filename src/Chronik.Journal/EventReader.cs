@@ -1,16 +1,55 @@
 using System.Runtime.CompilerServices;
+using System.Text;
+using Akka.Event;
 using Chronik.Clients;
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
-/// <summary>Reads the events of one actor by their key. Includes deleted events, and the records of rejected ones.</summary>
-internal sealed class EventReader(JournalTopic topic)
+/// <summary>A record with a sequence number. An unreadable one fails only when it is opened, so that a query can skip it.</summary>
+internal sealed record FoundEvent(long Offset, long SequenceNr, StoredEvent? Event, ChronikJournalException? Failure)
 {
-    public StoredEvent Read(in RecordView record) => StoredEvent.Read(topic.Name, record);
+    public StoredEvent Open() => Event ?? throw Failure!;
+}
 
-    public async Task<long> HighestAsync(string persistenceId) =>
-        (await topic.LastAsync(StoredEvent.KeyOf(persistenceId), Read))?.SequenceNr ?? 0;
+/// <summary>Reads the events of one actor by their key. Includes the records of rejected events, and deleted ones until erasure.</summary>
+internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skippedOffsets, ILoggingAdapter log)
+{
+    private long _reportedOffset = -1;
+
+    /// <summary>Null for a record without a sequence number, which cannot be an event: the broker allows no gaps in them.</summary>
+    public FoundEvent? Find(in RecordView record)
+    {
+        (long offset, long number) = (record.Offset.Value, VersionHeader.Read(record));
+        if (number < 1)
+        {
+            if (DeletionMark.Read(record) is null) ReportStray(offset);
+            return null;
+        }
+
+        try
+        {
+            StoredEvent stored = skippedOffsets.Contains(offset)
+                ? new StoredEvent(new(topic.Name, offset), Encoding.UTF8.GetString(record.Key), number, 0, Payload: null, "", "", [])
+                : StoredEvent.Read(topic.Name, record);
+            return new FoundEvent(offset, number, stored, null);
+        }
+        catch (ChronikJournalException e)
+        {
+            return new FoundEvent(offset, number, null, e);
+        }
+    }
+
+    public async Task<long> HighestAsync(string persistenceId) => (await StateAsync(persistenceId)).Highest;
+
+    /// <exception cref="ChronikJournalException">A foreign tombstone has reset the actor's numbers.</exception>
+    public async Task<(long Highest, long ErasedTo)> StateAsync(string persistenceId)
+    {
+        KeyPage page = await topic.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(persistenceId));
+        if (page.Version == 0) page.ForEach((in record) => Find(record)?.Open());
+        return (page.Version, page.DeletedTo);
+    }
 
     /// <summary>If an operator has deleted an actor's last events, its snapshot may be all that is left, and must stay.</summary>
     /// <exception cref="ChronikJournalException">The topic has lost its first records.</exception>
@@ -26,44 +65,56 @@ internal sealed class EventReader(JournalTopic topic)
         }
     }
 
+    /// <summary>Fails at an event that is missing, erased or unreadable.</summary>
+    public IAsyncEnumerable<StoredEvent> ReadAsync(
+        string persistenceId, long from, long to, bool isLive, CancellationToken cancel = default) =>
+        FindAsync(persistenceId, from, to, isLive, skipsErased: false, cancel).Select(found => found.Open());
+
     /// <param name="from">The first sequence number; at least 1.</param>
     /// <param name="isLive">True to wait for new events. Otherwise <paramref name="to"/> must exist.</param>
-    public async IAsyncEnumerable<StoredEvent> ReadAsync(
-        string persistenceId, long from, long to, bool isLive, [EnumeratorCancellation] CancellationToken cancel = default)
+    public async IAsyncEnumerable<FoundEvent> FindAsync(
+        string persistenceId, long from, long to, bool isLive, bool skipsErased, [EnumeratorCancellation] CancellationToken cancel)
     {
-        if (from > to) yield break;
-        long expected = from;
-        await foreach (StoredEvent stored in RecordsAsync(StoredEvent.KeyOf(persistenceId), from, isLive, cancel))
+        for (long expected = from; from <= to; expected = from)
         {
-            if (stored.SequenceNr < from) continue;
-            if (stored.SequenceNr != expected) break;
-            yield return stored;
-            if (expected == to) yield break;
-            expected++;
-        }
+            await foreach (FoundEvent found in RecordsAsync(StoredEvent.KeyOf(persistenceId), from, isLive, cancel))
+            {
+                if (found.SequenceNr < from) continue;
+                if (found.SequenceNr != expected) break;
+                yield return found;
+                if (expected == to) yield break;
+                expected++;
+            }
 
-        throw new ChronikJournalException($"Event {expected} of {persistenceId} is missing: records of {topic.Name} were deleted.");
+            (long erasedTo, string subject) = ((await StateAsync(persistenceId)).ErasedTo, $"Event {expected} of {persistenceId}");
+            if (erasedTo < expected) throw new ChronikJournalException($"{subject} is missing: records of {topic.Name} were deleted.");
+            if (!skipsErased) throw new ChronikJournalException($"{subject} is erased. A recovery needs a snapshot from {erasedTo} on.");
+            from = erasedTo + 1;
+        }
     }
 
-    private async IAsyncEnumerable<StoredEvent> RecordsAsync(
+    /// <summary>A mistake can bring many stray records, and each is read often. So the log names only the first.</summary>
+    private void ReportStray(long offset)
+    {
+        if (Interlocked.CompareExchange(ref _reportedOffset, offset, -1) == -1)
+            log.Warning("The journal skips the record at offset {0} of {1}, and all others without a sequence number.", offset, topic.Name);
+    }
+
+    private async IAsyncEnumerable<FoundEvent> RecordsAsync(
         byte[] key, long from, bool isLive, [EnumeratorCancellation] CancellationToken cancel)
     {
-        long version = from == 1 ? 0 : from; // Version 0 also finds foreign records before the first event.
+        long version = from == 1 ? 0 : from; // Version 0 also finds the records before a foreign tombstone.
         KeyPage? page = null;
         do
         {
-            // The connection is released after each page, so that a long history or a slow query does not delay other recoveries.
-            (int, long)? after = page?.Next is { } next ? (page.Partition, next) : null;
-            page = await topic.ReadAsync(keys => keys.HistoryAsync(key, version, after).FirstAsync(cancel).AsTask());
-            List<StoredEvent> events = [];
-            page.ForEach((in record) => events.Add(Read(record)));
-            foreach (StoredEvent stored in events) yield return stored;
+            page = await topic.ReadAsync(KeyQueryKind.Records, key, page?.Next ?? 0, page is null ? version : 0);
+            foreach (FoundEvent found in page.Select<FoundEvent>(long.MaxValue, Find)) yield return found;
         }
         while (page.Next is not null);
 
         if (!isLive) yield break;
-        await foreach (StoredEvent stored in topic.ScanAsync(page.End, isLive, ReadOwn, key, cancel)) yield return stored;
+        await foreach (FoundEvent found in topic.ScanAsync(page.End, isLive, FindOwn, new(key, IsTag: false), cancel)) yield return found;
 
-        StoredEvent? ReadOwn(in RecordView record) => record.Key.SequenceEqual(key) ? Read(record) : null;
+        FoundEvent? FindOwn(in RecordView record) => record.Key.SequenceEqual(key) ? Find(record) : null;
     }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Akka.Actor;
 using Akka.Configuration;
 using Chronik.Hosting;
@@ -14,6 +15,14 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
     public static readonly TimeSpan LongestTimeout = TimeSpan.FromHours(1);
 
     private static readonly string[] ConnectionKeys = ["user", "password", "sasl-mechanism", "tls", "ca-file"];
+
+    /// <summary>erase-within; null if deleted events stay readable.</summary>
+    public long? EraseMs { get; private init; }
+
+    public IReadOnlySet<long> SkippedOffsets => SkippedText.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(OffsetOf).ToHashSet();
+
+    /// <summary>Text, because equal settings must find the same store.</summary>
+    private string SkippedText { get; init; } = "";
 
     private (string? User, string? Password, string? Mechanism, bool Tls, string? CaFile) Connection { get; init; }
 
@@ -36,8 +45,12 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
         string? servers = Text("bootstrap-servers");
         if (servers is null && Array.Find(ConnectionKeys, section.HasPath) is { } key) throw Invalid($"needs bootstrap-servers for {key}");
         if (Text("sasl-mechanism") == "PLAIN" && !section.HasPath("tls")) throw Invalid("needs tls = on or off for PLAIN passwords");
+        long? eraseMs = section.HasPath("erase-within") ? (long)section.GetTimeSpan("erase-within").TotalMilliseconds : null;
+        if (eraseMs < TimeSpan.MillisecondsPerSecond) throw Invalid($"has erase-within = {Text("erase-within")}. Use at least 1s");
         return new JournalSettings(name, servers, timeout, replicas)
         {
+            EraseMs = eraseMs,
+            SkippedText = Text("skipped-offsets") ?? "",
             Connection = (Text("user"), Text("password"), Text("sasl-mechanism"), section.GetBoolean("tls"), Text("ca-file")),
         };
 
@@ -57,6 +70,10 @@ internal sealed record JournalSettings(string Name, string? Servers, TimeSpan Ti
         options.Check(Servers);
         return new RemoteCluster(Servers, options);
     }
+
+    private static long OffsetOf(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long offset)
+        ? offset
+        : throw Invalid($"has {text} in skipped-offsets. Use numbers from 0");
 
     private static ConfigurationException Invalid(string problem) => new($"A Chronik journal {problem}.");
 }

@@ -10,6 +10,9 @@ namespace Chronik.Journal;
 /// <summary>The topics of one journal, for its three plugins. It connects at its first use.</summary>
 internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots, EventReader Reader, ActorIndexes Indexes)
 {
+    /// <summary>Null without erase-within.</summary>
+    public Eraser? Eraser { get; private set; }
+
     public static JournalStore Of(ActorSystem system, JournalSettings settings) => system.WithExtension<Stores, Id>().Of(settings);
 
     /// <summary>Creates or checks the topics. If the cluster does not answer, the first use tries again.</summary>
@@ -27,6 +30,14 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
         }
     }
 
+    /// <summary>Deletes events or snapshots of an actor.</summary>
+    public async Task<ActorIndex> DeleteAsync(string persistenceId, Func<ActorIndex, long, ActorIndex> change)
+    {
+        ActorIndex index = await Indexes.ChangeAsync(persistenceId, change);
+        if (Eraser is not null) await Eraser.EraseIfEmptyAsync(persistenceId, index);
+        return index;
+    }
+
     public async Task<HealthCheckResult> CheckHealthAsync(CancellationToken cancel)
     {
         foreach (JournalTopic topic in (JournalTopic[])[Events, Snapshots])
@@ -40,18 +51,23 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
 
     private sealed class Stores(ActorSystem system, CancellationToken stop) : IExtension
     {
-        private readonly ConcurrentDictionary<JournalSettings, JournalStore> _all = new();
+        private readonly ConcurrentDictionary<JournalSettings, Lazy<JournalStore>> _all = new(); // Lazy, so that one eraser starts.
 
-        public JournalStore Of(JournalSettings settings) => _all.GetOrAdd(settings, Create);
+        public JournalStore Of(JournalSettings settings) =>
+            _all.GetOrAdd(settings, _ => new Lazy<JournalStore>(() => Create(settings))).Value;
 
         private JournalStore Create(JournalSettings settings)
         {
             IActorCluster? own = settings.OwnCluster();
             JournalDialer dialer = new(() => own ?? IActorCluster.Of(system));
-            JournalTopic events = new(dialer, TopicSetup.ForEvents(settings.Name), settings, stop);
-            JournalTopic snapshots = new(dialer, TopicSetup.ForSnapshots(settings.Name), settings, stop);
-            EventReader reader = new(events);
-            return new JournalStore(events, snapshots, reader, new ActorIndexes(snapshots, reader));
+            JournalTopic events = new(dialer, TopicSetup.ForEvents(settings, system.Log), settings, stop);
+            JournalTopic snapshots = new(dialer, TopicSetup.ForSnapshots(settings, system.Log), settings, stop);
+            EventReader reader = new(events, settings.SkippedOffsets, system.Log);
+            JournalStore store = new(events, snapshots, reader, new ActorIndexes(snapshots, reader, events));
+            if (settings.EraseMs is not { } eraseMs) return store;
+            store.Eraser = new Eraser(store, eraseMs, system.Log);
+            _ = Task.Run(store.Eraser.RunAsync, stop);
+            return store;
         }
     }
 

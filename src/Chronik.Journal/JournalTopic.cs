@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Akka.Persistence;
 using Chronik.Clients;
 using Chronik.Hosting;
+using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
@@ -20,16 +20,23 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Channel<PendingWrite> _writes = Channel.CreateUnbounded<PendingWrite>();
-    private readonly Channel<TopicClient> _idleReaders = Channel.CreateUnbounded<TopicClient>();
+    private readonly Channel<PendingRead> _reads = Channel.CreateUnbounded<PendingRead>();
     private readonly Lock _lock = new();
-    private LiveReader? _live;
     private Task? _opening;
     private Task _probe = Task.CompletedTask;
     private int _maxMessageBytes; // Known once the topic is open.
 
     public string Name => setup.Name;
 
-    /// <summary>The size at which a batch is closed. A recovery reads whole batches from the broker's disk, so they are small.</summary>
+    /// <summary>True if the cluster had level 6 when the topic was opened.</summary>
+    public bool HasReadKeys { get; private set; }
+
+    public LiveReader Live => LazyInitializer.EnsureInitialized(ref field, () => new LiveReader(NewClient, stop));
+
+    /// <summary>Ends with the actor system.</summary>
+    public CancellationToken Stop => stop;
+
+    /// <summary>The size at which a batch is closed. A recovery may read whole batches at the broker, so they are small.</summary>
     public int BatchBytes => Math.Min(BatchWriter.BatchBytes, _maxMessageBytes);
 
     /// <summary>Creates or checks the topic, once. After a failure, the next call tries again. Reads call this themselves.</summary>
@@ -75,19 +82,13 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         return write.Task;
     }
 
-    public async Task<KeyPage> ReadAsync(Func<KeyReader, Task<KeyPage>> read)
+    /// <param name="fromOffset">Negative for only the last record.</param>
+    public async Task<KeyPage> ReadAsync(KeyQueryKind kind, byte[] key, long fromOffset = -1, long fromVersion = 0)
     {
-        long since = Stopwatch.GetTimestamp();
+        PendingRead read = new(kind, key, fromOffset, fromVersion);
         await OpenAsync();
-        TopicClient client = await _idleReaders.Reader.ReadAsync(stop);
-        try
-        {
-            return await client.RetryAsync(() => read(client.Keys), since);
-        }
-        finally
-        {
-            _idleReaders.Writer.TryWrite(client);
-        }
+        _reads.Writer.TryWrite(read);
+        return await read.Task.WaitAsync(stop);
     }
 
     /// <summary>Returns null if the key has no record.</summary>
@@ -95,52 +96,12 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         where T : class
     {
         T? last = null;
-        (await ReadAsync(keys => keys.LastAsync(key))).ForEach((in record) => last = select(record));
+        (await ReadAsync(KeyQueryKind.Records, key)).ForEach((in record) => last = select(record));
         return last;
     }
 
     /// <summary>The offset after all confirmed writes. A read of any key names it, and is linearizable.</summary>
-    public async Task<long> EndAsync() => (await ReadAsync(keys => keys.LastAsync("end"u8.ToArray()))).End;
-
-    /// <param name="isLive">True to wait for new records; false to end at the log's current end.</param>
-    /// <param name="interest">The key or the tag of all records that <paramref name="select"/> wants; null if there is none.</param>
-    public async IAsyncEnumerable<T> ScanAsync<T>(
-        long from, bool isLive, RecordSelector<T> select, byte[]? interest = null,
-        [EnumeratorCancellation] CancellationToken cancel = default)
-        where T : class
-    {
-        while (true)
-        {
-            long end = await EndAsync();
-            if (isLive && from > end) throw TopicClient.OutOfRange(Name, from);
-            using LiveReader.Listener? live = isLive ? _live!.Join(interest, end) : null;
-            await foreach (T item in ScanAloneAsync(from, live?.From ?? end, select, cancel)) yield return item;
-            if (live is null) yield break;
-            while (await live.NextAsync(cancel) is { } fetched)
-            {
-                (List<T> items, from) = TopicClient.Select(fetched with { From = Math.Max(from, fetched.From) }, long.MaxValue, select);
-                foreach (T item in items) yield return item;
-            }
-
-            from = Math.Max(from, live.DroppedAt!.Value);
-        }
-    }
-
-    /// <summary>The offset of the earliest of the last matches; 0 if there are fewer. Reads backwards, in windows that double.</summary>
-    public async Task<long> FindLastAsync(int count, RecordSelector<StoredEvent> select, CancellationToken cancel)
-    {
-        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(stop, cancel);
-        using TopicClient client = NewClient(ended.Token);
-        for (long end = await EndAsync(), width = count; end > 0; end -= width, width *= 2)
-        {
-            List<long> last = await client.ScanAsync(Math.Max(0, end - width), end, select)
-                .Where(stored => stored.Payload is not null).Select(stored => stored.Place.Offset).TakeLast(count).ToListAsync(cancel);
-            count -= last.Count;
-            if (count == 0) return last[0];
-        }
-
-        return 0;
-    }
+    public async Task<long> EndAsync() => (await ReadAsync(KeyQueryKind.State, "end"u8.ToArray())).End;
 
     /// <summary>Unhealthy if writes have just failed, or if a read fails. A read by key needs a majority of the replicas.</summary>
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancel)
@@ -164,27 +125,19 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         }
     }
 
+    public TopicClient NewClient(CancellationToken cancel) => new(dialer, Name, settings.Timeout, cancel);
+
     private async Task ConnectAsync(long since)
     {
         ClientHealth health = dialer.Health;
         using TopicClient client = NewClient(stop);
-        TopicInfo topic = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), since);
-        (_maxMessageBytes, _live) = (topic.MaxMessageBytes!.Value, new LiveReader(NewClient, stop));
-        for (int i = 0; i < Readers; i++) _idleReaders.Writer.TryWrite(NewSharedClient());
+        (TopicInfo topic, HasReadKeys) = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), since);
+        _maxMessageBytes = topic.MaxMessageBytes!.Value;
+        for (int i = 0; i < Readers; i++)
+            _ = Task.Run(new BatchReader(NewSharedClient(), Name, HasReadKeys, settings.Timeout, _reads.Reader).RunAsync, stop);
         for (int i = 0; i < Writers; i++)
             _ = Task.Run(new BatchWriter(NewSharedClient(), topic, settings.Timeout, _writes.Reader, health).RunAsync, stop);
     }
-
-    /// <summary>Opens a connection of its own, if there is anything to read.</summary>
-    private async IAsyncEnumerable<T> ScanAloneAsync<T>(
-        long from, long end, RecordSelector<T> select, [EnumeratorCancellation] CancellationToken cancel)
-    {
-        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(stop, cancel);
-        using TopicClient client = NewClient(ended.Token);
-        await foreach (T item in client.ScanAsync(from, end, select)) yield return item;
-    }
-
-    private TopicClient NewClient(CancellationToken cancel) => new(dialer, Name, settings.Timeout, cancel);
 
     private TopicClient NewSharedClient()
     {

@@ -77,16 +77,6 @@ internal sealed class TopicClient : IDisposable
         return _leader >= 0 ? _leader.Value : throw Refusal.Of(_topic, KafkaError.LeaderNotAvailable);
     }
 
-    /// <summary>Reads up to, but without, <paramref name="end"/>. Waits for records that are not written yet.</summary>
-    public async IAsyncEnumerable<T> ScanAsync<T>(long from, long end, RecordSelector<T> select)
-    {
-        while (from < end)
-        {
-            (List<T> items, from) = Select(await FetchAsync(from), end, select);
-            foreach (T item in items) yield return item;
-        }
-    }
-
     /// <summary>The leader answers as soon as it has records. They are valid until the next call.</summary>
     /// <exception cref="ChronikJournalException">The topic lacks the offset, is a new one, or cannot be read.</exception>
     public async Task<FetchedPartition> FetchAsync(long offset)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Akka.Event;
 using Chronik.Clients;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -7,26 +8,45 @@ using Chronik.Protocol.Messages;
 namespace Chronik.Journal;
 
 /// <summary>One of the journal's topics, and the settings that it must have.</summary>
-internal sealed record TopicSetup(string Name, (string Name, string Value)[] Settings, bool HasLargeRecords = false)
+internal sealed record TopicSetup(string Name, (string Name, string Value)[] Settings, long? EraseMs, ILoggingAdapter Log)
 {
     private const int Replicas = 3;
     private const string MaxBytes = "max.message.bytes";
+    private const string Erase = "key.erase.ms";
     private const string DefaultBytes = "1048588";
     private const int LargeBytes = 16 << 20;
 
     private static readonly (string, string) Versions = ("key.index", "versions");
 
-    public static TopicSetup ForEvents(string journal) =>
-        new($"{journal}-events", [Versions, ("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")]);
+    private bool HasLargeRecords { get; init; }
 
-    public static TopicSetup ForSnapshots(string journal) =>
-        new($"{journal}-snapshots", [Versions, ("cleanup.policy", "compact")], HasLargeRecords: true);
+    /// <summary>Settings of level 6, without which the journal works too. An operator's own values stay.</summary>
+    private (string Name, string Value)[] Advised { get; init; } = [];
 
-    public async Task<TopicInfo> CreateOrCheckAsync(KafkaCluster cluster, short? replicas)
+    private (string Name, string Value)[] Erasure => EraseMs is null ? [] : [(Erase, $"{EraseMs}")];
+
+    public static TopicSetup ForEvents(JournalSettings journal, ILoggingAdapter log)
     {
+        (string, string)[] settings = [Versions, ("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1")];
+        const string Required = $"{JournalHeaders.Version},{JournalHeaders.Serializer}|{JournalHeaders.Rejected}";
+        return new($"{journal.Name}-events", settings, journal.EraseMs, log)
+        {
+            Advised = [("key.index.header", JournalHeaders.Tag), ("key.required.headers", Required)],
+        };
+    }
+
+    public static TopicSetup ForSnapshots(JournalSettings journal, ILoggingAdapter log) =>
+        new($"{journal.Name}-snapshots", [Versions, ("cleanup.policy", "compact")], journal.EraseMs, log) { HasLargeRecords = true };
+
+    public async Task<(TopicInfo Topic, bool HasLevel6)> CreateOrCheckAsync(KafkaCluster cluster, short? replicas)
+    {
+        bool hasLevel6 = await ClusterLevel.HasAsync(await cluster.AnyAsync(), FeatureLevel.Recoverable);
+        if (EraseMs is not null && !hasLevel6)
+            throw new ChronikJournalException($"EraseWithin needs a Chronik cluster at level {FeatureLevel.Recoverable}.");
+        (string, string)[] ofNewTopic = hasLevel6 ? [.. Settings, .. Advised, .. Erasure] : Settings;
         MetadataResponse metadata = await cluster.MetadataAsync([Name]);
         if ((KafkaError)metadata.Topics[0].ErrorCode == KafkaError.UnknownTopicOrPartition)
-            await CreateAsync(cluster, replicas ?? (short)Math.Min(Replicas, metadata.Brokers.Count));
+            await CreateAsync(cluster, replicas ?? (short)Math.Min(Replicas, metadata.Brokers.Count), ofNewTopic);
 
         // The broker that answers may not know a new topic yet.
         int partitions = await cluster.RetryAsync(Name, async () =>
@@ -36,21 +56,42 @@ internal sealed record TopicSetup(string Name, (string Name, string Value)[] Set
         });
         if (partitions != 1) throw Unsuitable($"{partitions} partitions", "1");
 
-        Dictionary<string, string?> actual =
-            (await new SettingsOwner(ConfigResourceKind.Topic, Name).ReadAsync(cluster)).ToDictionary(row => row.Name, row => row.Value);
+        SettingsOwner owner = new(ConfigResourceKind.Topic, Name);
+        Dictionary<string, SettingRow> actual = (await owner.ReadAsync(cluster)).ToDictionary(row => row.Name);
         foreach ((string key, string needed) in Settings)
         {
-            string? value = actual.GetValueOrDefault(key);
+            string? value = actual.GetValueOrDefault(key)?.Value;
             if (value != needed) throw Unsuitable(value is null ? $"no {key}" : $"{key}={value}", $"{key}={needed}");
         }
 
-        return new TopicInfo(Name, partitions) { MaxMessageBytes = int.Parse(actual[MaxBytes]!, CultureInfo.InvariantCulture) };
+        if (hasLevel6) await UpgradeAsync(cluster, owner, actual);
+        int maxBytes = int.Parse(actual[MaxBytes].Value!, CultureInfo.InvariantCulture);
+        return (new TopicInfo(Name, partitions) { MaxMessageBytes = maxBytes }, hasLevel6);
     }
 
-    private async Task CreateAsync(KafkaCluster cluster, short replicas)
+    /// <summary>Adds the settings that an older topic lacks. Only erasure is a promise, so only its refusal is a failure.</summary>
+    private async Task UpgradeAsync(KafkaCluster cluster, SettingsOwner owner, Dictionary<string, SettingRow> actual)
     {
-        bool raisesLimit = HasLargeRecords && await WouldHaveDefaultLimitAsync(cluster, replicas);
-        (string, string)[] settings = raisesLimit ? [.. Settings, (MaxBytes, $"{LargeBytes}")] : Settings;
+        long eraseMs = long.Parse(actual[Erase].Value!, CultureInfo.InvariantCulture);
+        bool lacksErasure = EraseMs is not null && (eraseMs < 0 || eraseMs > EraseMs);
+        (string Name, string Value)[] missing =
+            [.. Advised.Where(one => actual[one.Name].Source != owner.OwnSource), .. lacksErasure ? Erasure : []];
+        try
+        {
+            if (missing.Length > 0) await owner.AlterAsync(cluster, missing.Select(one => (one.Name, (string?)one.Value)));
+        }
+        catch (ClientException e) when (!e.IsRetriable())
+        {
+            string command = $"chronik topic config {Name} {string.Join(' ', missing.Select(one => $"\"{one.Name}={one.Value}\""))}";
+            string problem = $"The journal cannot change the settings of {e.Message}. Let an operator run `{command}`.";
+            if (lacksErasure) throw new ChronikJournalException(problem);
+            Log.Warning("{0} Until then, queries by tag read all events, and the broker accepts stray records.", problem);
+        }
+    }
+
+    private async Task CreateAsync(KafkaCluster cluster, short replicas, (string, string)[] settings)
+    {
+        if (HasLargeRecords && await WouldHaveDefaultLimitAsync(cluster, replicas)) settings = [.. settings, (MaxBytes, $"{LargeBytes}")];
         CreateTopicsResponse.CreatableTopicResult result = (await TopicChanges.CreateAsync(cluster, [Name], 1, replicas, settings))[0];
         KafkaError error = (KafkaError)result.ErrorCode;
         if (error is KafkaError.None or KafkaError.TopicAlreadyExists) return; // Another node may have created it.

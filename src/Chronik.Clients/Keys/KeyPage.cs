@@ -10,6 +10,9 @@ internal delegate void RecordVisitor(in RecordView record);
 /// <param name="Next">Where the next page begins; null after the last one.</param>
 internal sealed record KeyPage(int Partition, long Version, long End, long? Next, ReadOnlyMemory<byte> Batches)
 {
+    /// <summary>A deletion mark has erased the key's versions up to this one. Only ReadKeys tells it.</summary>
+    public long DeletedTo { get; init; }
+
     public bool IsEmpty => Batches.IsEmpty;
 
     /// <summary>The largest timestamp in the first batch.</summary>

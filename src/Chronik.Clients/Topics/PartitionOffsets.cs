@@ -9,7 +9,11 @@ internal static class PartitionOffsets
     public const long End = -1;
     public const long Start = -2;
 
+    /// <summary>The last offset in the object store.</summary>
+    public const long LastCopied = -5;
+
     private const short Version = 5;
+    private const short LastCopiedVersion = 9;
 
     /// <summary>Asks the leaders for offsets.</summary>
     /// <param name="timestamp">
@@ -40,7 +44,7 @@ internal static class PartitionOffsets
                             })],
                         },
                     ],
-                }, Version);
+                }, timestamp == LastCopied ? LastCopiedVersion : Version);
                 foreach (ListOffsetsResponse.ListOffsetsPartitionResponse partition in answer.Topics.SelectMany(one => one.Partitions))
                 {
                     if (partition.ErrorCode != 0) return (offsets, Refusal.OfLeader(partition.ErrorCode));

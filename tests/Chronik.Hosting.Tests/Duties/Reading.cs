@@ -147,7 +147,11 @@ internal sealed class Reading
     {
         JournalDialer dialer = new(() => new RemoteCluster(_cluster.Servers, _login));
         using TopicClient client = new(dialer, _topic, Eventually.Timeout, _stop);
-        await foreach (string value in client.ScanAsync(0, long.MaxValue, TextOf)) Add(value);
+        for (long from = 0; ;)
+        {
+            (List<string> values, from) = TopicClient.Select(await client.FetchAsync(from), long.MaxValue, TextOf);
+            foreach (string value in values) Add(value);
+        }
     }
 
     private sealed class Viewer : IRecordViewer

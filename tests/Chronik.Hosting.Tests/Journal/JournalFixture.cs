@@ -1,7 +1,10 @@
+using System.Text;
 using Akka.Actor;
 using Akka.Persistence.Journal;
 using Chronik.Journal;
 using Chronik.Testing;
+using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 
 namespace Chronik.Hosting.Tests;
 
@@ -28,9 +31,29 @@ public sealed class JournalFixture : IAsyncLifetime
         await Broker.DisposeAsync();
     }
 
-    internal static Task<RemoteApp> StartAsync(string servers, string name) => RemoteApp.StartAsync(akka => akka
-        .WithRemoteChronik(servers)
-        .WithChronikJournal(name, o => o.Adapters = journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(string)])));
+    internal static Task<RemoteApp> StartAsync(string servers, string name, Action<ChronikJournalOptions>? configure = null) =>
+        RemoteApp.StartAsync(akka => akka.WithRemoteChronik(servers).WithChronikJournal(name, options =>
+        {
+            options.Adapters = journal => journal.AddWriteEventAdapter<Tagger>("tags", [typeof(string)]);
+            configure?.Invoke(options);
+        }));
+
+    internal async Task<long> ProduceAsync(string topic, string key, string value, params string[] headers)
+    {
+        ProducerConfig config = new() { BootstrapServers = Broker.BootstrapServers };
+        using IProducer<string, string> producer = new ProducerBuilder<string, string>(config).Build();
+        Message<string, string> message = new() { Key = key, Value = value, Headers = [] };
+        foreach (string[] header in headers.Select(one => one.Split('=')))
+            message.Headers.Add(header[0], Encoding.UTF8.GetBytes(header[1]));
+        return (await producer.ProduceAsync(topic, message)).Offset;
+    }
+
+    internal async Task ConfigureAsync(string topic, string name, string value)
+    {
+        using IAdminClient admin = new AdminClientBuilder([new("bootstrap.servers", Broker.BootstrapServers)]).Build();
+        ConfigEntry change = new() { Name = name, Value = value, IncrementalOperation = AlterConfigOpType.Set };
+        await admin.IncrementalAlterConfigsAsync(new() { [new() { Type = ResourceType.Topic, Name = topic }] = [change] });
+    }
 
     private sealed class Tagger : IWriteEventAdapter
     {

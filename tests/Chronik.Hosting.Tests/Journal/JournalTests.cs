@@ -1,4 +1,3 @@
-using System.Text;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
@@ -96,25 +95,13 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
         Assert.Equal("small", await RecoverAsync());
     }
 
-    [Theory]
-    [InlineData(2)]
-    [InlineData(3, "chronik.version=2")]
-    [InlineData(3, "chronik.version=2", "akka.serializer=1")]
-    public async Task A_foreign_or_unreadable_record_fails_the_recovery_with_its_offset(long next, params string[] headers)
-    {
-        await (await OpenAsync()).WriteAsync("a");
-        long offset = await ProduceAsync("shop-events", _id, "{not json", headers);
-        Queue((next, "b"));
-        Assert.Contains($"offset {offset} of shop-events", MessageOf(await RecoverAsync()));
-    }
-
     [Fact]
     public async Task A_snapshot_and_a_deletion_beyond_the_last_event_are_dropped_for_good()
     {
         await (await OpenAsync()).WriteAsync("a");
         const string Index = """{"deletedTo":2,"snapshots":[{"id":1,"sequenceNr":2,"timestamp":"2026-01-01T00:00:00Z","lastEvent":2}]}""";
-        await ProduceAsync("shop-snapshots", $"actor/{_id}", Index, "chronik.version=1");
-        await ProduceAsync("shop-snapshots", $"snapshot/{_id}/1", "\"lost\"", "chronik.version=1", "akka.serializer=1");
+        await shop.ProduceAsync("shop-snapshots", $"actor/{_id}", Index, "chronik.version=1");
+        await shop.ProduceAsync("shop-snapshots", $"snapshot/{_id}/1", "\"lost\"", "chronik.version=1", "akka.serializer=1");
         Assert.Equal(3L, await (await OpenAsync()).WriteAsync("b", "c"));
         Assert.Equal("a b c", await RecoverAsync());
     }
@@ -243,14 +230,4 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
 
     private async Task<long[]> NumbersAsync(Source<EventEnvelope, global::Akka.NotUsed> query) =>
         [.. (await AllAsync(query)).Select(envelope => envelope.SequenceNr)];
-
-    private async Task<long> ProduceAsync(string topic, string key, string value, params string[] headers)
-    {
-        ProducerConfig config = new() { BootstrapServers = shop.Broker.BootstrapServers };
-        using IProducer<string, string> producer = new ProducerBuilder<string, string>(config).Build();
-        Message<string, string> message = new() { Key = key, Value = value, Headers = [] };
-        foreach (string[] header in headers.Select(one => one.Split('=')))
-            message.Headers.Add(header[0], Encoding.UTF8.GetBytes(header[1]));
-        return (await producer.ProduceAsync(topic, message)).Offset;
-    }
 }

@@ -1,0 +1,82 @@
+using System.Runtime.CompilerServices;
+using Chronik.Clients;
+using Chronik.Model;
+
+namespace Chronik.Journal;
+
+/// <summary>The key or the tag of all records that a scan wants.</summary>
+internal sealed record Interest(byte[] Bytes, bool IsTag);
+
+/// <summary>Reads a topic in its order: through the broker's indexes where they help, and else by fetching it.</summary>
+internal static class TopicScans
+{
+    /// <param name="isLive">True to wait for new records; false to end at the log's current end.</param>
+    /// <param name="interest">Null if <paramref name="select"/> may want any record.</param>
+    public static async IAsyncEnumerable<T> ScanAsync<T>(
+        this JournalTopic topic, long from, bool isLive, RecordSelector<T> select, Interest? interest = null,
+        [EnumeratorCancellation] CancellationToken cancel = default)
+        where T : class
+    {
+        while (true)
+        {
+            long end = await topic.EndAsync();
+            if (isLive && from > end) throw TopicClient.OutOfRange(topic.Name, from);
+            using LiveReader.Listener? live = isLive ? topic.Live.Join(interest?.Bytes, end) : null;
+            await foreach (T item in topic.RangeAsync(from, live?.From ?? end, select, interest, cancel)) yield return item;
+            if (live is null) yield break;
+            while (await live.NextAsync(cancel) is { } fetched)
+            {
+                (List<T> items, from) = TopicClient.Select(fetched with { From = Math.Max(from, fetched.From) }, long.MaxValue, select);
+                foreach (T item in items) yield return item;
+            }
+
+            from = Math.Max(from, live.DroppedAt!.Value);
+        }
+    }
+
+    /// <summary>Passes each key at least once. <paramref name="select"/> may look only at a record's key.</summary>
+    public static async IAsyncEnumerable<string> KeysAsync(
+        this JournalTopic topic, bool isLive, RecordSelector<string> select, [EnumeratorCancellation] CancellationToken cancel = default)
+    {
+        long end = await topic.EndAsync();
+        for (long? next = 0; topic.HasReadKeys && next is { } from;)
+        {
+            KeyPage page = await topic.ReadAsync(KeyQueryKind.AllKeys, [], from);
+            foreach (string key in page.Select(long.MaxValue, select)) yield return key;
+            next = page.Next;
+        }
+
+        if (topic.HasReadKeys && !isLive) yield break;
+        await foreach (string key in topic.ScanAsync(topic.HasReadKeys ? end : 0, isLive, select, cancel: cancel)) yield return key;
+    }
+
+    /// <summary>Reads up to, but without, <paramref name="end"/>. Opens a connection of its own only if it must fetch.</summary>
+    public static async IAsyncEnumerable<T> RangeAsync<T>(
+        this JournalTopic topic, long from, long end, RecordSelector<T> select, Interest? interest,
+        [EnumeratorCancellation] CancellationToken cancel)
+    {
+        using CancellationTokenSource ended = CancellationTokenSource.CreateLinkedTokenSource(topic.Stop, cancel);
+        using TopicClient client = topic.NewClient(ended.Token);
+        while (from < end)
+        {
+            KeyPage? page = interest is not null && topic.HasReadKeys
+                ? await topic.ReadAsync(interest.IsTag ? KeyQueryKind.Header : KeyQueryKind.Records, interest.Bytes, from)
+                : null;
+            long next = page is null ? from : page.Next ?? page.End;
+            (List<T> items, from) =
+                next > from ? (page!.Select(end, select), next) : TopicClient.Select(await client.FetchAsync(from), end, select);
+            foreach (T item in items) yield return item;
+        }
+    }
+
+    /// <summary>The wanted records of a page, before an offset.</summary>
+    public static List<T> Select<T>(this KeyPage page, long end, RecordSelector<T> select)
+    {
+        List<T> items = [];
+        page.ForEach((in record) =>
+        {
+            if (record.Offset.Value < end && select(record) is { } item) items.Add(item);
+        });
+        return items;
+    }
+}

@@ -1,0 +1,90 @@
+using System.Text;
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+
+namespace Chronik.Replication.Tests;
+
+/// <summary>How the leader judges deletion marks, and how the key index obeys them.</summary>
+public sealed class DeletionMarkTests : RecordRig
+{
+    public DeletionMarkTests() =>
+        Config = Config with { IsCompacted = false, KeyIndex = KeyIndexMode.Versions, VersionedPartitions = 1, EraseMs = 60_000 };
+
+    /// <param name="records">v is a version, t a tombstone, m a mark, and - a record without a version.</param>
+    [Theory]
+    [InlineData("v1 v2 v3 m2", "2", 3)]
+    [InlineData("v1 v2 m2", "", 2)]
+    [InlineData("- v1 - v2 m0 -", "1 3 5", 2)]
+    [InlineData("v1 v2 t3 v1 v2 m1", "4", 2)]
+    [InlineData("v1 v2 m2 t3 v1", "3 4", 1)]
+    [InlineData("v1 t2 m0", "", 0)]
+    [InlineData("m10 v11 v12 m11 m11", "2", 12)]
+    public void A_mark_leaves_the_later_versions_and_the_number_also_after_a_restart(string records, string offsets, long version)
+    {
+        LeadAlone();
+        foreach (string record in records.Split(' ')) Assert.Equal(KafkaError.None, Write(record).Error);
+        Assert.Equal((offsets, version), History());
+        Restart();
+        Settle();
+        Assert.Equal((offsets, version), History());
+        Assert.Equal(KafkaError.None, Write($"v{version + 1}").Error);
+    }
+
+    [Theory]
+    [InlineData("m3", KafkaError.PolicyViolation)]
+    [InlineData("m0", KafkaError.PolicyViolation)]
+    [InlineData("m-1", KafkaError.InvalidRecord)]
+    [InlineData("mall", KafkaError.InvalidRecord)]
+    public void A_mark_with_a_wrong_number_is_refused(string mark, KafkaError error)
+    {
+        LeadAlone();
+        foreach (string record in (string[])["v1", "v2", "m1"]) Write(record);
+        Assert.Equal(error, Write(mark).Error);
+        Assert.Equal(("1", 2), History());
+    }
+
+    [Theory]
+    [InlineData("chronik.delete-to=0")]
+    [InlineData("chronik.deleteTo=0")]
+    public void A_record_that_only_looks_like_a_mark_is_refused(string header)
+    {
+        LeadAlone();
+        Assert.Contains("needs a null value", Send(Record("key", "", header).Build()).Message);
+    }
+
+    [Fact]
+    public void Without_the_setting_a_mark_can_only_begin_a_key()
+    {
+        Config = Config with { EraseMs = null };
+        LeadAlone();
+        Assert.Equal(KafkaError.None, Write("m4").Error);
+        Assert.Equal(KafkaError.None, Write("v5").Error);
+        Assert.Contains("key.erase.ms", Write("m5").Message);
+    }
+
+    [Fact]
+    public void A_mark_frees_memory_when_new_versions_are_refused()
+    {
+        LeadAlone();
+        for (int version = 1; version <= 100; version++) Write($"v{version}");
+        Node.KeyMemory.AddForVersions("other", Node.KeyMemory.Versions.Percent(96));
+        long used = Node.KeyMemory.Used;
+        Assert.Equal(KafkaError.PolicyViolation, Write("v101").Error);
+        Assert.Equal(KafkaError.None, Write("m99").Error);
+        Assert.InRange(used - Node.KeyMemory.Used, 600, 1_500);
+    }
+
+    private Answer Write(string record)
+    {
+        string header = record[0] switch { 'm' => DeletionMark.Name, '-' => "other", _ => VersionHeader.Name };
+        KeyValuePair<string, byte[]?> number = new(header, Encoding.ASCII.GetBytes(record[1..]));
+        return Send(new RecordBatchBuilder().Add(NowMs, "key"u8.ToArray(), record[0] is 'm' or 't' ? null : [1], number).Build());
+    }
+
+    private (string Offsets, long Version) History()
+    {
+        KeyLookup found = _replica.View.Keys!.Find(new KeyQuery("key"u8.ToArray(), 0, 0, MaxRecords: 100), KafkaOffset.Zero);
+        return (string.Join(' ', found.Records.Select(one => one.Offset)), found.Version);
+    }
+}
