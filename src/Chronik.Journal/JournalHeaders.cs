@@ -14,6 +14,8 @@ internal static class JournalHeaders
     public const string Writer = "akka.writer";
     public const string Tag = "akka.tag";
     public const string Rejected = "akka.rejected";
+    public const string Ticks = "akka.ticks"; // Every imported event has it, and no other.
+    public const string SourceOffset = "akka.source-offset";
 
     public static KeyValuePair<string, byte[]?> Of(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
 
@@ -29,10 +31,11 @@ internal static class JournalHeaders
         return null;
     }
 
-    public static long Number(in RecordView record, string name, RecordPlace place) =>
-        long.TryParse(Text(record, name), CultureInfo.InvariantCulture, out long number)
-            ? number
-            : throw place.Unreadable($"it has no number in the header {name}, so the journal has not written it.");
+    public static long? NumberOrNull(in RecordView record, string name) =>
+        long.TryParse(Text(record, name), CultureInfo.InvariantCulture, out long number) ? number : null;
+
+    public static long Number(in RecordView record, string name, RecordPlace place) => NumberOrNull(record, name)
+        ?? throw place.Unreadable($"it has no number in the header {name}, so the journal has not written it.");
 
     public static string[] Tags(in RecordView record)
     {

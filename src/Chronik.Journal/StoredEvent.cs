@@ -41,7 +41,8 @@ internal sealed record StoredEvent(
             place,
             Encoding.UTF8.GetString(record.Key),
             JournalHeaders.Number(record, JournalHeaders.Version, place),
-            DateTime.UnixEpoch.Ticks + record.Timestamp * TimeSpan.TicksPerMillisecond,
+            JournalHeaders.NumberOrNull(record, JournalHeaders.Ticks)
+                ?? DateTime.UnixEpoch.Ticks + record.Timestamp * TimeSpan.TicksPerMillisecond,
             JournalHeaders.Text(record, JournalHeaders.Rejected) is null ? StoredPayload.Read(record, place) : null,
             JournalHeaders.Text(record, JournalHeaders.AdapterManifest) ?? "",
             JournalHeaders.Text(record, JournalHeaders.Writer) ?? "",

@@ -1,0 +1,75 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Query;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>Moves an application from another plugin of Akka.Persistence to a Chronik journal.</summary>
+public static class ChronikImport
+{
+    internal const string DefaultTarget = "chronik-journal";
+
+    /// <summary>
+    /// Copies events and snapshots with their numbers, times, tags and manifests, and compares both sides. It only reads the source.
+    /// You can repeat it, also after a failure or a cancellation, until an actor writes to the target.
+    /// </summary>
+    /// <exception cref="ConfigurationException">A plugin is missing, or the source has an event adapter that reads.</exception>
+    /// <exception cref="ChronikJournalException">A side cannot be read or written, or the target differs from the source.</exception>
+    public static Task<ImportResult> RunAsync(
+        ActorSystem system, ImportOptions options, IProgress<ImportProgress>? progress = null, CancellationToken cancel = default)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentException.ThrowIfNullOrEmpty(options.Journal);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
+        JournalStore store = StoreOf(system, options.Target);
+        return Task.Run(() => new ImportRun((ExtendedActorSystem)system, store, options, progress, cancel).RunAsync(), cancel);
+    }
+
+    /// <summary>Returns the offset at which a projection continues after the last import. It needs only the target.</summary>
+    /// <param name="system">An actor system with the target.</param>
+    /// <param name="old">The source's offset of the last event that the projection has handled.</param>
+    /// <param name="target">The <see cref="ChronikJournalOptions.Identifier"/> of the target.</param>
+    /// <param name="cancel">Ends the search.</param>
+    /// <exception cref="ChronikJournalException">The target cannot be read, or its events were imported without offsets.</exception>
+    public static async Task<Offset> TranslateOffsetAsync(
+        ActorSystem system, Offset old, string target = DefaultTarget, CancellationToken cancel = default)
+    {
+        ArgumentNullException.ThrowIfNull(system);
+        if (old is NoOffset) return old;
+        if (old is not Sequence handled) throw new ArgumentException("Only NoOffset and a Sequence can be translated.", nameof(old));
+
+        // A binary search works because the source's offsets never fall, and all imported events precede those of actors.
+        JournalTopic topic = StoreOf(system, target).Events;
+        RecordSelector<Position> select = (in record) => PositionOf(topic.Name, record);
+        (long low, long high) = (0, await topic.EndAsync());
+        while (low < high)
+        {
+            long middle = low + (high - low) / 2;
+            Position? next = await topic.ScanAsync(middle, isLive: false, select, cancel: cancel).FirstOrDefaultAsync(cancel);
+            if (next?.InSource <= handled.Value) low = next.InTarget + 1;
+            else high = middle;
+        }
+
+        return Offset.Sequence(low);
+    }
+
+    internal static string JournalOf(string target) => $"akka.persistence.journal.{target}";
+
+    private static JournalStore StoreOf(ActorSystem system, string target) => system.Settings.Config.HasPath(JournalOf(target))
+        ? JournalStore.Of(system, JournalSettings.At(system, JournalOf(target)))
+        : throw new ConfigurationException($"The actor system has no Chronik journal with the Identifier {target}.");
+
+    private static Position? PositionOf(string topic, in RecordView record)
+    {
+        if (JournalHeaders.Text(record, JournalHeaders.Serializer) is null) return null;
+        long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);
+        return inSource is null && JournalHeaders.Text(record, JournalHeaders.Ticks) is not null
+            ? throw new ChronikJournalException($"{topic} was imported from a source without Sequence offsets. Rebuild the projection.")
+            : new Position(record.Offset.Value, inSource);
+    }
+
+    /// <param name="InSource">Null if an actor has written the event after the import.</param>
+    private sealed record Position(long InTarget, long? InSource);
+}

@@ -1,0 +1,153 @@
+using System.Diagnostics;
+using System.Text;
+using Akka.Actor;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>The steps of one import. It stores no position: the target's records say what earlier runs have copied.</summary>
+internal sealed class ImportRun(
+    ExtendedActorSystem system, JournalStore store, ImportOptions options, IProgress<ImportProgress>? progress, CancellationToken cancel)
+{
+    private const int ActorsAtOnce = 32; // Below the usual size of a database's connection pool.
+
+    private readonly Dictionary<string, ImportedActor> _actors = [];
+    private readonly Stopwatch _sinceReport = new();
+    private readonly Lock _lock = new();
+    private long _sourceOffset = long.MinValue;
+
+    public static Task ForEachAsync<T>(IEnumerable<T> actors, Func<T, Task> work, CancellationToken cancel) => Parallel.ForEachAsync(
+        actors, new ParallelOptions { MaxDegreeOfParallelism = ActorsAtOnce, CancellationToken = cancel }, (one, _) => new(work(one)));
+
+    public async Task<ImportResult> RunAsync()
+    {
+        string snapshots = $"akka.persistence.snapshot-store.{options.Target}";
+        PluginClient from = new(system, options.Journal, options.SnapshotStore, options.Timeout, cancel);
+        PluginClient to = new(
+            system, ChronikImport.JournalOf(options.Target), from.HasSnapshots ? snapshots : null, options.Timeout, cancel);
+        ImportSource source = new(system, from, options, cancel);
+        source.RequireStoredForm();
+
+        await ScanTargetAsync(ImportStep.ReadingTarget, NoteEarlier);
+        foreach (string id in options.UnlistedIds) ActorOf(id);
+        await foreach (string id in source.IdsAsync()) ActorOf(id);
+        ImportResult events = await CopyEventsAsync(source);
+        await CopyActorsAsync(new ActorImport(system, from, to, store, cancel));
+        await CompareAsync();
+        return events with
+        {
+            Actors = _actors.Count,
+            Snapshots = _actors.Values.Sum(actor => (long)actor.Snapshots),
+            Behind = [.. _actors.Values.Where(actor => actor.IsBehind).Select(actor => actor.Id)],
+        };
+    }
+
+    private ImportedActor ActorOf(string id) => _actors.TryGetValue(id, out ImportedActor? known) ? known : _actors[id] = new(id);
+
+    private void NoteEarlier(ImportedActor actor, TargetRecord record)
+    {
+        actor.Highest = Math.Max(actor.Highest, record.Number);
+        if (record.Event is not { } one) return;
+        actor.Earlier = (one.SequenceNr, one.Ticks);
+        _sourceOffset = one.SourceOffset ?? _sourceOffset;
+    }
+
+    private async Task<ImportResult> CopyEventsAsync(ImportSource source)
+    {
+        (long all, long added, long tagged) = (0, 0, 0);
+        await using ImportWriter writer = new(store.Events, cancel);
+        Report(ImportStep.CopyingEvents, done: 0, total: null);
+        await foreach (ImportedEvent one in source.EventsAsync([.. _actors.Keys]))
+        {
+            ImportedActor actor = ActorOf(one.PersistenceId);
+            actor.First ??= one.SequenceNr;
+            actor.Last = one.SequenceNr;
+            actor.SourceDigest += one.Digest();
+            if (one.SequenceNr > actor.Highest)
+            {
+                // An event that committed late can follow higher offsets of an earlier run. The search needs offsets that never fall.
+                _sourceOffset = Math.Max(_sourceOffset, one.SourceOffset ?? long.MinValue);
+                await writer.AddAsync(actor, one.SourceOffset is null ? one : one with { SourceOffset = _sourceOffset });
+                added++;
+            }
+            else if (one.SequenceNr >= actor.Earlier.SequenceNr && (one.SequenceNr, one.Ticks) != actor.Earlier)
+            {
+                throw actor.Diverged($"has another event {one.SequenceNr}");
+            }
+
+            if (one.Tags.Length > 0) tagged++;
+            Report(ImportStep.CopyingEvents, ++all, total: null);
+        }
+
+        await writer.FlushAsync();
+        return new ImportResult { Events = all, NewEvents = added, TaggedEvents = tagged };
+    }
+
+    private Task CopyActorsAsync(ActorImport import)
+    {
+        long done = 0;
+        Report(ImportStep.CopyingActors, done, _actors.Count);
+        return ForEachAsync(_actors.Values, async actor =>
+        {
+            await import.RunAsync(actor);
+            lock (_lock) Report(ImportStep.CopyingActors, ++done, _actors.Count);
+        }, cancel);
+    }
+
+    private async Task CompareAsync()
+    {
+        await ScanTargetAsync(ImportStep.Comparing, (actor, record) =>
+        {
+            if (record.Number >= actor.First) actor.TargetDigest += record.Event?.Digest() ?? 0;
+        });
+        await ForEachAsync(_actors.Values.Where(actor => actor.TargetDigest != actor.SourceDigest), CompareAgainAsync, cancel);
+    }
+
+    /// <summary>An earlier process may have written equal events as other bytes, such as a set in another order.</summary>
+    private async Task CompareAgainAsync(ImportedActor actor)
+    {
+        long digest = 0;
+        await foreach (StoredEvent stored in store.Reader.ReadAsync(actor.Id, actor.First!.Value, actor.Highest, isLive: false, cancel))
+        {
+            if (ImportedEvent.Of(stored) is not { } one) continue;
+            digest += (one with { Payload = StoredPayload.Of(system, one.Payload.Deserialize(system, stored.Place)) }).Digest();
+        }
+
+        // The source's events of an actor that is behind may have been deleted halfway through this run.
+        if (digest != actor.SourceDigest && !actor.IsBehind) throw actor.Diverged("has events with other contents, times or tags");
+    }
+
+    private async Task ScanTargetAsync(ImportStep step, Action<ImportedActor, TargetRecord> handle)
+    {
+        long end = await store.Events.EndAsync().WaitAsync(cancel);
+        Report(step, done: 0, end);
+        await foreach (TargetRecord record in store.Events.ScanAsync(0, isLive: false, Read, cancel: cancel))
+        {
+            handle(ActorOf(record.PersistenceId), record);
+            Report(step, record.Offset + 1, end);
+        }
+    }
+
+    private TargetRecord Read(in RecordView record)
+    {
+        (string id, long offset) = (Encoding.UTF8.GetString(record.Key), record.Offset.Value);
+        if (DeletionMark.Read(record) is { } deletedTo) return new(offset, id, deletedTo, Event: null);
+        StoredEvent stored = StoredEvent.Read(store.Events.Name, record);
+        if (ImportedEvent.Of(stored) is not { } one) return new(offset, id, stored.SequenceNr, Event: null);
+        if (JournalHeaders.Text(record, JournalHeaders.Ticks) is null)
+            throw new ImportedActor(id).Diverged($"has written event {one.SequenceNr} to {store.Events.Name} itself");
+        long? inSource = JournalHeaders.NumberOrNull(record, JournalHeaders.SourceOffset);
+        return new(offset, id, one.SequenceNr, one with { SourceOffset = inSource });
+    }
+
+    private void Report(ImportStep step, long done, long? total)
+    {
+        cancel.ThrowIfCancellationRequested();
+        if (done > 0 && done != total && _sinceReport.Elapsed.TotalSeconds < 1) return;
+        progress?.Report(new ImportProgress(step, done, total));
+        _sinceReport.Restart();
+    }
+
+    /// <param name="Event">Null for a deletion mark or a filler.</param>
+    private sealed record TargetRecord(long Offset, string PersistenceId, long Number, ImportedEvent? Event);
+}

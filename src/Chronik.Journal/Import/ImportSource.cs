@@ -1,0 +1,174 @@
+using System.Collections.Concurrent;
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Configuration.Hocon;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+
+namespace Chronik.Journal;
+
+/// <summary>
+/// Reads the events of another plugin. Only its query knows the order and the tags. Only a replay knows the adapters' manifests, and which
+/// events an actor really recovers. So this class reads both, and joins them.
+/// </summary>
+internal sealed class ImportSource(ExtendedActorSystem system, PluginClient plugin, ImportOptions options, CancellationToken cancel)
+{
+    private const int QueryCount = 2000;
+    private const int ReplayCount = 500;
+    private const int ReplayedAhead = 2_000_000; // For all actors together, without payloads. It saves a replay for each event.
+
+    private readonly ConcurrentDictionary<string, History> _histories = new();
+
+    /// <summary>The target's adapters would change a copy of adapted events once more, and split events would share a number.</summary>
+    public void RequireStoredForm()
+    {
+        Config? adapters = system.Settings.Config.GetConfig($"{options.Journal}.event-adapters");
+        if (adapters.IsNullOrEmpty()) return;
+        foreach ((string name, HoconValue type) in adapters.AsEnumerable())
+        {
+            if (!typeof(IReadEventAdapter).IsAssignableFrom(Type.GetType(type.GetString()))) continue;
+            throw new ConfigurationException(
+                $"The import copies events as they are stored. Remove the event adapter {name} from {options.Journal} while it runs.");
+        }
+    }
+
+    public IAsyncEnumerable<string> IdsAsync() => options.Queries is ICurrentPersistenceIdsQuery query
+        ? PagesAsync(query.CurrentPersistenceIds()).SelectMany(page => page)
+        : AsyncEnumerable.Empty<string>();
+
+    /// <summary>The events of one actor have rising numbers, and the source has no event in a gap between them.</summary>
+    public IAsyncEnumerable<ImportedEvent> EventsAsync(string[] ids) => options.Queries is ICurrentAllEventsQuery query
+        ? InOrderAsync(query, ids.Length)
+        : ids.ToAsyncEnumerable().SelectMany(OfActorAsync);
+
+    // Some plugins store the wrapper of the tags with the event.
+    private static object Unwrap(object payload) => payload is Tagged tagged ? tagged.Payload : payload;
+
+    private async IAsyncEnumerable<ImportedEvent> OfActorAsync(string id)
+    {
+        for (History history = new(); history.ReplayedTo < history.Highest;)
+        {
+            foreach (IPersistentRepresentation one in await ReplayAsync(id, history, ReplayCount))
+                yield return EventOf(new EventEnvelope(Offset.NoOffset(), id, one.SequenceNr, one.Payload, 0, []), new Replayed(one));
+        }
+    }
+
+    private async IAsyncEnumerable<ImportedEvent> InOrderAsync(ICurrentAllEventsQuery query, int actors)
+    {
+        await foreach (EventEnvelope[] page in PagesAsync(query.CurrentAllEvents(Offset.NoOffset())))
+        {
+            int share = ReplayedAhead / (1 + Math.Max(actors, _histories.Count));
+            await ImportRun.ForEachAsync(page.GroupBy(one => one.PersistenceId), own =>
+                ReplayAheadAsync(own.Key, own.Max(one => one.SequenceNr), Math.Min(own.Count() + share, ReplayCount)), cancel);
+            foreach (EventEnvelope envelope in page)
+            {
+                if (Match(envelope) is { } replayed) yield return EventOf(envelope, replayed);
+            }
+        }
+
+        _histories.Clear();
+    }
+
+    private async Task ReplayAheadAsync(string id, long to, int count)
+    {
+        History history = _histories.GetOrAdd(id, _ => new History());
+        while (history.ReplayedTo < to && await ReplayAsync(id, history, count) is { Count: > 0 } events)
+            events.ForEach(one => history.Ahead.Enqueue(new Replayed(one)));
+    }
+
+    private async Task<List<IPersistentRepresentation>> ReplayAsync(string id, History history, int count)
+    {
+        (List<IPersistentRepresentation> events, history.Highest) = await plugin.ReplayAsync(id, history.ReplayedTo + 1, count);
+        if (events.Count == 0) history.ReplayedTo = Math.Max(history.ReplayedTo, history.Highest);
+        foreach (IPersistentRepresentation one in events)
+        {
+            if (one.SequenceNr <= history.ReplayedTo)
+                throw new ChronikJournalException($"The source replays event {one.SequenceNr} of {id} after event {history.ReplayedTo}.");
+            history.ReplayedTo = one.SequenceNr;
+        }
+
+        return events;
+    }
+
+    /// <summary>Returns null for a deleted event, which the queries of some plugins still deliver.</summary>
+    private Replayed? Match(EventEnvelope envelope)
+    {
+        (string id, long number) = (envelope.PersistenceId, envelope.SequenceNr);
+        History history = _histories[id];
+        if (number == history.Queried) throw new ChronikJournalException($"The source has two events of {id} with the number {number}.");
+        history.Queried = number;
+        if (!history.Ahead.TryPeek(out Replayed next) || next.SequenceNr > number) return null;
+        if (next.SequenceNr < number)
+        {
+            throw new ChronikJournalException(
+                $"The source's query has reached event {number} of {id} without event {next.SequenceNr}. "
+                + "If the source's application was running, repeat the import.");
+        }
+
+        return next.Type == Unwrap(envelope.Event).GetType()
+            ? history.Ahead.Dequeue()
+            : throw new ChronikJournalException($"The source's query changes event {number} of {id}. Remove its event adapters.");
+    }
+
+    private ImportedEvent EventOf(EventEnvelope envelope, Replayed replayed)
+    {
+        (string id, object payload) = (envelope.PersistenceId, Unwrap(envelope.Event));
+        try
+        {
+            string[] tags = [.. envelope.Tags ?? [], .. (envelope.Event as Tagged?)?.Tags ?? [], .. options.TagsOf?.Invoke(payload) ?? []];
+            long ticks = envelope.Timestamp == 0 ? replayed.Ticks : envelope.Timestamp;
+            return new ImportedEvent(
+                id, replayed.SequenceNr, ticks, StoredPayload.Of(system, payload), replayed.Manifest,
+                [.. tags.Distinct().Order(StringComparer.Ordinal)], (envelope.Offset as Sequence)?.Value);
+        }
+        catch (Exception e)
+        {
+            throw new ChronikJournalException($"Event {replayed.SequenceNr} of {id} cannot be imported: {e.Message}", e);
+        }
+    }
+
+    private async IAsyncEnumerable<T[]> PagesAsync<T>(Source<T, NotUsed> query)
+    {
+        using ActorMaterializer materializer = ActorMaterializer.Create(system); // Its end stops the query after a failure of the import.
+        ISinkQueue<IEnumerable<T>> pages = query.Grouped(QueryCount)
+            .RunWith(Sink.Queue<IEnumerable<T>>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), materializer);
+        while (await NextAsync(pages) is { } page) yield return page;
+    }
+
+    private async Task<T[]?> NextAsync<T>(ISinkQueue<IEnumerable<T>> pages)
+    {
+        try
+        {
+            return await pages.PullAsync().WaitAsync(options.Timeout, cancel) is { HasValue: true } page ? [.. page.Value] : null;
+        }
+        catch (Exception e) when (!cancel.IsCancellationRequested)
+        {
+            throw new ChronikJournalException($"A query of the source has failed: {e.Message}", e);
+        }
+    }
+
+    private readonly record struct Replayed(long SequenceNr, long Ticks, string Manifest, Type Type)
+    {
+        // A journal has few different manifests, but a plugin makes a new string for each event.
+        public Replayed(IPersistentRepresentation one)
+            : this(one.SequenceNr, one.Timestamp, string.Intern(one.Manifest ?? ""), Unwrap(one.Payload).GetType())
+        {
+        }
+    }
+
+    private sealed class History
+    {
+        /// <summary>The replayed events that the query has not delivered yet.</summary>
+        public Queue<Replayed> Ahead { get; } = new();
+
+        public long ReplayedTo { get; set; }
+
+        public long Queried { get; set; }
+
+        public long Highest { get; set; } = long.MaxValue;
+    }
+}

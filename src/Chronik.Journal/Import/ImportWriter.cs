@@ -1,0 +1,68 @@
+using Akka.Persistence;
+using Chronik.Clients;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Journal;
+
+/// <summary>Writes the records of an import in their order: one batch is in flight while the next fills. One call at a time.</summary>
+internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel) : IAsyncDisposable
+{
+    private readonly List<NewRecord> _batch = [];
+    private long _bytes;
+    private Task _inFlight = Task.CompletedTask;
+
+    public async ValueTask AddAsync(ImportedActor actor, ImportedEvent one)
+    {
+        NewRecord record = one.ToRecord();
+        try
+        {
+            topic.RequireFit([record]);
+        }
+        catch (ChronikJournalException e)
+        {
+            throw new ChronikJournalException($"Event {one.SequenceNr} of {actor.Id} cannot be imported: {e.Message}", e);
+        }
+
+        await SkipToAsync(actor, one.SequenceNr - 1);
+        await AddAsync(record);
+        actor.Highest++;
+    }
+
+    /// <summary>Uses up sequence numbers that have no event, because the versions of a key have no gaps.</summary>
+    public async ValueTask SkipToAsync(ImportedActor actor, long number)
+    {
+        if (actor.Highest == 0 && number > 0)
+        {
+            await AddAsync(new(StoredEvent.KeyOf(actor.Id), Value: null, [JournalHeaders.Of(DeletionMark.Name, number)], Timestamp: null));
+            actor.Highest = number;
+        }
+
+        while (actor.Highest < number) await AddAsync(StoredEvent.FillerOf(new Persistent(payload: "", ++actor.Highest, actor.Id)));
+    }
+
+    public async Task FlushAsync()
+    {
+        await SendAsync();
+        await _inFlight;
+    }
+
+    /// <summary>After a failure or a cancellation, a batch in flight could conflict with the next run.</summary>
+    public async ValueTask DisposeAsync() => await _inFlight.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private async ValueTask AddAsync(NewRecord record)
+    {
+        long size = PartitionBatch.SizeOf([record]);
+        if (_bytes + size > topic.BatchBytes) await SendAsync();
+        _batch.Add(record);
+        _bytes += size;
+    }
+
+    private async Task SendAsync()
+    {
+        await _inFlight;
+        cancel.ThrowIfCancellationRequested();
+        if (_batch.Count > 0) _inFlight = topic.WriteAsync("an imported actor", [.. _batch]);
+        _batch.Clear();
+        _bytes = 0;
+    }
+}
