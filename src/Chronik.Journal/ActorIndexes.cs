@@ -4,7 +4,7 @@ using Chronik.Clients;
 namespace Chronik.Journal;
 
 /// <summary>Reads and changes each actor's <see cref="ActorIndex"/>. An index and its snapshots change in one batch. Thread-safe.</summary>
-internal sealed class ActorIndexes(JournalTopic topic, EventReader events, JournalTopic eventsTopic)
+internal sealed class ActorIndexes(JournalTopic topic, EventReader events, JournalTopic eventsTopic, bool erases)
 {
     private const int Attempts = 5;
     private const int FillersPerWrite = 100;
@@ -23,9 +23,13 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
         ActorIndex found = await _queues.RunAsync(persistenceId, () => ReadAsync(persistenceId));
         if (found.LastEvent == 0 || found.LastEvent <= await events.HighestAsync(persistenceId)) return found;
         await events.RequireWholeAsync(persistenceId);
-        if (await _queues.RunAsync(persistenceId, () => TryFillAsync(persistenceId, found.LastEvent))) return found;
+        if (await _queues.RunAsync(persistenceId, () => TryFillAsync(persistenceId, found))) return found;
         return await ChangeAsync(persistenceId, (index, highest) =>
-            index.Without(entry => entry.LastEvent > highest) with { DeletedTo = index.DeletedTo > highest ? 0 : index.DeletedTo });
+        {
+            ActorIndex left = index.Without(entry => entry.LastEvent > highest);
+            bool hasLostSnapshot = left != index && !left.Snapshots.Any(entry => entry.LastEvent >= index.DeletedTo);
+            return hasLostSnapshot || index.DeletedTo > highest ? left with { DeletedTo = 0 } : left;
+        });
     }
 
     /// <param name="change">Takes the index and the actor's highest sequence number.</param>
@@ -51,13 +55,14 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
         });
 
     /// <summary>An actor with erased events cannot do without its snapshot. So the lost numbers are filled, and it stays.</summary>
-    private async Task<bool> TryFillAsync(string persistenceId, long lastEvent)
+    private async Task<bool> TryFillAsync(string persistenceId, ActorIndex index)
     {
         (long highest, long erasedTo) = await events.StateAsync(persistenceId);
-        if (erasedTo == 0) return false;
-        while (highest < lastEvent)
+        bool mayBeErased = erasedTo > 0 || (erases && index.DeletedTo > 0);
+        if (!mayBeErased) return false;
+        while (highest < index.LastEvent)
         {
-            NewRecord[] fillers = new NewRecord[Math.Min(FillersPerWrite, lastEvent - highest)];
+            NewRecord[] fillers = new NewRecord[Math.Min(FillersPerWrite, index.LastEvent - highest)];
             for (int i = 0; i < fillers.Length; i++) fillers[i] = StoredEvent.FillerOf(new Persistent("", ++highest, persistenceId));
             await eventsTopic.WriteAsync(persistenceId, fillers);
         }

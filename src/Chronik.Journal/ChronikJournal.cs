@@ -63,7 +63,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
     }
 
     protected override Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken) =>
-        _queues.RunAsync(persistenceId, () => _store.DeleteAsync(persistenceId, (index, highest) =>
+        _queues.RunAsync(persistenceId, () => _store.Indexes.ChangeAsync(persistenceId, (index, highest) =>
             index with { DeletedTo = Math.Max(index.DeletedTo, Math.Min(toSequenceNr, highest)) }));
 
     private static IImmutableList<IPersistentRepresentation> EventsOf(AtomicWrite write) =>

@@ -51,7 +51,7 @@ internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
     }
 
     protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
-        _store.DeleteAsync(persistenceId, (index, _) => index.Without(entry => Matches(entry, criteria)));
+        _store.Indexes.ChangeAsync(persistenceId, (index, _) => index.Without(entry => Matches(entry, criteria)));
 
     private static bool Matches(SnapshotEntry entry, SnapshotSelectionCriteria criteria) =>
         entry.SequenceNr >= criteria.MinSequenceNr && entry.SequenceNr <= criteria.MaxSequenceNr

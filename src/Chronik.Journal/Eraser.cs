@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Akka.Event;
@@ -19,7 +20,12 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     private const int FetchesPerReport = 100;
     private const long PauseMsMax = 5_000;
 
+    private static readonly TimeSpan ReportedDelay = TimeSpan.FromMinutes(30);
     private static readonly byte[] PositionKey = "eraser/position"u8.ToArray();
+
+    private long _next; // The deletions before this offset have their marks.
+    private (long Next, long MarksEnd)? _unsaved;
+    private (long End, long Since) _awaited;
 
     private CancellationToken Stop => store.Events.Stop;
 
@@ -41,13 +47,6 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         }
     }
 
-    /// <summary>An actor without events and snapshots has no state to lose, so its mark need not wait.</summary>
-    public async Task EraseIfEmptyAsync(string persistenceId, ActorIndex index)
-    {
-        if (index is { Snapshots: [], DeletedTo: > 0 } && index.DeletedTo == await store.Reader.HighestAsync(persistenceId))
-            await EraseAsync(new Deletion(persistenceId, index.DeletedTo));
-    }
-
     /// <summary>The offset after the last record in the backup; the largest number if the topic has no backup.</summary>
     private static Task<long> CopiedEndAsync(TopicClient client, string topic) => client.RetryAsync(async () =>
     {
@@ -64,21 +63,35 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         long end = await store.Snapshots.EndAsync();
         await PauseAsync(); // Standbys get the records before that end meanwhile.
         Position position = await store.Snapshots.LastAsync(PositionKey, Position.Read) ?? new Position(0, 0, -1);
-        if (position.HasWorkBefore(end)) end = Math.Min(end, await CopiedEndAsync(client, store.Snapshots.Name));
-        if (!position.HasWorkBefore(end)) return;
-        bool hasDeletions = false;
-        for ((long from, int fetches) = (position.Next, 1); from < end; fetches++)
-        {
-            if (fetches % FetchesPerReport == 0) log.Info("Erasure has read {0} of {1} offsets of {2}.", from, end, store.Snapshots.Name);
-            (List<Deletion> found, from) = TopicClient.Select<Deletion>(await client.FetchAsync(from), end, DeletionOf);
-            hasDeletions |= found.Count > 0;
-            await Task.WhenAll(found.GroupBy(one => one.PersistenceId).Select(same => EraseAsync(same.Last())));
-        }
+        _next = Math.Max(_next, position.Next);
+        if (_next == position.Offset) _next++; // The position's own record is no work, or an idle journal would write for ever.
+        (long Next, long MarksEnd)? earlier = _unsaved;
+        if (_next < end) await EraseToAsync(client, Math.Min(end, await CopiedEndAsync(client, store.Snapshots.Name)));
+        ReportDelay(end);
 
-        // A restore must not find the position beyond deletions whose marks it lacks.
-        long marksEnd = await store.Events.EndAsync();
-        while (hasDeletions && await CopiedEndAsync(client, store.Events.Name) < marksEnd) await PauseAsync();
-        await store.Snapshots.WriteAsync("the eraser", [position.MovedTo(end)]);
+        // A restore or a standby must not find the position beyond deletions whose marks it lacks. So a later round saves it.
+        if (earlier is not { } done || await CopiedEndAsync(client, store.Events.Name) < done.MarksEnd) return;
+        if (done.Next > position.Next) await store.Snapshots.WriteAsync("the eraser", [position.MovedTo(done.Next)]);
+        _unsaved = null;
+    }
+
+    private async Task EraseToAsync(TopicClient client, long end)
+    {
+        for (int fetches = 1; _next < end; fetches++)
+        {
+            if (fetches % FetchesPerReport == 0) log.Info("Erasure has read {0} of {1} offsets of {2}.", _next, end, store.Snapshots.Name);
+            (List<Deletion> found, long next) = TopicClient.Select<Deletion>(await client.FetchAsync(_next), end, DeletionOf);
+            await Task.WhenAll(found.GroupBy(one => one.PersistenceId).Select(same => EraseAsync(same.Last())));
+            _next = next;
+            if (_next >= end) _unsaved ??= (_next, await store.Events.EndAsync());
+        }
+    }
+
+    private void ReportDelay(long end)
+    {
+        bool isLate = _next < _awaited.End && Stopwatch.GetElapsedTime(_awaited.Since) > ReportedDelay;
+        if (isLate) log.Warning("Erasure waits for the backup of {0}, which lacks offset {1}.", store.Snapshots.Name, _next);
+        if (isLate || _next >= _awaited.End) _awaited = (end, Stopwatch.GetTimestamp());
     }
 
     private Deletion? DeletionOf(in RecordView record)
@@ -102,8 +115,8 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         KeyPage events = await store.Events.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(id));
         if (deletion.To <= events.DeletedTo) return;
         Deletion? current = await store.Snapshots.LastAsync<Deletion>(ActorIndex.KeyOf(id), DeletionOf);
-        long to = Math.Min(deletion.To, current?.To ?? 0);
-        if (to <= events.DeletedTo || to > events.Version) return;
+        long to = Math.Min(Math.Min(deletion.To, events.Version), current?.To ?? 0);
+        if (to <= events.DeletedTo) return;
         try
         {
             NewRecord mark = new(StoredEvent.KeyOf(id), Value: null, [JournalHeaders.Of(DeletionMark.Name, to)], Timestamp: null);
@@ -126,9 +139,6 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         public static Position? Read(in RecordView record) => record.IsValueNull
             ? null
             : new(long.Parse(record.Value, CultureInfo.InvariantCulture), VersionHeader.Read(record), record.Offset.Value);
-
-        /// <summary>The position's own record is no work, or an idle journal would write for ever.</summary>
-        public bool HasWorkBefore(long end) => end > (Offset == Next ? Next + 1 : Next);
 
         public NewRecord MovedTo(long next) =>
             new(PositionKey, Encoding.UTF8.GetBytes($"{next}"), [JournalHeaders.Of(JournalHeaders.Version, Version + 1)], Timestamp: null);

@@ -16,6 +16,10 @@ internal sealed record FoundEvent(long Offset, long SequenceNr, StoredEvent? Eve
 /// <summary>Reads the events of one actor by their key. Includes the records of rejected events, and deleted ones until erasure.</summary>
 internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skippedOffsets, ILoggingAdapter log)
 {
+    private const int WholeMs = 1_000; // A check of the topic's start needs a connection, so recoveries share its result.
+
+    private readonly ActorQueues _checks = new();
+    private long _wholeUntil;
     private long _reportedOffset = -1;
 
     /// <summary>Null for a record without a sequence number, which cannot be an event: the broker allows no gaps in them.</summary>
@@ -30,7 +34,7 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
 
         try
         {
-            StoredEvent stored = skippedOffsets.Contains(offset)
+            StoredEvent stored = skippedOffsets.Contains(offset) && !record.IsValueNull // A tombstone has reset the numbers.
                 ? new StoredEvent(new(topic.Name, offset), Encoding.UTF8.GetString(record.Key), number, 0, Payload: null, "", "", [])
                 : StoredEvent.Read(topic.Name, record);
             return new FoundEvent(offset, number, stored, null);
@@ -48,6 +52,9 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     {
         KeyPage page = await topic.ReadAsync(KeyQueryKind.State, StoredEvent.KeyOf(persistenceId));
         if (page.Version == 0) page.ForEach((in record) => Find(record)?.Open());
+
+        // If an operator deletes an actor's last events, but not its mark, the number falls back to that of the mark.
+        if (page.DeletedTo > 0 && page.Version == page.DeletedTo) await RequireWholeLatelyAsync(persistenceId);
         return (page.Version, page.DeletedTo);
     }
 
@@ -91,6 +98,17 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
             if (!skipsErased) throw new ChronikJournalException($"{subject} is erased. A recovery needs a snapshot from {erasedTo} on.");
             from = erasedTo + 1;
         }
+    }
+
+    private async Task RequireWholeLatelyAsync(string persistenceId)
+    {
+        long now = Environment.TickCount64;
+        if (now < Volatile.Read(ref _wholeUntil)) return;
+        await _checks.RunAsync(topic.Name, async () =>
+        {
+            if (now >= _wholeUntil) await RequireWholeAsync(persistenceId);
+            return _wholeUntil = now + WholeMs;
+        });
     }
 
     /// <summary>A mistake can bring many stray records, and each is read often. So the log names only the first.</summary>

@@ -10,9 +10,6 @@ namespace Chronik.Journal;
 /// <summary>The topics of one journal, for its three plugins. It connects at its first use.</summary>
 internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots, EventReader Reader, ActorIndexes Indexes)
 {
-    /// <summary>Null without erase-within.</summary>
-    public Eraser? Eraser { get; private set; }
-
     public static JournalStore Of(ActorSystem system, JournalSettings settings) => system.WithExtension<Stores, Id>().Of(settings);
 
     /// <summary>Creates or checks the topics. If the cluster does not answer, the first use tries again.</summary>
@@ -28,14 +25,6 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
         {
             log.Warning("{0} The application starts, and the journal tries again when it is used.", e.Message);
         }
-    }
-
-    /// <summary>Deletes events or snapshots of an actor.</summary>
-    public async Task<ActorIndex> DeleteAsync(string persistenceId, Func<ActorIndex, long, ActorIndex> change)
-    {
-        ActorIndex index = await Indexes.ChangeAsync(persistenceId, change);
-        if (Eraser is not null) await Eraser.EraseIfEmptyAsync(persistenceId, index);
-        return index;
     }
 
     public async Task<HealthCheckResult> CheckHealthAsync(CancellationToken cancel)
@@ -63,10 +52,8 @@ internal sealed record JournalStore(JournalTopic Events, JournalTopic Snapshots,
             JournalTopic events = new(dialer, TopicSetup.ForEvents(settings, system.Log), settings, stop);
             JournalTopic snapshots = new(dialer, TopicSetup.ForSnapshots(settings, system.Log), settings, stop);
             EventReader reader = new(events, settings.SkippedOffsets, system.Log);
-            JournalStore store = new(events, snapshots, reader, new ActorIndexes(snapshots, reader, events));
-            if (settings.EraseMs is not { } eraseMs) return store;
-            store.Eraser = new Eraser(store, eraseMs, system.Log);
-            _ = Task.Run(store.Eraser.RunAsync, stop);
+            JournalStore store = new(events, snapshots, reader, new ActorIndexes(snapshots, reader, events, settings.EraseMs is not null));
+            if (settings.EraseMs is { } eraseMs) _ = Task.Run(new Eraser(store, eraseMs, system.Log).RunAsync, stop);
             return store;
         }
     }

@@ -14,13 +14,14 @@ internal delegate T? RecordSelector<T>(in RecordView record);
 /// <summary>Writes and reads a topic for all actors, over a few connections that open when they are first used. Thread-safe.</summary>
 internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, JournalSettings settings, CancellationToken stop)
 {
-    private const int Readers = 4;
+    private const int Readers = 2; // For each queue.
     private const int Writers = 4; // Each has one small batch in flight, and the broker flushes them together.
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Channel<PendingWrite> _writes = Channel.CreateUnbounded<PendingWrite>();
     private readonly Channel<PendingRead> _reads = Channel.CreateUnbounded<PendingRead>();
+    private readonly Channel<PendingRead> _searches = Channel.CreateUnbounded<PendingRead>(); // Their long pages delay no recovery.
     private readonly Lock _lock = new();
     private Task? _opening;
     private Task _probe = Task.CompletedTask;
@@ -87,7 +88,7 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
     {
         PendingRead read = new(kind, key, fromOffset, fromVersion);
         await OpenAsync();
-        _reads.Writer.TryWrite(read);
+        (kind is KeyQueryKind.Header or KeyQueryKind.AllKeys ? _searches : _reads).Writer.TryWrite(read);
         return await read.Task.WaitAsync(stop);
     }
 
@@ -133,8 +134,8 @@ internal sealed class JournalTopic(JournalDialer dialer, TopicSetup setup, Journ
         using TopicClient client = NewClient(stop);
         (TopicInfo topic, HasReadKeys) = await client.RetryAsync(() => setup.CreateOrCheckAsync(client.Cluster, settings.Replicas), since);
         _maxMessageBytes = topic.MaxMessageBytes!.Value;
-        for (int i = 0; i < Readers; i++)
-            _ = Task.Run(new BatchReader(NewSharedClient(), Name, HasReadKeys, settings.Timeout, _reads.Reader).RunAsync, stop);
+        foreach (Channel<PendingRead> queue in Enumerable.Repeat(_reads, Readers).Concat(Enumerable.Repeat(_searches, Readers)))
+            _ = Task.Run(new BatchReader(NewSharedClient(), Name, HasReadKeys, settings.Timeout, queue.Reader).RunAsync, stop);
         for (int i = 0; i < Writers; i++)
             _ = Task.Run(new BatchWriter(NewSharedClient(), topic, settings.Timeout, _writes.Reader, health).RunAsync, stop);
     }

@@ -62,13 +62,13 @@ internal struct KeyEntry(IndexedRecord first, long version)
         if (left == 0) _versionOrTombstone = 0;
     }
 
-    /// <summary>The entry with only the versions above a number; null if there are none.</summary>
-    public readonly KeyEntry? VersionsAfter(long version)
+    /// <summary>The entry without the records that a deletion mark erases; null if none is left.</summary>
+    public readonly KeyEntry? After(long version, long markOffset)
     {
         KeyEntry? kept = null;
-        for (int index = Math.Max(0, IndexOf(version + 1)); index < Count; index++)
+        for (int index = Math.Clamp(IndexOf(version + 1), 0, CountBefore(markOffset)); index < Count; index++)
         {
-            if (!this[index].HasVersion) continue;
+            if (!this[index].HasVersion && this[index].Offset < markOffset) continue;
             KeyEntry entry = kept ?? new KeyEntry(this[index], Version);
             if (kept is not null) entry.Add(this[index], Version);
             kept = entry;

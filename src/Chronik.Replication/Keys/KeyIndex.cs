@@ -22,6 +22,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
     private readonly Dictionary<KeyId, Mark>?[] _marks = new Dictionary<KeyId, Mark>?[Tables]; // The newest one of each key.
     private readonly Lock _lock = new();
     private KafkaOffset _addedTo; // Beyond End while the index has only a part of a batch.
+    private HashSet<KeyId>? _marked; // The keys with a mark in the batch that is being added.
     private int _clearings;
     private volatile bool _isEvicted;
 
@@ -87,7 +88,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         }
     }
 
-    /// <summary>Returns the size of the records without compression. Stops inside the batch if the index may not grow.</summary>
+    /// <summary>Returns the work, as bytes of uncompressed records. Stops inside the batch if the index may not grow.</summary>
     public long Add(in RecordBatchView batch)
     {
         long bytes = 0;
@@ -97,15 +98,15 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
             {
                 bytes += record.Bytes;
                 if (record.IsKeyNull || record.Offset < End || record.Offset < _addedTo) continue;
-                if (!MayGrow) return bytes;
+                if (!MayGrow) return bytes + EraseMarked();
                 if (header is not null) AddHeaders(record);
-                else if (hasVersions && DeletionMark.Read(record) is { } to) Erase(IdOf(record.Key), record, to);
+                else if (hasVersions && DeletionMark.Read(record) is { } to) AddMark(IdOf(record.Key), record, to);
                 else Add(IdOf(record.Key), record, hasVersions ? VersionHeader.Read(record) : VersionHeader.Missing);
                 _addedTo = record.Offset + 1;
             }
 
             End = batch.NextOffset;
-            return bytes;
+            return bytes + EraseMarked();
         }
     }
 
@@ -223,21 +224,32 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
         }
     }
 
-    private void Erase(KeyId key, in RecordView mark, long to)
+    private void AddMark(KeyId key, in RecordView record, long to)
     {
-        if (EntryOf(key) is { } entry)
-        {
-            Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables]!;
-            (KeyEntry? kept, int capacity) = (entry.VersionsAfter(to), table.Capacity);
-            if (kept is null) table.Remove(key);
-            else table[key] = kept.Value;
+        TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(record, hasVersion: false), to);
+        (_marked ??= []).Add(key);
+    }
 
-            // Marks are accepted when memory is short, so the keys that they empty must pay for them soon.
-            if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
-            Count((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)SlotBytes * (table.Capacity - capacity)));
-        }
+    /// <summary>Erasing copies a key's history, so it happens once for all marks of a batch. Returns the copied bytes.</summary>
+    private long EraseMarked()
+    {
+        long bytes = _marked?.Sum(Erase) ?? 0;
+        _marked = null;
+        return bytes;
+    }
 
-        TableFor(key, _marks)[key] = new Mark(IndexedRecord.Of(mark, hasVersion: false), to);
+    private long Erase(KeyId key)
+    {
+        if (EntryOf(key) is not { } entry || MarkOf(key, KafkaOffset.Zero) is not { } mark) return 0;
+        Dictionary<KeyId, KeyEntry> table = _tables[key.High % Tables]!;
+        (KeyEntry? kept, int capacity) = (entry.After(mark.To, mark.Record.Offset), table.Capacity);
+        if (kept is null) table.Remove(key);
+        else table[key] = kept.Value;
+
+        // Marks are accepted when memory is short, so the keys that they empty must pay for them soon.
+        if (memory.IsShort && table.Count < capacity * 0.75) table.TrimExcess();
+        Count((kept?.ArrayBytes ?? 0) - entry.ArrayBytes + ((long)SlotBytes * (table.Capacity - capacity)));
+        return entry.ArrayBytes;
     }
 
     private void AddHeaders(in RecordView record)
@@ -262,6 +274,7 @@ internal sealed class KeyIndex(string topic, bool hasVersions, KeyMemory memory,
 
     private void Add(KeyId key, in RecordView record, long version)
     {
+        if (record.IsValueNull && _marked?.Remove(key) == true) Erase(key);
         if (record.IsValueNull) _marks[key.High % Tables]?.Remove(key); // After a tombstone, the versions begin again.
         Dictionary<KeyId, KeyEntry> table = TableFor(key, _tables);
         ref KeyEntry entry = ref CollectionsMarshal.GetValueRefOrAddDefault(table, key, out bool isKnown);

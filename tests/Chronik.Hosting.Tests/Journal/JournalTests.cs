@@ -95,12 +95,14 @@ public sealed class JournalTests(JournalFixture shop) : IClassFixture<JournalFix
         Assert.Equal("small", await RecoverAsync());
     }
 
-    [Fact]
-    public async Task A_snapshot_and_a_deletion_beyond_the_last_event_are_dropped_for_good()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_snapshot_beyond_the_last_event_is_dropped_for_good_with_its_deletion(int to)
     {
         await (await OpenAsync()).WriteAsync("a");
-        const string Index = """{"deletedTo":2,"snapshots":[{"id":1,"sequenceNr":2,"timestamp":"2026-01-01T00:00:00Z","lastEvent":2}]}""";
-        await shop.ProduceAsync("shop-snapshots", $"actor/{_id}", Index, "chronik.version=1");
+        string index = $$"""{"deletedTo":{{to}},"snapshots":[{"id":1,"sequenceNr":2,"timestamp":"2026-01-01T00:00:00Z","lastEvent":2}]}""";
+        await shop.ProduceAsync("shop-snapshots", $"actor/{_id}", index, "chronik.version=1");
         await shop.ProduceAsync("shop-snapshots", $"snapshot/{_id}/1", "\"lost\"", "chronik.version=1", "akka.serializer=1");
         Assert.Equal(3L, await (await OpenAsync()).WriteAsync("b", "c"));
         Assert.Equal("a b c", await RecoverAsync());

@@ -11,13 +11,16 @@ public sealed class DeletionMarkTests : RecordRig
     public DeletionMarkTests() =>
         Config = Config with { IsCompacted = false, KeyIndex = KeyIndexMode.Versions, VersionedPartitions = 1, EraseMs = 60_000 };
 
-    /// <param name="records">v is a version, t a tombstone, m a mark, and - a record without a version.</param>
+    /// <param name="records">v is a version, t a tombstone, m a mark, and - a record without a version. + joins a batch.</param>
     [Theory]
     [InlineData("v1 v2 v3 m2", "2", 3)]
     [InlineData("v1 v2 m2", "", 2)]
     [InlineData("- v1 - v2 m0 -", "1 3 5", 2)]
     [InlineData("v1 v2 t3 v1 v2 m1", "4", 2)]
     [InlineData("v1 v2 m2 t3 v1", "3 4", 1)]
+    [InlineData("v1+v2+m1+-+m2+-+v3", "5 6", 3)]
+    [InlineData("v1+v2+m2+t3+v1", "3 4", 1)]
+    [InlineData("v1+t2+m7+v8", "3", 8)]
     [InlineData("v1 t2 m0", "", 0)]
     [InlineData("m10 v11 v12 m11 m11", "2", 12)]
     public void A_mark_leaves_the_later_versions_and_the_number_also_after_a_restart(string records, string offsets, long version)
@@ -75,11 +78,17 @@ public sealed class DeletionMarkTests : RecordRig
         Assert.InRange(used - Node.KeyMemory.Used, 600, 1_500);
     }
 
-    private Answer Write(string record)
+    private Answer Write(string records)
     {
-        string header = record[0] switch { 'm' => DeletionMark.Name, '-' => "other", _ => VersionHeader.Name };
-        KeyValuePair<string, byte[]?> number = new(header, Encoding.ASCII.GetBytes(record[1..]));
-        return Send(new RecordBatchBuilder().Add(NowMs, "key"u8.ToArray(), record[0] is 'm' or 't' ? null : [1], number).Build());
+        RecordBatchBuilder batch = new();
+        foreach (string record in records.Split('+'))
+        {
+            string header = record[0] switch { 'm' => DeletionMark.Name, '-' => "other", _ => VersionHeader.Name };
+            KeyValuePair<string, byte[]?> number = new(header, Encoding.ASCII.GetBytes(record[1..]));
+            batch.Add(NowMs, "key"u8.ToArray(), record[0] is 'm' or 't' ? null : [1], number);
+        }
+
+        return Send(batch.Build());
     }
 
     private (string Offsets, long Version) History()
