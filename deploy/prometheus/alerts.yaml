@@ -178,6 +178,14 @@ groups:
           summary: 'The object store has lost records that {{ $labels.instance }} cannot replace by itself'
           runbook: docs/troubleshooting.md#the-backup-lacks-topics-or-objects
 
+      - alert: ChronikErasureOverdue
+        expr: chronik_erasure_overdue > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.instance }} has not erased deleted records within key.erase.ms'
+          runbook: docs/troubleshooting.md#an-erasure-is-overdue
+
       - alert: ChronikBackupLacksTopics
         expr: max by (job) (chronik_remote_uncopied_topics) > 0
         for: 1h

@@ -333,6 +333,14 @@ public sealed class NodeStorage : IDisposable
     public void CarryOver(PartitionId group, Action<Exception?>? done = null) =>
         _maintenance.Add(new CarryOver(Wal, _maintenance, group, done).Begin);
 
+    /// <summary>Asks for the work that <see cref="Wal.BeginPurge"/> still needs, if any. Call this regularly.</summary>
+    internal void ContinuePurge()
+    {
+        if (!Wal.IsPurging) return;
+        foreach (PartitionId group in Wal.ContinuePurge()) CheckpointWanted?.Invoke(group);
+        _maintenance.Wake();
+    }
+
     /// <summary>For storage without its own threads: does all queued work on this thread. Returns false if there was none.</summary>
     /// <param name="isWalSlow">True to do the WAL's work last, as can happen with two threads.</param>
     public bool RunQueued(bool isWalSlow = false)

@@ -16,4 +16,7 @@ internal enum StorageFault
     IgnoreReferenced, // Referenced bytes do not count towards the size of the WAL.
     IgnoreFailedSync, // A failed sync of a segment is repeated.
     RemoveEmptySegment, // A deletion removes an empty last segment, whose name the next append uses again.
+    EraseLaterVersions, // A deletion mark also erases the versions above its number.
+    KeepEarlierVersions, // A deletion mark spares high versions from before the key's tombstone.
+    KeepSpareFiles, // A purge of the WAL leaves its spare files.
 }

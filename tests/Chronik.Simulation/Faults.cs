@@ -41,7 +41,8 @@ internal sealed class Faults(Simulation sim, SimRandom random)
         Repeat(p.PauseEvery, Pause);
         Repeat(p.HangEvery, Hang);
         // A node that returns to a group with an old log may have missed deletions of keys. In production it is restored; here it is not.
-        if (!sim.Groups.Exists(group => group.MayBeCompacted) || p.IsPlaced) Repeat(p.MembershipEvery, ChangeMembers);
+        // Such a former member would also keep a file of the WAL for ever, which an erasure must delete.
+        if (!(p.Erases || sim.Groups.Exists(group => group.MayBeCompacted)) || p.IsPlaced) Repeat(p.MembershipEvery, ChangeMembers);
         Repeat(p.TransferEvery, Transfer);
         Repeat(p.CheckpointEvery, Checkpoint);
         Repeat(p.PlannedStopEvery, StopAsPlanned);

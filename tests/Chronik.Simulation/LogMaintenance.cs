@@ -1,3 +1,4 @@
+using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.Simulation.World;
 using Chronik.Storage;
@@ -21,6 +22,16 @@ internal static class LogMaintenance
     }
 
     public static void ApplyRetention(this ReplicaHost host) => host.Input(host.Replica.ApplyRetention);
+
+    /// <summary>Does the next step towards key.erase.ms, as a node's compactor does.</summary>
+    public static void Erase(this ReplicaHost host)
+    {
+        ErasureStep step = host.Partition.Erasure.Next(host.Node.Services!.Context, host.View);
+        if (host.Sim.Trace.IsOn && step != ErasureStep.Wait) host.Line($"erases: {step}");
+        if (step == ErasureStep.CloseSegment) host.Input(host.Replica.CloseSegment);
+        if (step == ErasureStep.Checkpoint) host.StartCheckpoint();
+        if (step == ErasureStep.Clean) host.Compact();
+    }
 
     /// <summary>Compacts a small part of the log.</summary>
     public static void Compact(this ReplicaHost host)

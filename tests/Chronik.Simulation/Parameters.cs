@@ -213,6 +213,9 @@ internal sealed record Parameters
     /// <summary>Mean time between compactions on a node. With 0 there are none, and every record has its own key.</summary>
     public long CompactEvery { get; init; }
 
+    /// <summary>True if the topic with versions has key.erase.ms, and its writers delete versions.</summary>
+    public bool Erases { get; init; }
+
     public int Keys { get; init; }
 
     public long RetentionBytes { get; init; } = -1;

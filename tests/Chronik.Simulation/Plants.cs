@@ -110,6 +110,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell is ShellFault.ReuseOffsets or ShellFault.ReuseIds ? RunKind.Survivor
         : Replica is ReplicaFault.TrustAllVoters or ReplicaFault.KeepContact ? RunKind.Idle
         : Storage == StorageFault.RemoveEmptySegment ? RunKind.Full
+        : Storage is >= StorageFault.EraseLaterVersions and <= StorageFault.KeepSpareFiles ? RunKind.Erasure
         : Storage != StorageFault.None ? RunKind.Direct
         : Shell == ShellFault.RememberDecisions ? RunKind.Acls
         : Shell == ShellFault.MissTombstones || Replica == ReplicaFault.AppendAnywhere ? RunKind.Schemas

@@ -73,6 +73,7 @@ internal sealed class Simulation
         if (parameters.HasSchemas) Workloads.Add(new SchemaClients(this, RandomOf(0x5F)));
         if (parameters.HasVersions) Workloads.Add(new VersionWriters(this, RandomOf(0x61)));
         if (parameters.HasKeys || parameters.HasVersions || Operator is not null) Workloads.Add(new KeyChecker(this, RandomOf(0x60)));
+        if (parameters.Erases) Workloads.Add(new ErasureChecker(this, RandomOf(0x66)));
         if (parameters.HasAcls) Workloads.Add(Acls = new AclClient(this, RandomOf(0x5D)));
 
         SimRandom RandomOf(ulong part) => new(parameters.Seed ^ (part << 56));

@@ -48,6 +48,7 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random) : IWorklo
         int key = random.Next(random.Chance(0.7) ? 2 : Keys.Length); // The rare keys stay deleted for long.
         long version = Math.Max(1, _known[key] + random.Pick<int>([0, 1, 1, 1, 2]));
         for (int writer = random.Next(3); writer >= 0; writer--) sim.AtLeader(group, random, leader => AppendSome(leader, key, version));
+        if (sim.Parameters.Erases && random.Chance(0.2)) sim.AtLeader(group, random, leader => AppendWithoutVersion(leader, key));
         if (random.Pick(sim.Nodes).Replicas[group] is { } replica) Read(replica, key);
     }
 
@@ -58,11 +59,31 @@ internal sealed class VersionWriters(Simulation sim, SimRandom random) : IWorklo
         for (int i = 0; i < count; i++) Append(leader, key, first + i, deletes: count == 1 && random.Chance(key < 2 ? 0.05 : 0.5));
     }
 
+    private static byte[] ValueFor(ReplicaHost leader) => ErasureChecker.ValueOf(leader.Group, leader.Check.Records.Offsets.Count);
+
+    /// <summary>Mostly a deletion mark near the key's version.</summary>
+    private void AppendWithoutVersion(ReplicaHost leader, int key)
+    {
+        if (_stopped || leader.Group.MayBeCompacted) return;
+        sim.Builder.Clear();
+        byte[] to = Encoding.ASCII.GetBytes($"{Math.Max(0, _known[key] - random.Pick<int>([-1, 0, 0, 1, 2, 5]))}");
+        long number = random.Chance(0.8)
+            ? leader.AddKeyedRecord(Keys[key], null, [new(DeletionMark.Name, to)])
+            : leader.AddKeyedRecord(Keys[key], ValueFor(leader));
+        leader.AppendBuilt(Answered, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0));
+
+        void Answered(AppendResult result)
+        {
+            if (result.Error == KafkaError.PolicyViolation) leader.Check.Records.Refused(number, 1);
+            if (result.Error == KafkaError.None) leader.Check.Acknowledges(result.BaseOffset, number, 1);
+        }
+    }
+
     private void Append(ReplicaHost leader, int key, long version, bool deletes)
     {
         if (_stopped) return;
         sim.Builder.Clear();
-        byte[]? value = deletes ? null : new byte[100];
+        byte[]? value = deletes ? null : ValueFor(leader);
         KeyValuePair<string, byte[]?> header = new(VersionHeader.Name, Encoding.ASCII.GetBytes($"{version}"));
         long number = leader.AddKeyedRecord(Keys[key], value, header);
         leader.AppendBuilt(Answered, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0) { MayRead = true });

@@ -35,7 +35,16 @@ internal sealed class CompactionStatus : IDisposable
         _meter.CreateObservableGauge(
             "chronik.compaction.last.end", () => _report.LastEnd?.ToUnixTimeSeconds() ?? 0, "s",
             "When a log was last compacted, in seconds since 1970; 0: not since the start.");
+        _meter.CreateObservableGauge(
+            "chronik.erasure.overdue", () => OverdueErasures, "{partition}",
+            "Replicas on this node whose files or objects may still have erased records, although key.erase.ms has passed.");
     }
+
+    /// <summary>The replicas of topics with key.erase.ms.</summary>
+    public Partition[] Erasing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>Counted at each call, because a long pass may keep the compactor's thread busy.</summary>
+    public int OverdueErasures => Erasing.Count(partition => partition.Erasure.IsOverdue(_time, partition.Published));
 
     public CompactionReport Report => _report;
 

@@ -16,9 +16,12 @@ namespace Chronik.Broker.Partitions;
 ///   compactor -- CompactionEnded ---> replica, at the end
 /// </code>
 /// It skips the broker's internal topics: their coordinators write the current state again and delete the older records.
+/// It also does the steps of each <see cref="PartitionErasure"/>, because a log allows only one pass at a time.
 /// </remarks>
 internal sealed class Compactor : IDisposable
 {
+    private const int LooksPerErasure = 50; // Within key.erase.ms. A round takes about six of them.
+
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan CheckpointPause = TimeSpan.FromMilliseconds(20);
@@ -30,6 +33,9 @@ internal sealed class Compactor : IDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private readonly HashSet<PartitionId> _tried = []; // Since the current round began.
+    private readonly SemaphoreSlim _changed = new(0);
+    private HashSet<Partition> _overdue = [];
+    private long _eraseMs = long.MaxValue;
 
     public Compactor(NodeContext node, LocalPartitions partitions, ActorSystem system)
     {
@@ -43,14 +49,32 @@ internal sealed class Compactor : IDisposable
     /// <summary>Stops the thread soon. An interrupted compaction starts from the beginning after the next start of the node.</summary>
     public void Dispose() => _stop.Cancel();
 
+    /// <summary>Sets the shortest key.erase.ms of this node's topics; null if none has one. Thread-safe.</summary>
+    public void EraseWithin(long? ms)
+    {
+        if (Interlocked.Exchange(ref _eraseMs, ms ?? long.MaxValue) > ms) _changed.Release();
+    }
+
     private void Run()
     {
-        while (!_stop.Token.WaitHandle.WaitOne(_node.Limits.CompactionInterval))
+        TimeSpan interval = _node.Limits.CompactionInterval;
+        long compactedAt = Stopwatch.GetTimestamp();
+        while (true)
         {
             try
             {
+                double leftMs = (interval - Stopwatch.GetElapsedTime(compactedAt)).TotalMilliseconds;
+                _changed.Wait((int)Math.Clamp(leftMs + 1, 1, Volatile.Read(ref _eraseMs) / LooksPerErasure), _stop.Token);
+                bool isDue = Stopwatch.GetElapsedTime(compactedAt) >= interval;
+                if (isDue) compactedAt = Stopwatch.GetTimestamp();
                 _tried.Clear();
-                while (FindDirtiest() is { } partition) Compact(partition);
+                Erase();
+                while (isDue && FindDirtiest() is { } partition)
+                {
+                    _tried.Add(partition.Id);
+                    Try(partition, () => Compact(partition, isErasure: false));
+                    Erase();
+                }
             }
             catch (OperationCanceledException)
             {
@@ -60,6 +84,34 @@ internal sealed class Compactor : IDisposable
             {
                 _logger.Error(failure, "compaction: {0}", failure.Message);
             }
+        }
+    }
+
+    private void Erase()
+    {
+        Partition[] erasing = _node.Compaction.Erasing =
+            Volatile.Read(ref _eraseMs) == long.MaxValue ? [] : [.. _partitions.All.Where(one => one.Published.Config.EraseMs is not null)];
+        foreach (Partition partition in erasing.Where(one => !HasJustFailed(one))) Try(partition, () => Erase(partition));
+        _node.Storage.ContinuePurge();
+        HashSet<Partition> overdue = [.. erasing.Where(one => one.Erasure.IsOverdue(_node.Time, one.Published))];
+        foreach (Partition partition in overdue.Except(_overdue))
+            _logger.Warning("{0} has not erased its deleted records within key.erase.ms", partition.Name);
+        _overdue = overdue;
+    }
+
+    private void Erase(Partition partition)
+    {
+        switch (partition.Erasure.Next(_node, partition.Published))
+        {
+            case ErasureStep.CloseSegment:
+                partition.Replica.Tell(CloseSegment.Instance, ActorRefs.NoSender);
+                break;
+            case ErasureStep.Checkpoint:
+                partition.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
+                break;
+            case ErasureStep.Clean:
+                Compact(partition, isErasure: true);
+                break;
         }
     }
 
@@ -95,16 +147,15 @@ internal sealed class Compactor : IDisposable
     }
 
     private bool HasJustFailed(Partition partition) =>
-        _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < PauseAfterFailure;
+        _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) is var age
+        && age < PauseAfterFailure && age < PartitionErasure.QuarterOf(partition.Published.Config);
 
-    private void Compact(Partition partition)
+    private void Try(Partition partition, Action work)
     {
-        _node.Compaction.Began(partition.Name);
-        _tried.Add(partition.Id);
         _failedAt.Remove(partition.Id);
         try
         {
-            TryCompact(partition);
+            work();
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {
@@ -119,12 +170,13 @@ internal sealed class Compactor : IDisposable
         }
     }
 
-    private void TryCompact(Partition partition)
+    private void Compact(Partition partition, bool isErasure)
     {
+        _node.Compaction.Began(partition.Name);
         AwaitCheckpoint(partition);
         long began = Stopwatch.GetTimestamp();
         if (Ask<CompactionAllowed>(partition, MayCompact.Instance).Terms is not { } terms) return; // The replica does not allow it now.
-        terms = terms with { MemoryBytes = _node.Limits.CompactionMemory, Pace = Pace };
+        terms = terms with { MemoryBytes = _node.Limits.CompactionMemory, Pace = Pace, MinLagMs = isErasure ? 0 : terms.MinLagMs };
         using CleaningPass pass = partition.Published.Log.Clean(terms);
         foreach (RewrittenSegments rewritten in pass.Run())
             using (rewritten) Ask<CompactionAllowed>(partition, new ReplaceSegments(rewritten));

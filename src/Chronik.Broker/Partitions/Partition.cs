@@ -50,6 +50,8 @@ public sealed class Partition
     /// </summary>
     internal PartitionView Published => _view;
 
+    internal PartitionErasure Erasure => LazyInitializer.EnsureInitialized(ref field, () => new PartitionErasure());
+
     /// <summary>The lease within which this node may act as leader; null when it needs none.</summary>
     internal LeaderLease? Lease { get; }
 

@@ -168,7 +168,7 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
         {
             _replicas.Assigned.Remove(unassigned.Group);
             _replicas.Images.Remove(unassigned.Group);
-            if (!areElsewhere) _configs.Remove(unassigned.Group.Topic);
+            if (!areElsewhere && _configs.Remove(unassigned.Group.Topic, out TopicConfig? config)) TellCompactor(config);
         }
 
         PersistAll(removed, unassigned =>
@@ -232,8 +232,14 @@ internal sealed class PartitionsActor : ReceivePersistentActor, IWithTimers, IRe
     private void Configure(ConfigureTopic configure)
     {
         _configs[configure.Topic] = configure.Config;
+        TellCompactor(configure.Config);
         Configure changed = new(configure.Config);
         foreach (IActorRef replica in _replicas.ActorsOf(configure.Topic)) replica.Tell(changed);
+    }
+
+    private void TellCompactor(TopicConfig changed)
+    {
+        if (changed.EraseMs is not null) _compactor?.EraseWithin(_configs.Values.Min(config => config.EraseMs));
     }
 
     private void Start(ReplicaAssigned assigned)

@@ -28,6 +28,7 @@ namespace Chronik.Broker.Partitions;
 ///                  TargetMembers,        |       |-- creates isr-{epoch} when the in-sync replicas change
 ///                  DiscardLog ---------->|       |-- creates snapshot-{n}, which sends to a member far behind, or receives
 ///   compactor ---- MayCompact,           |       |-- creates read-index-{n} for the first read that must be current
+///                  CloseSegment,         |       |
 ///                  ReplaceSegments,      |       |
 ///                  CompactionEnded ----->|       |
 ///   object store - RemoteLogChange,      |       |
@@ -180,6 +181,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Configure changed:
                 _replica.Configure(changed.Config);
+                break;
+            case CloseSegment:
+                _replica.CloseSegment();
                 break;
             case MayCompact:
                 Sender.Tell(new CompactionAllowed(_replica.MayCompact()));

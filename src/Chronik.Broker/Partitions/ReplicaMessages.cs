@@ -78,6 +78,12 @@ internal sealed record RestoreBatches(BufferSlice Batches) : IDeadLetterSuppress
 /// </summary>
 internal sealed record BatchesRestored(KafkaOffset? End);
 
+/// <summary>To a replica: begin a new segment and write a checkpoint, so that records in the active segment can be erased.</summary>
+internal sealed class CloseSegment : IDeadLetterSuppression
+{
+    public static readonly CloseSegment Instance = new();
+}
+
 /// <summary>To a replica: may its log be compacted? Answered with <see cref="CompactionAllowed"/>.</summary>
 internal sealed class MayCompact : IDeadLetterSuppression
 {

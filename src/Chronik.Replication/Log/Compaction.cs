@@ -10,9 +10,10 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
     public CleaningTerms? MayCompact()
     {
         TopicConfig config = group.Config;
-        bool isWanted = group is { IsConfigured: true, IsMetadata: false } && config.IsCompacted;
+        bool isWanted = group is { IsConfigured: true, IsMetadata: false } && (config.IsCompacted || config.EraseMs is not null);
         if (!isWanted || machine.IsAhead || group.Node.Level() < FeatureLevel.Compacting) return null;
-        if (group.Node.DoubtsClock) return null; // A pass both stores the time and expires tombstones by it, so no time is safe.
+        // A pass both stores the time and expires tombstones by it, so no time is safe.
+        if (config.IsCompacted && group.Node.DoubtsClock) return null;
         return new CleaningTerms
         {
             Limit = group.Has(ReplicaFault.CompactUncopied) ? view.Current.LastStableOffset : view.Current.CompactionLimit,
@@ -22,7 +23,18 @@ internal sealed class Compaction(GroupContext group, StateMachine machine, ViewP
             IsAborted = view.Current.Transactions.IsAborted,
             TombstonesTo = group.Has(ReplicaFault.DropTombstones) ? machine.Log.NextOffset : machine.Log.Compaction.TombstonesMayGoNowTo,
             LastOfProducers = machine.Producers.LastOffsets(),
+            FollowsMarks = !config.IsCompacted,
         };
+    }
+
+    /// <summary>Lets the next pass reach all present records.</summary>
+    public void CloseSegment()
+    {
+        // After a start, the active segment may have batches that are not applied yet. A new segment would need space for them again.
+        bool isCurrent = group.Core.Leader.IsSome && group.Core.TermAt(group.Core.AppliedIndex) == group.Core.Term;
+        if (!isCurrent || machine.HasShortage || machine.IsAhead || checkpoints.IsInstalling) return;
+        machine.Log.CloseSegment();
+        checkpoints.Start();
     }
 
     /// <summary>Installs rewritten segments. The checkpoint makes them permanent, and frees the space of the old ones.</summary>

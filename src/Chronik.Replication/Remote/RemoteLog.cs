@@ -19,6 +19,7 @@ public sealed class RemoteLog
     private const byte Restored = 1;
     private const byte WithLogStart = 2; // The ranges also have sizes and times.
     private const byte WithRewrites = 4; // Level 6.
+    private const byte WithErasure = 8; // Only with rewrites.
 
     private RemoteLog(ImmutableList<RemoteRange> ranges, KafkaOffset end, bool isRestored, KafkaOffset logStart)
     {
@@ -45,6 +46,9 @@ public sealed class RemoteLog
 
     /// <summary>Where the partition begins, maybe before the replicas' logs. Unknown: where the replica's log begins.</summary>
     internal KafkaOffset LogStart { get; }
+
+    /// <summary>With key.erase.ms: the ranges have no record that a record before this offset erases.</summary>
+    internal KafkaOffset ErasedTo { get; private init; }
 
     internal bool HasRewrites => Ranges.Exists(range => range.IsRewritten);
 
@@ -101,8 +105,13 @@ public sealed class RemoteLog
     {
         if (change.ExpectedEnd != End) return this;
         ImmutableList<RemoteRange> ranges = change.Forgets ? [] : Ranges;
-        if (!change.Forgets && change.Added is [{ IsRewritten: true } first, ..]) ranges = ranges.GetRange(0, IndexOf(first.First));
-        return new RemoteLog(ranges.AddRange(change.Added), change.End, IsRestored || change.CompletesRestore, LogStart);
+        KafkaOffset erasedTo = change.Forgets ? KafkaOffset.Zero : ErasedTo;
+        if (!change.Forgets && change.Added is [{ IsRewritten: true } first, ..])
+            (ranges, erasedTo) = (ranges.GetRange(0, IndexOf(first.First)), change.ErasedTo);
+        return new RemoteLog(ranges.AddRange(change.Added), change.End, IsRestored || change.CompletesRestore, LogStart)
+        {
+            ErasedTo = erasedTo,
+        };
     }
 
     /// <summary>Drops the ranges before a new start of the partition.</summary>
@@ -110,16 +119,19 @@ public sealed class RemoteLog
     {
         if (IsEmpty) return Empty;
         int gone = IndexOf(logStart);
-        return gone == 0 && logStart == LogStart ? this : new RemoteLog(Ranges.RemoveRange(0, gone), End, IsRestored, logStart);
+        if (gone == 0 && logStart == LogStart) return this;
+        return new RemoteLog(Ranges.RemoveRange(0, gone), End, IsRestored, logStart) { ErasedTo = ErasedTo };
     }
 
     internal void WriteTo(BinaryWriter writer)
     {
         bool hasRewrites = HasRewrites;
+        int erasure = hasRewrites && ErasedTo > KafkaOffset.Zero ? WithErasure : 0;
         writer.Write(End.Value);
-        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0)));
+        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0) | erasure));
         writer.Write(LogStart.Value);
         Write(writer, Ranges, hasRewrites);
+        if (erasure != 0) writer.Write(ErasedTo.Value);
     }
 
     internal static RemoteLog ReadFrom(BinaryReader reader)
@@ -128,7 +140,10 @@ public sealed class RemoteLog
         byte flags = reader.ReadByte();
         bool isComplete = (flags & WithLogStart) != 0;
         KafkaOffset logStart = isComplete ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown;
-        return new RemoteLog([.. ReadRanges(reader, isComplete, (flags & WithRewrites) != 0)], end, (flags & Restored) != 0, logStart);
+        return new RemoteLog([.. ReadRanges(reader, isComplete, (flags & WithRewrites) != 0)], end, (flags & Restored) != 0, logStart)
+        {
+            ErasedTo = new KafkaOffset((flags & WithErasure) != 0 ? reader.ReadInt64() : 0),
+        };
     }
 
     internal static void Write(BinaryWriter writer, IReadOnlyCollection<RemoteRange> ranges, bool withRewrites = false)

@@ -5,6 +5,7 @@ namespace Chronik.Replication;
 /// <summary>The payload of an entry of kind <see cref="EntryKind.Remote"/>: a change of the <see cref="RemoteLog"/>.</summary>
 public sealed record RemoteLogChange
 {
+    private const byte VersionWithErasure = 4; // Level 6.
     private const byte VersionWithRewrites = 3; // Level 6.
     private const byte Version = 2;
     private const byte VersionWithoutSizes = 1;
@@ -31,6 +32,9 @@ public sealed record RemoteLogChange
     /// <summary>If the first one is rewritten, they replace the ranges from there on.</summary>
     public IReadOnlyList<RemoteRange> Added { get; init; } = [];
 
+    /// <summary>For a rewrite: the new <see cref="RemoteLog.ErasedTo"/>.</summary>
+    internal KafkaOffset ErasedTo { get; init; }
+
     /// <summary>Where the share groups of a restored partition continue. Each becomes an entry of its own.</summary>
     internal IReadOnlyList<(string GroupId, KafkaOffset Start)> ShareStarts { get; init; } = [];
 
@@ -49,13 +53,16 @@ public sealed record RemoteLogChange
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
         bool hasRewrites = Added.Any(range => range.IsRewritten);
-        writer.Write(hasRewrites ? VersionWithRewrites : Version);
+        bool hasErasure = hasRewrites && ErasedTo > KafkaOffset.Zero;
+        if (hasErasure) writer.Write(VersionWithErasure);
+        else writer.Write(hasRewrites ? VersionWithRewrites : Version);
         writer.Write(Forgets);
         writer.Write(CompletesRestore);
         writer.Write(ExpectedEnd.Value);
         writer.Write(End.Value);
         writer.Write(LocalStart.Value);
         RemoteLog.Write(writer, Added, hasRewrites);
+        if (hasErasure) writer.Write(ErasedTo.Value);
         writer.Flush();
         return bytes.ToArray();
     }
@@ -65,9 +72,9 @@ public sealed record RemoteLogChange
     {
         using BinaryReader reader = new(new MemoryStream(payload.ToArray(), writable: false));
         byte version = reader.ReadByte();
-        if (version is < VersionWithoutSizes or > VersionWithRewrites)
+        if (version is < VersionWithoutSizes or > VersionWithErasure)
             throw new InvalidDataException(
-                $"an entry about the object store has format {version}, this version reads {VersionWithRewrites}");
+                $"an entry about the object store has format {version}, this version reads {VersionWithErasure}");
         return new RemoteLogChange
         {
             Forgets = reader.ReadBoolean(),
@@ -75,7 +82,8 @@ public sealed record RemoteLogChange
             ExpectedEnd = new KafkaOffset(reader.ReadInt64()),
             End = new KafkaOffset(reader.ReadInt64()),
             LocalStart = version >= Version ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown,
-            Added = RemoteLog.ReadRanges(reader, areComplete: version >= Version, withRewrites: version == VersionWithRewrites),
+            Added = RemoteLog.ReadRanges(reader, areComplete: version >= Version, withRewrites: version >= VersionWithRewrites),
+            ErasedTo = new KafkaOffset(version >= VersionWithErasure ? reader.ReadInt64() : 0),
         };
     }
 }

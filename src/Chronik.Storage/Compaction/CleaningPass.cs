@@ -5,7 +5,8 @@ namespace Chronik.Storage;
 
 /// <summary>
 /// One compaction pass over a log. It first notes the last offset of each key in the new part. Then it rewrites all segments up to there,
-/// without superseded records and those of aborted transactions. One thread.
+/// without superseded records and those of aborted transactions. With <see cref="CleaningTerms.FollowsMarks"/>, it notes
+/// deletion marks instead, and rewrites the segments that have erased records. One thread.
 /// </summary>
 /// <remarks>
 /// Each batch keeps its offsets, so the log has no gaps: neighbouring empty batches become one hole. A hole never spans two leader epochs,
@@ -15,6 +16,7 @@ namespace Chronik.Storage;
 public sealed class CleaningPass : IDisposable
 {
     private const int PieceBytes = 1 << 20;
+    private const int SmallPart = 64; // A segment below this part of segment.bytes is merged, even if it loses nothing.
 
     private readonly PartitionLog _log;
     private readonly IDisk _disk;
@@ -22,6 +24,8 @@ public sealed class CleaningPass : IDisposable
     private readonly CleaningTerms _terms;
     private readonly RecordBatchFilter _filter = new();
     private readonly KafkaOffset _tombstonesTo; // The pass removes tombstones and markers below this offset.
+    private readonly MarkedKeys? _marks; // In place of _keys.
+    private readonly HashSet<Segment> _untouched = [];
     private KeyMap? _keys;
     private bool _hasTombstones;
     private bool _isAborted; // A segment could not be read completely, so the pass has no result.
@@ -34,7 +38,8 @@ public sealed class CleaningPass : IDisposable
         _disk = disk;
         _pool = pool;
         _terms = terms;
-        _tombstonesTo = log.Cleaning.RemovableTombstonesTo(terms);
+        if (terms.FollowsMarks) _marks = new MarkedKeys(terms.MemoryBytes, log.LogStartOffset, log.PlantedFault);
+        else _tombstonesTo = log.Cleaning.RemovableTombstonesTo(terms);
     }
 
     public long BytesRead { get; private set; }
@@ -64,10 +69,18 @@ public sealed class CleaningPass : IDisposable
         Segment[] segments = _log.CleanableSegments(_terms, out _end);
         if (segments.Length == 0) yield break;
         Map(segments);
+        if (_marks is not null)
+        {
+            if (_marks.End == KafkaOffset.Zero) yield break;
+            _mappedTo = _marks.End;
+            Survey(segments, _marks);
+        }
+
         int at = 0;
         while (at < segments.Length && segments[at].BaseOffset < _mappedTo.Value)
         {
-            if (Rewrite(segments, ref at) is { } rewritten) yield return rewritten;
+            if (_untouched.Contains(segments[at])) at++;
+            else if (Rewrite(segments, ref at) is { } rewritten) yield return rewritten;
         }
 
         if (_isAborted) yield break;
@@ -85,7 +98,8 @@ public sealed class CleaningPass : IDisposable
     private void Map(Segment[] segments)
     {
         KafkaOffset from = _log.Cleaning.CleanedTo > _log.LogStartOffset ? _log.Cleaning.CleanedTo : _log.LogStartOffset;
-        _keys = new KeyMap(Math.Max(1, Math.Min(_terms.MemoryBytes / KeyMap.BytesPerKey, _end.Value - from.Value)));
+        if (_marks is not null) from = _log.Cleaning.CleanedTo; // The first segment still has records before the log's start.
+        else _keys = new KeyMap(Math.Max(1, Math.Min(_terms.MemoryBytes / KeyMap.BytesPerKey, _end.Value - from.Value)));
         _mappedTo = from;
         bool isFull = false;
         for (int i = 0; i < segments.Length && !isFull; i++)
@@ -105,7 +119,8 @@ public sealed class CleaningPass : IDisposable
         {
             foreach (RecordView record in batch.BoundedRecords())
             {
-                if (record.Offset < from || record.IsKeyNull || _keys!.TryPut(record.Key, record.Offset.Value)) continue;
+                if (record.Offset < from || record.IsKeyNull) continue;
+                if (_marks?.TryNote(record) ?? _keys!.TryPut(record.Key, record.Offset.Value)) continue;
                 _mappedTo = record.Offset;
                 return false;
             }
@@ -113,6 +128,22 @@ public sealed class CleaningPass : IDisposable
 
         _mappedTo = batch.NextOffset;
         return true;
+    }
+
+    /// <summary>Finds the segments that lose nothing. The newest comes first, because a tombstone decides about earlier records.</summary>
+    private void Survey(Segment[] segments, MarkedKeys marks)
+    {
+        foreach (Segment segment in Enumerable.Reverse(segments).Where(segment => segment.BaseOffset < _mappedTo.Value))
+        {
+            bool changes = segment.Bytes < _log.Options.SegmentBytes / SmallPart; // Each round of erasure closes a segment early.
+            TryRead(segment, new KafkaOffset(segment.BaseOffset), (in batch) =>
+            {
+                if (batch.IsControl || batch.RecordCount == 0) return true;
+                foreach (RecordView record in batch.BoundedRecords()) changes |= marks.Survey(record);
+                return true;
+            });
+            if (!changes) _untouched.Add(segment);
+        }
     }
 
     /// <summary>
@@ -160,7 +191,9 @@ public sealed class CleaningPass : IDisposable
     private bool FitsBehind(SegmentWriter writer, Segment[] segments, int next)
     {
         long end = next + 1 < segments.Length ? segments[next + 1].BaseOffset : _end.Value;
-        return segments[next].BaseOffset < _mappedTo.Value
+        // Retention deletes whole segments, so young records would keep the old ones.
+        bool isTooYoung = _marks is not null && segments[next].CreatedMs - writer.Segment.CreatedMs > _log.Options.SegmentMs;
+        return segments[next].BaseOffset < _mappedTo.Value && !isTooYoung && !_untouched.Contains(segments[next])
             && writer.Bytes + segments[next].Bytes <= _log.Options.SegmentBytes
             && end - writer.Segment.BaseOffset <= int.MaxValue;
     }
@@ -209,6 +242,7 @@ public sealed class CleaningPass : IDisposable
 
     private bool Stays(in RecordView record)
     {
+        if (_marks is not null) return !_marks.Erases(record);
         if (record.IsKeyNull) return record.Offset >= _mappedTo; // Written before the topic was compacted.
         if (record.IsValueNull && record.Offset < _tombstonesTo) return false;
         bool stays = _keys!.LastOf(record.Key) <= record.Offset.Value;

@@ -6,7 +6,8 @@ namespace Chronik.Storage;
 /// <summary>How far a log is compacted on this node. Checkpoints store it.</summary>
 /// <param name="CleanedTo">
 /// Where the last pass ended. Below it each key has one record, and aborted transactions have none. The next pass reads new keys from here.
-/// It may be in the middle of a batch if the key map was full.
+/// It may be in the middle of a batch if the key map was full. In a log that is not compacted, it is the offset after the last deletion
+/// mark whose records are erased.
 /// </param>
 /// <param name="TombstonesTo">Tombstones and transaction markers below this offset may have been removed.</param>
 /// <param name="Passes">

@@ -36,6 +36,9 @@ public sealed record CleaningTerms
 
     /// <summary>Called with the number of bytes read. It waits to limit the speed, and throws to cancel the pass.</summary>
     public Action<int>? Pace { get; init; }
+
+    /// <summary>True for a log that is not compacted. The pass then removes only what deletion marks erase.</summary>
+    internal bool FollowsMarks { get; init; }
 }
 
 /// <param name="CleanBytes">Size of the segments that were cleaned before.</param>

@@ -88,6 +88,8 @@ public sealed class PartitionLog
 
     internal bool IsClosed => _closed;
 
+    internal StorageFault PlantedFault => _storage.PlantedFault;
+
     /// <summary>
     /// When the log was last appended to, in milliseconds since 1970; the start of the process if it has not appended since.
     /// </summary>
@@ -231,6 +233,30 @@ public sealed class PartitionLog
         for (int i = 0; i < segments.Length - 1; i++)
             if (!segments[i].Dirty) segments[i].CloseFiles();
     }
+
+    /// <summary>Begins an empty segment, so that a pass may clean the active one. Only the writer calls this.</summary>
+    internal void CloseSegment()
+    {
+        if (_segments is not [.., { Bytes: > 0 } active] || _latch.Failure is not null) return;
+        try
+        {
+            FlushLastIndex();
+            AddSegment();
+            _placed?.Clear(); // These batches are written again when they are committed.
+            if (active is { IsSealed: false, HasBytesBehindEnd: true }) _removed.Seal(active);
+        }
+        catch (StorageException shortage) when (shortage.IsShortage)
+        {
+            // The caller sees that the segment is still active, and asks again.
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw Fail(e);
+        }
+    }
+
+    /// <summary>True while bytes that have left the log wait for a checkpoint, in files that begin before an offset. Thread-safe.</summary>
+    internal bool KeepsRemovedBefore(KafkaOffset offset) => _removed.FirstOffset < offset.Value;
 
     /// <summary>Collects the data for a checkpoint up to an entry. Only the writer calls this.</summary>
     internal LogCapture Capture(LogIndex covered)

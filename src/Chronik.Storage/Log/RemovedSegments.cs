@@ -10,12 +10,17 @@ internal sealed class RemovedSegments(StorageFault fault)
 {
     private readonly List<Segment> _removed = [];
     private readonly List<Segment> _sealed = [];
+    private long _firstOffset = long.MaxValue;
+
+    /// <summary>The lowest base offset of these segments. Thread-safe.</summary>
+    public long FirstOffset => Volatile.Read(ref _firstOffset);
 
     /// <summary>Takes over the log's reference to a segment.</summary>
     public void Add(Segment segment)
     {
         _sealed.Remove(segment);
         _removed.Add(segment);
+        Note(segment);
     }
 
     /// <summary>The files that the WAL refers to and no checkpoint lists, and that begin at an offset. The newest comes first.</summary>
@@ -31,6 +36,7 @@ internal sealed class RemovedSegments(StorageFault fault)
     {
         segment.IsSealed = true;
         _sealed.Add(segment);
+        Note(segment);
     }
 
     /// <summary>The segments to delete after a checkpoint, each with a reference.</summary>
@@ -46,11 +52,14 @@ internal sealed class RemovedSegments(StorageFault fault)
         _sealed.Clear();
     }
 
+    private void Note(Segment segment) => Volatile.Write(ref _firstOffset, Math.Min(_firstOffset, segment.BaseOffset));
+
     private List<Segment> Take(List<Segment> segments, LogIndex covered)
     {
         Predicate<Segment> isFree = segment => segment.LastPlaced <= covered || fault == StorageFault.DeleteReferenced;
         List<Segment> free = segments.FindAll(isFree);
         segments.RemoveAll(isFree);
+        Volatile.Write(ref _firstOffset, _removed.Concat(_sealed).Min(segment => (long?)segment.BaseOffset) ?? long.MaxValue);
         return free;
     }
 }

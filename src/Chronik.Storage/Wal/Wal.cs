@@ -27,6 +27,7 @@ public sealed class Wal
     private readonly WalFiles _folder;
     private readonly WalQueue _queue = new();
     private readonly WalIndex _index;
+    private volatile uint _purgedTo;
 
     internal Wal(
         StorageOptions options, IDisk disk, WalFiles folder, BufferPool pool, FailureLatch latch, StorageMeters meters, Ballast ballast,
@@ -57,6 +58,11 @@ public sealed class Wal
     internal WalWriter Writer { get; }
 
     internal WalPosition End => _index.End;
+
+    /// <summary>No byte that was written to the files up to this generation is left. See <see cref="BeginPurge"/>.</summary>
+    internal uint PurgedTo => _purgedTo;
+
+    internal bool IsPurging => _purgedTo < _folder.PurgeTo;
 
     /// <summary>
     /// Queues a write and returns at once. A partition's writes complete in order. Entries must follow its last one without a gap.
@@ -183,6 +189,18 @@ public sealed class Wal
         }
     }
 
+    /// <summary>Has all present files deleted once they are unneeded, also the spare ones. Returns the newest generation.</summary>
+    internal uint BeginPurge() => _folder.BeginPurge();
+
+    /// <summary>Returns the partitions whose checkpoints the purge needs now.</summary>
+    internal List<PartitionId> ContinuePurge()
+    {
+        WalPosition end = End;
+        uint purgeTo = _folder.PurgeTo;
+        if (end.Generation <= purgeTo) Probe(); // Only a write begins the next file.
+        return _index.FindPinning(Math.Min(purgeTo, (uint)end.Generation - 1));
+    }
+
     internal void Forget(PartitionId id) => _index.Forget(id);
 
     /// <summary>Turns files that no partition needs into spare ones, oldest first. Only the maintenance thread calls this.</summary>
@@ -193,6 +211,11 @@ public sealed class Wal
             oldest.File.Dispose();
             _folder.Retire(oldest.Generation, left);
         }
+
+        if (!IsPurging) return;
+        uint retiredTo = Math.Min(_folder.PurgeTo, _index.OldestGeneration - 1);
+        _folder.PurgeSpares();
+        _purgedTo = retiredTo;
     }
 
     internal void CloseFiles() => _index.CloseFiles();

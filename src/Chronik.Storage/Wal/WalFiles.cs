@@ -35,7 +35,9 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     private static readonly TimeSpan HandleRetryDelay = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
-    private readonly Queue<string> _spares = new();
+    private readonly Queue<(string Name, uint Generation)> _spares = new();
+    private uint _newest;
+    private volatile uint _purgeTo;
     private uint _filling;
     private long _filled;
     private long _written;
@@ -45,6 +47,9 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
 
     /// <summary>The largest generation of the spare files that <see cref="Scan"/> has found.</summary>
     public uint NewestSpare { get; private set; }
+
+    /// <summary>The files up to this generation may have erased records, so they are not reused.</summary>
+    public uint PurgeTo => _purgeTo;
 
     public string PathOf(uint generation) => Path.Combine(directory, generation.ToString("D10", CultureInfo.InvariantCulture) + Suffix);
 
@@ -57,8 +62,8 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
             if (!entry.Name.EndsWith(Suffix, StringComparison.Ordinal)) continue;
             if (entry.Name.StartsWith(SparePrefix, StringComparison.Ordinal))
             {
-                _spares.Enqueue(entry.Name);
                 if (TryParse(entry.Name.AsSpan(SparePrefix.Length), out uint spare)) NewestSpare = Math.Max(NewestSpare, spare);
+                _spares.Enqueue((entry.Name, spare));
             }
             else if (TryParse(entry.Name, out uint generation))
             {
@@ -81,7 +86,8 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         string? spare = null;
         lock (_lock)
         {
-            if (!isThere) _spares.TryDequeue(out spare);
+            _newest = generation;
+            if (!isThere && _spares.Count > 0 && !MustGo(_spares.Peek().Generation)) spare = _spares.Dequeue().Name;
         }
 
         if (spare is not null) disk.Rename(Path.Combine(directory, spare), path);
@@ -119,8 +125,31 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         else disk.Delete(path);
         while (!TrySyncNames()) Thread.Sleep(HandleRetryDelay); // Must be durable before the next file is retired.
         if (!keep) return;
-        lock (_lock) _spares.Enqueue(spare);
+        lock (_lock) _spares.Enqueue((spare, generation));
     }
+
+    /// <summary>Moves <see cref="PurgeTo"/> to the newest file, and returns it.</summary>
+    public uint BeginPurge()
+    {
+        lock (_lock) return _purgeTo = _newest;
+    }
+
+    /// <summary>Durably deletes the spare files up to <see cref="PurgeTo"/>. Only the maintenance thread calls this.</summary>
+    public void PurgeSpares()
+    {
+        while (TakePurged() is { } name)
+        {
+            disk.Delete(Path.Combine(directory, name));
+            while (!TrySyncNames()) Thread.Sleep(HandleRetryDelay);
+        }
+
+        string? TakePurged()
+        {
+            lock (_lock) return _spares.Count > 0 && MustGo(_spares.Peek().Generation) ? _spares.Dequeue().Name : null;
+        }
+    }
+
+    private bool MustGo(uint generation) => _purgeTo > 0 && generation <= _purgeTo && options.PlantedFault != StorageFault.KeepSpareFiles;
 
     private bool TrySyncNames()
     {

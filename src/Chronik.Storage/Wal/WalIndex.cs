@@ -46,6 +46,21 @@ internal sealed class WalIndex
         get { lock (_lock) return _current is null ? _recoveredEnd : new WalPosition(_current.Generation, _current.End); }
     }
 
+    public uint OldestGeneration
+    {
+        get { lock (_lock) return _files.Keys.First(); }
+    }
+
+    /// <summary>The partitions that need a file up to a generation.</summary>
+    public List<PartitionId> FindPinning(uint generation)
+    {
+        lock (_lock)
+        {
+            _mayRetire = true; // A new vote or a truncation may have freed the file, without a checkpoint.
+            return [.. _groups.Values.Where(group => group.Pinned <= generation).Select(group => group.Id)];
+        }
+    }
+
     public void Add(WalFile file)
     {
         lock (_lock)

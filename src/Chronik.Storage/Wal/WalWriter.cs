@@ -269,7 +269,8 @@ internal sealed class WalWriter
     private WalFile FileFor(long length)
     {
         long bytes = WalFormat.HeaderBytes + length;
-        if (_current is { } current && (current.End == 0 || current.Weight + bytes <= _options.WalFileBytes)) return current;
+        if (_current is { End: 0 }) return _current; // No file may follow one without a write.
+        if (_current?.Generation > _folder.PurgeTo && _current.Weight + bytes <= _options.WalFileBytes) return _current;
 
         // The first write of the next file says that this one is durable to its end.
         SyncIfNeeded();

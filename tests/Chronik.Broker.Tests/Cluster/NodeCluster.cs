@@ -6,6 +6,7 @@ using Chronik.Broker.Tests.Transport;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
@@ -26,6 +27,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     private readonly Lock _lock = new();
     private int _sequence;
     private bool _balances;
+    private ObjectStoreOptions? _objectStore;
 
     /// <summary>The expected records of every partition, in order.</summary>
     public List<string> Acknowledged { get; } = [];
@@ -40,12 +42,14 @@ internal sealed class NodeCluster : IAsyncDisposable
         }
     }
 
+    public IEnumerable<MemoryDisk> Disks => Nodes.Select(node => Get(node.Id.Value)!.Disk);
+
     public MetadataImage Image => Nodes.Select(node => node.Metadata).MaxBy(image => image.Version)!;
 
     /// <summary>Creates a cluster of nodes 1 to <paramref name="count"/>.</summary>
-    public static async Task<NodeCluster> FoundAsync(int count, bool balances = false)
+    public static async Task<NodeCluster> FoundAsync(int count, bool balances = false, ObjectStoreOptions? objectStore = null)
     {
-        NodeCluster cluster = new() { _balances = balances };
+        NodeCluster cluster = new() { _balances = balances, _objectStore = objectStore };
         for (int id = 1; id <= count; id++) cluster.Boot(id, count, seeds: count);
         Running[] all = [.. cluster._running.Values];
         // Its siblings exist when this actor does.
@@ -176,11 +180,18 @@ internal sealed class NodeCluster : IAsyncDisposable
     public async Task ProduceAsync()
     {
         string value = $"value-{_sequence}";
-        byte[] bytes = ReplicaCluster.Idempotent(_sequence, value).Build();
-        AppendResult? result = await Eventually.GetAsync(() => TryAppendAsync(bytes), answer => !IsRetriable(answer));
-        Assert.Equal((KafkaError.None, _sequence), (result!.Value.Error, result.Value.BaseOffset.Value));
+        Assert.Equal(_sequence, await AppendAsync(ReplicaCluster.Idempotent(_sequence, value)));
         _sequence++;
         Acknowledged.Add(value);
+    }
+
+    /// <summary>Retries until the batch is acknowledged, and returns its offset.</summary>
+    public async Task<long> AppendAsync(RecordBatchBuilder batch)
+    {
+        byte[] bytes = batch.Build();
+        AppendResult? result = await Eventually.GetAsync(() => TryAppendAsync(bytes), answer => !IsRetriable(answer));
+        Assert.Equal(KafkaError.None, result!.Value.Error);
+        return result.Value.BaseOffset.Value;
 
         static bool IsRetriable(AppendResult? answer) => answer is null or
         { Error: KafkaError.NotLeaderOrFollower or KafkaError.NotEnoughReplicas or KafkaError.NotEnoughReplicasAfterAppend };
@@ -249,6 +260,8 @@ internal sealed class NodeCluster : IAsyncDisposable
         {
             Endpoints = [new BrokerEndpoint("PLAINTEXT", "localhost", 9000 + id)],
             Balances = _balances,
+            ObjectStore = _objectStore,
+            Settings = new BrokerSettings { HasObjectStore = _objectStore is not null },
             Cluster = new Broker.ClusterOptions
             {
                 BootstrapExpect = expect,

@@ -49,10 +49,19 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
                 string key = Convert.ToHexString(record.Key);
                 if (!keys.TryGetValue(key, out KeyHistory? history)) keys[key] = history = new KeyHistory();
                 if (record.Offset < host.View.LogStartOffset || host.Check.Records.IsAborted(record.Offset.Value)) continue;
+                if (host.Group.Topic == Topics.Events && DeletionMark.Read(record) is { } mark)
+                {
+                    history.DeleteTo(mark);
+                    continue;
+                }
+
                 bool isExpired = record.IsValueNull && record.Offset < host.Log.Cleaning.TombstonesTo;
                 history.BeginsWithExpiredTombstone |= isExpired && history.Offsets.Count == 0;
                 history.Offsets.Add(record.Offset.Value);
-                history.Version = record.IsValueNull || host.Group.Topic != Topics.Events ? 0 : VersionHeader.Read(record);
+                if (host.Group.Topic != Topics.Events || VersionHeader.Read(record) is not (> 0 and long version)) continue;
+                history.Version = record.IsValueNull ? 0 : version;
+                if (record.IsValueNull) history.Versions.Clear();
+                else history.Versions[record.Offset.Value] = version;
             }
         });
         return keys;
@@ -97,8 +106,17 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
 
         public long Version { get; set; }
 
+        /// <summary>By offset, since the last tombstone.</summary>
+        public Dictionary<long, long> Versions { get; } = [];
+
         /// <summary>The index may forget such a tombstone before compaction reaches its segment.</summary>
         public bool BeginsWithExpiredTombstone { get; set; }
+
+        public void DeleteTo(long mark)
+        {
+            Offsets.RemoveAll(offset => Versions.GetValueOrDefault(offset) <= mark);
+            if (Offsets.Count == 0) Version = mark;
+        }
 
         public bool Matches(List<long> read) =>
             read.SequenceEqual(Offsets) || (BeginsWithExpiredTombstone && read.SequenceEqual(Offsets.Skip(1)));

@@ -5,8 +5,11 @@ namespace Chronik.Simulation.Checks;
 /// <summary>The key of each record that a partition has had, in all its clusters. It says what a copy or a restore must contain.</summary>
 internal sealed class RecordHistory(bool mayBeCompacted)
 {
-    private readonly List<(long Offset, ulong Key, bool IsTombstone)> _records = []; // In the order of their offsets.
+    private readonly List<(long Offset, ulong Key, bool IsTombstone, long Version, long? Mark)> _records = []; // By offset.
     private long _compactedWithoutCopyTo;
+
+    /// <summary>The offsets of the records that stay until they are erased. Tombstones of a compacted log expire instead.</summary>
+    public IEnumerable<long> Lasting => _records.Where(one => !mayBeCompacted || !one.IsTombstone).Select(one => one.Offset);
 
     public static void AddOffsets(in RecordBatchView batch, HashSet<long> offsets)
     {
@@ -26,12 +29,46 @@ internal sealed class RecordHistory(bool mayBeCompacted)
         _records.AddRange(lost._records.Where(record => record.Offset < end && !replaced.Contains(record.Key)));
     }
 
+    public string Describe(long offset)
+    {
+        ulong key = _records.Find(one => one.Offset == offset).Key;
+        IEnumerable<string> records = _records.Where(one => one.Key == key && one.Offset >= offset).Select(
+            one => $"{one.Offset}: {(one.Mark is not null ? "mark " : one.IsTombstone ? "tombstone " : "")}{one.Mark ?? one.Version}");
+        return $"the first of these records of one key: {string.Join(", ", records)}";
+    }
+
+    public void LoseFrom(long end) => _records.RemoveAll(record => record.Offset >= end);
+
+    /// <summary>The offsets that deletion marks erase. In a compacted log, each record erases its key's earlier ones.</summary>
+    /// <param name="counts">Chooses the marks, by their offsets.</param>
+    public HashSet<long> ErasedBefore(long end, Predicate<long>? counts = null)
+    {
+        HashSet<long> erased = [];
+        Dictionary<ulong, long> erasedTo = [];
+        foreach ((long offset, ulong key, bool isTombstone, long version, long? mark) in Enumerable.Reverse(_records))
+        {
+            if (offset >= end) continue;
+            long to = erasedTo.GetValueOrDefault(key, -1);
+            if ((mayBeCompacted || mark is not null) && counts?.Invoke(offset) != false)
+                erasedTo[key] = Math.Max(to, mark ?? long.MaxValue);
+            if (to < 0) continue;
+            if (isTombstone && version > 0 && !mayBeCompacted) erasedTo[key] = long.MaxValue;
+            else if (version <= to) erased.Add(offset);
+        }
+
+        return erased;
+    }
+
     public void KeepOnly(HashSet<long> offsets) => _records.RemoveAll(record => !offsets.Contains(record.Offset));
 
     public void Add(in RecordBatchView batch)
     {
         if (batch.IsControl || batch.RecordCount == 0) return;
-        foreach (RecordView record in batch.Records()) _records.Add((record.Offset.Value, Batches.Hash(record.Key), record.IsValueNull));
+        foreach (RecordView record in batch.Records())
+        {
+            (long version, long? mark) = (VersionHeader.Read(record), DeletionMark.Read(record));
+            _records.Add((record.Offset.Value, Batches.Hash(record.Key), record.IsValueNull, version, mark));
+        }
     }
 
     /// <summary>Null if nothing is wrong. Compaction may remove a replaced record, and a tombstone after all values of its key.</summary>
@@ -39,10 +76,11 @@ internal sealed class RecordHistory(bool mayBeCompacted)
     public string? FindFault(HashSet<long> found, long from, long to, Func<long, bool> isAborted)
     {
         HashSet<ulong> seen = [];
+        HashSet<long> erased = mayBeCompacted ? [] : ErasedBefore(to);
         Dictionary<ulong, long> missingTombstones = [];
-        foreach ((long offset, ulong key, bool isTombstone) in Enumerable.Reverse(_records))
+        foreach ((long offset, ulong key, bool isTombstone, _, _) in Enumerable.Reverse(_records))
         {
-            if (offset < from || offset >= to || (mayBeCompacted && isAborted(offset))) continue;
+            if (offset < from || offset >= to || erased.Contains(offset) || (mayBeCompacted && isAborted(offset))) continue;
             bool isLast = seen.Add(key);
             if (found.Contains(offset))
             {

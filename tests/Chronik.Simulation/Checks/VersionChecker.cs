@@ -8,6 +8,7 @@ internal sealed class VersionChecker
 {
     private readonly Group _group;
     private readonly Dictionary<string, (long Offset, long? Version)> _last = []; // The version is null if a take-over has lost it.
+    private readonly Dictionary<string, long> _marks = [];
     private Term _term; // Of the newest leader that has acknowledged a record.
 
     public VersionChecker(Group group)
@@ -41,6 +42,7 @@ internal sealed class VersionChecker
     public void TakenOver()
     {
         (Seen, _term) = (0, default);
+        foreach (string key in _marks.Keys) _last[key] = (0, null); // An incomplete snapshot may lack both records and their mark.
         foreach (string key in _last.Keys.Where(key => _last[key].Offset >= _group.Check.CommittedEnd).ToArray()) _last[key] = (0, null);
     }
 
@@ -53,7 +55,17 @@ internal sealed class VersionChecker
             string key = Convert.ToHexString(record.Key);
             long version = VersionHeader.Read(record);
             (long offset, long? last) = _last.GetValueOrDefault(key, (0, 0));
-            bool isNewAgain = version == 1 && offset < Math.Max(_group.ProposedStart, former?.Start ?? 0);
+            bool mayBeGone = offset < Math.Max(_group.ProposedStart, former?.Start ?? 0);
+            if (DeletionMark.Read(record) is { } mark)
+            {
+                if (mark > last && last > 0 && !mayBeGone && former?.Includes(batch.Bytes) != true)
+                    throw Violation($"at {record.Offset}, key {key} is deleted up to {mark}, beyond its version {last}");
+                if (mark >= last) _last[key] = (record.Offset.Value, mark);
+                _marks[key] = mark;
+            }
+
+            if (version == VersionHeader.Missing) continue;
+            bool isNewAgain = mayBeGone && (version == 1 || version == _marks.GetValueOrDefault(key) + 1);
             if (last is not null && version != last + 1 && !isNewAgain && former?.Includes(batch.Bytes) != true)
                 throw Violation($"at {record.Offset}, key {key} has version {version} after {last}");
             _last[key] = (record.Offset.Value, record.IsValueNull ? 0 : version);

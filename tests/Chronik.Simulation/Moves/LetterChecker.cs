@@ -48,7 +48,8 @@ internal sealed class LetterChecker(Simulation sim, Group group)
     public void Finish()
     {
         // Compaction and retention may remove a record between two of its deliveries.
-        IEnumerable<long> failed = group.MayBeCompacted ? [] : _delivered.Except(_mayBeAccepted).Where(at => at >= group.ProposedStart);
+        bool losesRecords = group.MayBeCompacted || group.FirstConfig.EraseMs is not null;
+        IEnumerable<long> failed = losesRecords ? [] : _delivered.Except(_mayBeAccepted).Where(at => at >= group.ProposedStart);
         foreach (long offset in failed.Union(_rejected).Where(at => at >= Math.Max(UncertainTo, group.GivenUpTo)).ToArray())
         {
             if (!sim.RunUntil(() => _letters.Contains(offset), sim.Parameters.ProgressWithin))

@@ -14,6 +14,7 @@ internal enum Feature
     Schemas,
     Keys,
     Versions,
+    Erasure,
     Schedule,
     Letters,
     Settings,

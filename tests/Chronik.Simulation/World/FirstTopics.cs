@@ -27,7 +27,7 @@ internal sealed class FirstTopics
         if (_run.HasTransactions) Add(Topics.TransactionLog, 1, [], []);
         if (_run.HasMembers) Add(Topics.GroupLog, 1, [], []);
         if (_run.HasSchemas) Add(TopicNames.Schemas, 1, ["cleanup.policy=compact", "durability=fsync"], []);
-        if (_run.HasVersions) Add(Topics.Events, 1, ["key.index=versions"], Wishes());
+        if (_run.HasVersions) AddEvents();
         if (_run.HasSchedule) Add(Topics.Later, 1 + _random.Next(2), [.. ScheduleClient.Settings], Wishes());
         if (_run.HasLetters) AddLetters();
     }
@@ -43,6 +43,14 @@ internal sealed class FirstTopics
         if (_run.Store is not null) wishes.Add("remote.storage.enable=true");
         if (_run.Store is { LocalBytes: >= 0 } store) wishes.Add($"local.retention.bytes={store.LocalBytes}");
         return [$"retention.bytes={_run.RetentionBytes}", .. _random.Shuffled(wishes.Count).Select(i => wishes[i])];
+    }
+
+    private void AddEvents()
+    {
+        List<string> wishes = Wishes();
+        if (_run.Erases) wishes.Add($"key.erase.ms={_random.Between(1_000, 10_000)}");
+        if (_run.Erases && _random.Chance(0.6)) wishes.Remove("cleanup.policy=compact,delete");
+        Add(Topics.Events, 1, ["key.index=versions"], wishes);
     }
 
     private void AddLetters()

@@ -22,6 +22,7 @@ internal static class WorldRun
         run => run with { ClockStepEvery = 3_000_000 },
         run => run with { VoterSurvives = run.HasStandby },
         run => run with { TimeoutFactorMax = 2 },
+        run => run with { HasVersions = true, Erases = true },
     ];
 
     public static Parameters Draw(ulong seed)

@@ -20,13 +20,13 @@ internal sealed class CopyRewrite(NodeContext node, IReplicaCalls replicas, Rang
     public static bool LacksTombstones(NodeContext node, PartitionView view) => node.Level >= FeatureLevel.Recoverable
         && PartitionCopy.EndOf(view) is var end && end < view.Log.Cleaning.TombstonesTo && end < view.LastStableOffset;
 
-    public bool IsDue(PartitionCopy copy, PartitionView view) =>
-        view.Config.IsCopied && node.Level >= FeatureLevel.Recoverable && (LacksTombstones(node, view) || IsTooLarge(copy, view));
+    public bool IsDue(PartitionCopy copy, PartitionView view) => view.Config.IsCopied && node.Level >= FeatureLevel.Recoverable
+        && (LacksTombstones(node, view) || HasErased(copy, view) || IsTooLarge(copy, view));
 
     /// <summary>Begins a rewrite, or does its next step.</summary>
     public void Continue(PartitionCopy copy, PartitionView view, CancellationToken cancellation)
     {
-        RunningRewrite rewrite = copy.Rewrite ??= Begin(view);
+        RunningRewrite rewrite = copy.Rewrite ??= Begin(copy, view);
         KafkaOffset from = rewrite.Next > view.LogStartOffset ? rewrite.Next : view.LogStartOffset;
         bool goesOn = view.Remote.End == rewrite.ExpectedEnd
             && (from < rewrite.Until ? TryAdd(copy, view, from, cancellation) : TryPropose(copy, view, cancellation));
@@ -46,13 +46,20 @@ internal sealed class CopyRewrite(NodeContext node, IReplicaCalls replicas, Rang
         return false;
     }
 
-    private static RunningRewrite Begin(PartitionView view)
+    private static bool HasErased(PartitionCopy copy, PartitionView view) =>
+        PartitionErasure.IsInCopy(view, copy.Partition.Erasure.CleanedTo) && PartitionCopy.IsLocal(view.Remote.Ranges[0], view);
+
+    private static RunningRewrite Begin(PartitionCopy copy, PartitionView view)
     {
+        long cleanedTo = Math.Max(copy.Partition.Erasure.CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
         KafkaOffset changedTo = view.Log.Cleaning.ChangedTo;
         KafkaOffset keptTo = view.Remote.Ranges.TakeWhile(range => !PartitionCopy.IsLocal(range, view)).LastOrDefault().Next;
         // The copy must reach the records that have replaced older ones.
         KafkaOffset until = changedTo > view.Remote.End ? view.LastStableOffset : view.Remote.End;
-        return new RunningRewrite(view.Remote.End, keptTo > view.LocalStartOffset ? keptTo : view.LocalStartOffset, until, changedTo);
+        return new RunningRewrite(view.Remote.End, keptTo > view.LocalStartOffset ? keptTo : view.LocalStartOffset, until, changedTo)
+        {
+            ErasedTo = new KafkaOffset(view.Config.EraseMs is null ? 0 : cleanedTo),
+        };
     }
 
     private bool TryAdd(PartitionCopy copy, PartitionView view, KafkaOffset from, CancellationToken cancellation)
@@ -72,7 +79,9 @@ internal sealed class CopyRewrite(NodeContext node, IReplicaCalls replicas, Rang
     {
         if (copy.Rewrite!.Ranges is not [.., var last] || IsOver(view)) return false;
         copy.Doubt(); // A restore finds the new ranges only with their list.
-        RemoteLogChange change = new() { ExpectedEnd = view.Remote.End, End = last.Next, Added = copy.Rewrite.Ranges };
+        copy.Partition.Erasure.ExpectDeletion(node.Time);
+        RemoteLogChange change =
+            new() { ExpectedEnd = view.Remote.End, End = last.Next, Added = copy.Rewrite.Ranges, ErasedTo = copy.Rewrite.ErasedTo };
         if (replicas.ChangeRemoteLog(copy.Partition, change, cancellation))
             replicas.Await(copy.Partition, IsOver, RangeUpload.CommitTimeout, cancellation);
         return true;
@@ -85,6 +94,9 @@ internal sealed class CopyRewrite(NodeContext node, IReplicaCalls replicas, Rang
 /// <param name="ChangedTo">Tombstones before it may go meanwhile: their values had left the log when the rewrite began.</param>
 internal sealed record RunningRewrite(KafkaOffset ExpectedEnd, KafkaOffset From, KafkaOffset Until, KafkaOffset ChangedTo)
 {
+    /// <summary>See <see cref="RemoteLog.ErasedTo"/>.</summary>
+    public KafkaOffset ErasedTo { get; init; }
+
     public List<RemoteRange> Ranges { get; } = [];
 
     public KafkaOffset Next => Ranges is [.., var last] ? last.Next : From;

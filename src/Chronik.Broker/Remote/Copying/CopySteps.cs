@@ -69,6 +69,7 @@ internal sealed class CopySteps
     /// <summary>False if the step has to wait.</summary>
     public bool TryDo(CopyStep step, PartitionCopy copy, PartitionView view, CancellationToken cancellation)
     {
+        copy.LastStep = step;
         switch (step)
         {
             case CopyStep.Check or CopyStep.CheckAgain:
@@ -96,6 +97,9 @@ internal sealed class CopySteps
     {
         if (copy.Rewrite is not null) return CopyStep.Rewrite;
         if (copy.CheckedAt is null) return CopyStep.Check;
+        // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
+        if (view.Config.EraseMs is not null && copy.IsWhole && copy.LastStep != CopyStep.Clean && CleaningOf(copy, view) is { } cleaning)
+            return cleaning;
         if (_rewrite.IsDue(copy, view)) return CopyStep.Rewrite;
         if (_upload.IsDue(copy, view, waiting)) return CopyStep.Upload;
         if (copy.Missing.Count > 0) return CopyStep.CopyAgain;

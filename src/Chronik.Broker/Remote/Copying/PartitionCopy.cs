@@ -40,6 +40,8 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
     /// <summary>An object that is written, but not in the log.</summary>
     public RemoteRange? Unconfirmed { get; set; }
 
+    public CopyStep LastStep { get; set; }
+
     public RunningRewrite? Rewrite { get; set; }
 
     /// <summary>The state of the compaction for which the copy was small enough.</summary>

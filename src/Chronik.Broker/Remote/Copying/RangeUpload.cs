@@ -35,7 +35,9 @@ internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, Obje
         KafkaOffset from = PartitionCopy.EndOf(view);
         if (copy.Waiting is not { } waiting || from >= view.LastStableOffset) return false;
         if (from < copy.WantedTo || copy.Partition.Name.Topic == TopicNames.Schemas) return true;
-        return bytes >= options.RangeBytes || node.Time.GetElapsedTime(waiting.Since) >= options.UploadInterval;
+        TimeSpan waited = node.Time.GetElapsedTime(waiting.Since);
+        if (2 * waited >= PartitionErasure.QuarterOf(view.Config)) return true; // No replica erases in a segment that the store lacks.
+        return bytes >= options.RangeBytes || waited >= options.UploadInterval;
     }
 
     /// <exception cref="ObjectStoreException">The store did not take it.</exception>

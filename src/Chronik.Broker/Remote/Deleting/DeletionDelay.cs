@@ -33,11 +33,22 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, Si
     }
 
     /// <summary>How long objects must still stay that became unneeded when this one was written; zero if they may go.</summary>
-    public TimeSpan LeftAfter(StoredObject written, CancellationToken cancellation)
+    public TimeSpan LeftAfter(StoredObject written, CancellationToken cancellation) =>
+        LeftAfter(written, options.KeepDeleted, cancellation);
+
+    /// <summary>The same for a partition's objects. A topic with key.erase.ms may keep them for a shorter time.</summary>
+    public TimeSpan LeftAfter(StoredObject written, TopicConfig config, CancellationToken cancellation)
     {
-        if (!Applies || options.KeepDeleted == TimeSpan.Zero) return TimeSpan.Zero;
+        // The store's time is late by up to one sign, and the wait adds another.
+        TimeSpan most = PartitionErasure.QuarterOf(config) - (2 * options.SignInterval);
+        return LeftAfter(written, most < options.KeepDeleted ? most : options.KeepDeleted, cancellation);
+    }
+
+    private TimeSpan LeftAfter(StoredObject written, TimeSpan keep, CancellationToken cancellation)
+    {
+        if (!Applies || keep <= TimeSpan.Zero) return TimeSpan.Zero;
         if (signs.ReadStoreTime(cancellation) is not { } now) return options.SignInterval;
-        TimeSpan left = options.KeepDeleted - (now - written.Written);
+        TimeSpan left = keep - (now - written.Written);
         // The store's time advances only with the next sign.
         return left <= TimeSpan.Zero ? TimeSpan.Zero : left + options.SignInterval;
     }

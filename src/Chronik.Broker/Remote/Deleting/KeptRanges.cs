@@ -24,7 +24,7 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
         List<Note> notes =
         [
             .. isOwn[true].Select(note => new Note(
-                note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], delay.LeftAfter(note.Object, cancellation))),
+                note.Object.Key, note.LogStart, [.. note.ReadUnused(store, cancellation)], LeftAfter(note.Object))),
         ];
         // Copying was turned on again, and has reused the names. The time of such a note must not count for their next deletion.
         List<Note> outdated = notes.FindAll(note => note.Unused.Any(view.Remote.Lists));
@@ -34,7 +34,7 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
         List<Note> old = notes.FindAll(note => note.Left == TimeSpan.Zero);
         KafkaOffset oldStart = StartIn(old);
         List<RangeList> lists = [.. RangeList.Among(objects, partition).Where(list => list.Epoch <= view.Epoch.Value)];
-        int settled = lists.FindLastIndex(list => list.Epoch > formerEpoch && delay.LeftAfter(list.Object, cancellation) == TimeSpan.Zero);
+        int settled = lists.FindLastIndex(list => list.Epoch > formerEpoch && LeftAfter(list.Object) == TimeSpan.Zero);
         List<string> keys =
         [
             .. unneeded.Where(range => range.Next <= oldStart || old.Exists(note => note.Unused.Contains(range)))
@@ -47,6 +47,8 @@ internal sealed class KeptRanges(IObjectStore store, StoreOwnership ownership, D
         ];
         // Only a listing has the timestamp of a new note.
         return (keys, hasNewNote ? TimeSpan.Zero : notes.Where(note => note.Left > TimeSpan.Zero).Min(note => (TimeSpan?)note.Left));
+
+        TimeSpan LeftAfter(StoredObject written) => delay.LeftAfter(written, view.Config, cancellation);
     }
 
     private static KafkaOffset StartIn(List<Note> notes) => new(notes.Max(note => note.LogStart?.Value) ?? 0);

@@ -61,19 +61,22 @@ internal sealed class RangeCleaner(
 
     private void DeleteUnnamed(Partition partition, PartitionView view, CancellationToken cancellation)
     {
+        partition.Erasure.ExpectDeletion(time);
         List<StoredObject> objects = [.. store.List(StoreKeys.Partition(partition.Id), cancellation)];
         List<RemoteRange> unneeded = [.. StoreKeys.RangesAmong(objects, partition.Id).Where(range => MayDelete(partition.Id, range, view))];
         bool isCopyGone = IsGivenUp(view) && unneeded.Count == 0; // It needs no more notes.
         (List<string> keys, TimeSpan? wait) = delay.Applies && !isCopyGone
             ? _kept.Sort(partition.Id, view, objects, unneeded, cancellation)
             : (unneeded.ConvertAll(range => StoreKeys.Range(partition.Id, range)), null);
-        if (keys.Count > 0 && delay.IsBeingRestored(partition.Id.Topic, cancellation)) (keys, wait) = ([], options.PauseAfterFailure);
+        bool isHeld = keys.Count > 0 && delay.IsBeingRestored(partition.Id.Topic, cancellation);
+        if (isHeld) (keys, wait) = ([], options.PauseAfterFailure);
         if (keys.Count > 0)
         {
             _deletedAt[partition.Id] = time.GetTimestamp();
             store.Delete(keys, cancellation);
         }
 
+        if (!isHeld) partition.Erasure.Deleted(time, wait);
         _cleaned[partition.Id] = new Cleaned(StateOf(view), time.GetTimestamp(), wait);
     }
 
@@ -119,9 +122,9 @@ internal sealed class RangeCleaner(
         _deletedAt.TryGetValue(partition.Id, out long at) && time.GetElapsedTime(at) < options.LateRequests;
 
     private static LogState StateOf(PartitionView view) =>
-        new(view.Epoch, view.LogStartOffset, view.Remote.Ranges.IsEmpty ? null : view.Remote.Ranges[0]);
+        new(view.Epoch, view.LogStartOffset, view.Remote.Ranges.IsEmpty ? null : view.Remote.Ranges[0], view.Config.EraseMs);
 
-    private readonly record struct LogState(LeaderEpoch Epoch, KafkaOffset Start, RemoteRange? First);
+    private readonly record struct LogState(LeaderEpoch Epoch, KafkaOffset Start, RemoteRange? First, long? EraseMs);
 
     /// <param name="Wait">From the timestamp <paramref name="At"/> until more objects may go; null if none waits.</param>
     private readonly record struct Cleaned(LogState State, long At, TimeSpan? Wait);

@@ -1,0 +1,136 @@
+using Chronik.Model;
+using Chronik.Replication;
+using Chronik.Storage;
+
+namespace Chronik.Broker.Partitions;
+
+internal enum ErasureStep
+{
+    Wait,
+    CloseSegment,
+    Checkpoint,
+    Clean,
+}
+
+/// <summary>
+/// Decides what one replica must do next to keep key.erase.ms (docs/decisions/erasure.md). It stores nothing: after a start, all marks are
+/// due at once. The compactor's thread steps it.
+/// </summary>
+/// <remarks>
+/// <code>
+///   new marks --> round: close the segment --> clean the log --> checkpoint --> purge the WAL
+///                                                     '--> the leader rewrites the copy --> deletes the old objects
+/// </code>
+/// In a compacted log, every record counts as a mark.
+/// </remarks>
+internal sealed class PartitionErasure
+{
+    private const long Never = long.MaxValue;
+    private const int RoundsMax = 8;
+
+    private readonly List<Round> _rounds = []; // The unfinished ones, oldest first.
+    private MarkSearch? _search;
+    private KafkaOffset _begunTo;
+    private long _period = -1; // The one in which the last round began.
+    private long _waitingSince = Never; // For the marks after the last round.
+    private long _oldestSince = Never;
+    private long _deletionDueAt = Never;
+    private long _cleanedTo;
+
+    /// <summary>The local log has no record that a mark before this offset erases. Thread-safe.</summary>
+    public KafkaOffset CleanedTo => new(Volatile.Read(ref _cleanedTo));
+
+    /// <summary>True while a file or a listed object may have erased records.</summary>
+    public bool IsPending => Volatile.Read(ref _oldestSince) != Never;
+
+    /// <summary>A mark waits so long for its round at most, and the store keeps unneeded objects so long.</summary>
+    public static TimeSpan QuarterOf(TopicConfig config) =>
+        config.EraseMs is { } ms ? TimeSpan.FromMilliseconds(Math.Min(ms / 4, 1L << 40)) : TimeSpan.MaxValue;
+
+    /// <summary>True if the copy may have records that the marks before an offset erase.</summary>
+    public static bool IsInCopy(PartitionView view, KafkaOffset markedTo) =>
+        view.Remote.ErasedTo < markedTo && view.Remote.Ranges is [var first, ..] && first.First < markedTo;
+
+    /// <summary>Thread-safe.</summary>
+    public bool IsOverdue(TimeProvider time, PartitionView view)
+    {
+        TimeSpan quarter = QuarterOf(view.Config);
+        return AgeOf(Volatile.Read(ref _oldestSince)) / 4 > quarter || AgeOf(Volatile.Read(ref _deletionDueAt)) > quarter;
+
+        TimeSpan AgeOf(long since) => since == Never ? TimeSpan.Zero : time.GetElapsedTime(since);
+    }
+
+    /// <summary>The store may have objects to delete now. Thread-safe.</summary>
+    public void ExpectDeletion(TimeProvider time) => Interlocked.CompareExchange(ref _deletionDueAt, time.GetTimestamp(), Never);
+
+    /// <summary>The store has deleted all objects that may go. Thread-safe.</summary>
+    /// <param name="wait">The time until further ones may go; null if there are none.</param>
+    public void Deleted(TimeProvider time, TimeSpan? wait) => Volatile.Write(
+        ref _deletionDueAt, wait is { } left ? time.GetTimestamp() + (long)(left.TotalSeconds * time.TimestampFrequency) : Never);
+
+    /// <summary>Call this regularly, and do the step. Afterwards, call <see cref="NodeStorage.ContinuePurge"/>.</summary>
+    /// <exception cref="StorageException">The log cannot be read.</exception>
+    public ErasureStep Next(NodeContext node, PartitionView view)
+    {
+        if (!view.IsLeader) Deleted(node.Time, wait: null);
+        _rounds.RemoveAll(round => round.WalFile <= node.Storage.Wal.PurgedTo && !IsInCopy(view, round.To));
+        try
+        {
+            if (!view.IsRestoring) FindMarks(node.Time, view);
+        }
+        finally
+        {
+            Volatile.Write(ref _oldestSince, _rounds is [var oldest, ..] ? oldest.Since : _waitingSince);
+        }
+
+        // New segments and a new file of the WAL must not use up the disk's reserve.
+        if (_rounds.Count == 0 || view is not { Failure: null, IsRecovering: false } || !node.Storage.HasRoom) return ErasureStep.Wait;
+        ErasureStep step = ErasureStep.Wait;
+        foreach (Round round in _rounds.Where(round => round.WalFile is null))
+        {
+            Segment[] segments = view.Log.Segments;
+            bool isDeleted = segments.Length == 0 || segments[0].BaseOffset >= round.To.Value;
+            if (!isDeleted && view.Log.Cleaning.CleanedTo < round.To) return StepToClean(view, segments, round.To) ?? step;
+            Volatile.Write(ref _cleanedTo, Math.Max(_cleanedTo, round.To.Value));
+            long durableTo = isDeleted ? view.Log.DurableTo : view.Log.Compaction.DurablyCleanedTo.Value;
+            if (durableTo < round.To.Value || view.Log.KeepsRemovedBefore(round.To)) step = ErasureStep.Checkpoint;
+            else round.WalFile = node.Storage.Wal.BeginPurge();
+        }
+
+        return step;
+    }
+
+    /// <summary>Null while the object store lacks the marks.</summary>
+    private static ErasureStep? StepToClean(PartitionView view, Segment[] segments, KafkaOffset to)
+    {
+        if (Array.Find(segments, segment => segment.BaseOffset >= to.Value) is not { } next) return ErasureStep.CloseSegment;
+        if (view.Log.DurableTo < next.BaseOffset) return ErasureStep.Checkpoint;
+        return view.CompactionLimit.Value < next.BaseOffset ? null : ErasureStep.Clean;
+    }
+
+    private void FindMarks(TimeProvider time, PartitionView view)
+    {
+        long now = time.GetTimestamp();
+        _waitingSince = Math.Min(_waitingSince, now); // First, so that a log that cannot be read becomes overdue.
+        KafkaOffset markedTo = view.Config.IsCompacted ? view.HighWatermark : (_search ??= new MarkSearch(view.Log)).Continue();
+        if (markedTo > _begunTo)
+        {
+            // All partitions count the same periods, so that they share one purge of the WAL.
+            long period = time.GetElapsedTime(0, now).Ticks / QuarterOf(view.Config).Ticks;
+            if (period == _period) return;
+            if (_rounds.Count < RoundsMax) _rounds.Add(new Round(markedTo, _waitingSince));
+            else _rounds[^1] = new Round(markedTo, _rounds[^1].Since);
+            (_begunTo, _period) = (markedTo, period);
+        }
+
+        _waitingSince = Never;
+    }
+
+    /// <param name="To">The offset after its last mark.</param>
+    /// <param name="Since">The timestamp at which its first mark was found.</param>
+    private sealed record Round(KafkaOffset To, long Since)
+    {
+        /// <summary>The last file of the WAL that must go; null until the segments are clean.</summary>
+        public uint? WalFile { get; set; }
+    }
+}

@@ -1,0 +1,52 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Storage;
+
+/// <summary>The newest deletion mark of each key that a pass has read, and the rule for which records it erases. One thread.</summary>
+/// <remarks>
+/// Tombstones with a version stay. A replica that was away needs them to tell a key's old versions from those that began at 1 again.
+/// </remarks>
+internal sealed class MarkedKeys(long memoryBytes, KafkaOffset logStart, StorageFault fault)
+{
+    private const int BytesPerKey = 160; // An entry has 52 bytes, and a table that doubles needs three times its size.
+
+    private readonly KeyHash _hash = KeyHash.New();
+    private readonly Dictionary<(ulong, ulong), Mark> _marks = [];
+
+    /// <summary>The offset after the last noted mark; zero without one.</summary>
+    public KafkaOffset End { get; private set; }
+
+    /// <summary>Notes the record if it is a mark. Returns false if the memory is full.</summary>
+    public bool TryNote(in RecordView record)
+    {
+        if (DeletionMark.Read(record) is not { } version) return true;
+        if (_marks.Count > memoryBytes / BytesPerKey) return false;
+        _marks[_hash.Compute(record.Key)] = new Mark(record.Offset, version, logStart);
+        End = record.Offset + 1;
+        return true;
+    }
+
+    /// <summary>Notes a marked key's tombstone. True if this record must go, or if it shows that earlier ones may have to.</summary>
+    public bool Survey(in RecordView record)
+    {
+        if (!IsTombstone(record)) return Erases(record);
+        (ulong, ulong) key = _hash.Compute(record.Key);
+        if (!_marks.TryGetValue(key, out Mark mark) || record.Offset > mark.Offset || record.Offset < mark.CountedFrom) return false;
+        if (fault != StorageFault.KeepEarlierVersions) _marks[key] = mark with { CountedFrom = record.Offset };
+        return true;
+    }
+
+    /// <summary>The answer is final once <see cref="Survey"/> has seen all later records.</summary>
+    public bool Erases(in RecordView record)
+    {
+        if (record.IsKeyNull || !_marks.TryGetValue(_hash.Compute(record.Key), out Mark mark)) return false;
+        if (record.Offset >= mark.Offset || IsTombstone(record)) return false;
+        return record.Offset < mark.CountedFrom || VersionHeader.Read(record) <= mark.Version || fault == StorageFault.EraseLaterVersions;
+    }
+
+    private static bool IsTombstone(in RecordView record) => record.IsValueNull && VersionHeader.Read(record) > 0;
+
+    /// <param name="CountedFrom">The key's versions began at 1 again here, so all its earlier records go.</param>
+    private readonly record struct Mark(KafkaOffset Offset, long Version, KafkaOffset CountedFrom);
+}

@@ -1,0 +1,168 @@
+using System.Text;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Tests.Cluster;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
+using Xunit;
+using static Chronik.Broker.Tests.BackupSteps;
+
+namespace Chronik.Broker.Tests;
+
+/// <summary>Searches every file of the nodes and of a folder store for erased text.</summary>
+public sealed class ErasureTests : IDisposable
+{
+    private static readonly KeyValuePair<string, string?>[] Versioned = [new("key.index", "versions"), new("retention.ms", "-1")];
+    private static readonly KeyValuePair<string, string?> Erasing = new("key.erase.ms", "1000");
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("chronik-erasure-").FullName;
+    private int _sequence;
+
+    // The upload interval and keep-deleted are far longer than a test.
+    private ObjectStoreOptions Options => Quick(new FolderStore(_folder, new FileDisk())) with { UploadInterval = TimeSpan.FromHours(1) };
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("compact")]
+    [Trait("Tier", "2")]
+    public async Task Erased_text_leaves_all_files_of_a_cluster_whose_leader_fails(string policy)
+    {
+        List<long> offsets;
+        await using (NodeCluster cluster = await NodeCluster.FoundAsync(3, objectStore: Options))
+        {
+            KeyValuePair<string, string?>[] configs = [.. Versioned, Erasing, Copied, new("cleanup.policy", policy)];
+            NewTopic topic = new() { Name = "t", PartitionCount = 1, ReplicationFactor = 3, Configs = configs };
+            await cluster.DoAsync(new CreateTopics([topic]));
+            await cluster.AppendAsync(Batch(("anna", 1, "secret"), ("bert", 1, "kept"), ("carl", 1, "secret")));
+            await Eventually.TrueAsync(() => Places("secret") == 4);
+            await cluster.AppendAsync(Batch(("anna", 2, "newer"), ("carl", 2, null)));
+            if (policy == "delete") await cluster.AppendAsync(Marks(("anna", 1), ("carl", 0)));
+            int leader = cluster.Nodes.MaxBy(node => node.Find(new TopicPartition("t", 0))!.View.IsLeader)!.Id.Value;
+            await cluster.KillAsync(leader);
+            await cluster.JoinAsync(leader);
+            await Eventually.TrueAsync(() => Places("secret") == 0 && Places("kept") == 4 && Places("newer") == 4);
+            offsets = policy == "delete" ? [1, 3, 4, 5, 6] : [1, 3, 4];
+
+            int Places(string text) => cluster.Disks.Count(disk => Has(disk, text)) + (StoreHas(text) ? 1 : 0);
+        }
+
+        await using NodeFixture restored = await RestoreFromAsync(Options.Store);
+        Assert.Equal(offsets, OffsetsOf(await ServedAsync(restored, "t")));
+    }
+
+    [Fact]
+    public async Task A_busy_topic_erases_records_from_before_the_setting()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(checkpointBytes: 1 << 20, objectStore: Options);
+        Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied]);
+        string secrets = string.Concat(Enumerable.Repeat("secret", 5_000)); // They fill several files of the WAL.
+        for (int version = 1; version <= 100; version++) await AppendAsync(node, partition, Batch(("anna", version, secrets)));
+        await ConfigureAsync(node, (Erasing.Key, Erasing.Value!));
+        await Eventually.TrueAsync(() => partition.View.Remote.End.Value == 100 && StoreHas("secret"));
+        await AppendAsync(node, partition, Marks(("anna", 100)));
+        Task erased = Task.Run(() => Eventually.TrueAsync(() => !Has(node.Disk, "secret") && !StoreHas("secret")));
+        for (int version = 101; !erased.IsCompleted; version++)
+        {
+            await AppendAsync(node, partition, Batch(("anna", version, "kept")));
+            await AppendAsync(node, partition, Marks(("anna", version - 1)));
+        }
+
+        await erased;
+        await Eventually.TrueAsync(() => OffsetsOf(partition).Count <= 2);
+    }
+
+    [Fact]
+    public async Task Only_segments_with_erased_records_are_rewritten_and_a_restart_repeats_nothing()
+    {
+        NodeFixture first = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await first.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing, new("segment.bytes", "1048576")]);
+        foreach (string key in (string[])["anna", "bert"]) await AppendAsync(first, partition, Batch((key, 1, new string('x', 600_000))));
+        await AppendAsync(first, partition, Marks(("bert", 1)));
+        await ErasedAsync();
+        IEnumerable<string> files = first.Disk.List($"/data/logs/{partition.Id}").Select(entry => entry.Name).Order(StringComparer.Ordinal);
+        Assert.Equal([false, true, false], files.Where(name => Path.GetExtension(name) == ".log").Select(name => name.Contains('-')));
+        RemoteRange[] ranges = [.. partition.View.Remote.Ranges];
+
+        await using NodeFixture node = await first.CrashAsync(objectStore: Options);
+        partition = await ServedAsync(node);
+        await ErasedAsync();
+        Assert.Equal(ranges, partition.View.Remote.Ranges);
+        Assert.Null(node.Node.Compaction.LastEnd);
+
+        Task ErasedAsync() => Eventually.TrueAsync(() => partition.Erasure is { CleanedTo.Value: 3, IsPending: false });
+    }
+
+    [Fact]
+    public async Task An_erasure_is_overdue_while_copying_is_paused()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+        await AppendAsync(node, partition, Batch(("anna", 1, "secret")));
+        await UploadedAsync(partition);
+        await ConfigureAsync(node, ("remote.log.copy.disable", "true"));
+        await AppendAsync(node, partition, Marks(("anna", 1)));
+        await Eventually.TrueAsync(() => IsOverdue() && !Has(node.Disk, "secret"));
+        Assert.True(StoreHas("secret"));
+        await ConfigureAsync(node, ("remote.log.copy.disable", "false"));
+        await Eventually.TrueAsync(() => !IsOverdue() && !StoreHas("secret"));
+
+        bool IsOverdue() => partition.Erasure.IsOverdue(TimeProvider.System, partition.View);
+    }
+
+    private static async Task AppendAsync(NodeFixture node, Partition partition, RecordBatchBuilder batch) =>
+        Assert.Equal(KafkaError.None, (await node.AppendAsync(partition, batch)).Error);
+
+    private static List<long> OffsetsOf(Partition partition)
+    {
+        List<long> offsets = [];
+        CommittedRecords.ForEach(partition.View, (in record) => offsets.Add(record.Offset.Value));
+        return offsets;
+    }
+
+    private static bool Has(IDisk disk, string text) => Search(ReadAll(disk, "/data"), text);
+
+    private static IEnumerable<byte[]> ReadAll(IDisk disk, string path)
+    {
+        if (disk.DirectoryExists(path)) return disk.List(path).SelectMany(entry => ReadAll(disk, Path.Combine(path, entry.Name)));
+        using IDiskFile file = disk.Open(path, DiskOpen.Read);
+        byte[] bytes = new byte[file.Length];
+        file.Read(bytes, 0);
+        return [bytes];
+    }
+
+    /// <summary>A file that vanishes meanwhile may have been renamed, so it counts as a find.</summary>
+    private static bool Search(IEnumerable<byte[]> files, string text)
+    {
+        try
+        {
+            return files.Any(bytes => bytes.AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return true;
+        }
+    }
+
+    private bool StoreHas(string text) =>
+        Search(Directory.EnumerateFiles(_folder, "*", SearchOption.AllDirectories).Select(File.ReadAllBytes), text);
+
+    private RecordBatchBuilder Batch(params (string Key, int Number, string? Value)[] records) => Build("chronik.version", records);
+
+    private RecordBatchBuilder Marks(params (string Key, int To)[] marks) =>
+        Build("chronik.delete-to", [.. marks.Select(mark => (mark.Key, mark.To, (string?)null))]);
+
+    private RecordBatchBuilder Build(string header, (string Key, int Number, string? Value)[] records)
+    {
+        RecordBatchBuilder batch = new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = _sequence };
+        _sequence += records.Length;
+        foreach ((string key, int number, string? value) in records)
+            batch.Add(1_000, Bytes(key), Bytes(value), [new(header, Bytes($"{number}"))]);
+        return batch;
+
+        static byte[]? Bytes(string? text) => text is null ? null : Encoding.UTF8.GetBytes(text);
+    }
+}
