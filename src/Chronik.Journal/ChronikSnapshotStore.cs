@@ -10,7 +10,7 @@ namespace Chronik.Journal;
 internal sealed class ChronikSnapshotStore(Config section) : SnapshotStore
 {
     // Each save writes the whole index, so an actor that never deletes snapshots would outgrow max.message.bytes.
-    private const int KeptSnapshots = 100;
+    public const int KeptSnapshots = 100;
 
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
     private readonly JournalStore _store =

@@ -7,8 +7,6 @@ namespace Chronik.Journal;
 internal sealed class ActorImport(
     ExtendedActorSystem system, PluginClient source, PluginClient target, JournalStore store, CancellationToken cancel)
 {
-    private const int KeptSnapshots = 100; // The snapshot store would drop older ones.
-
     public async Task RunAsync(ImportedActor actor)
     {
         // The snapshot is read first. Otherwise the newest one of a running actor could seem to be ahead of the journal.
@@ -38,7 +36,7 @@ internal sealed class ActorImport(
 
         // A snapshot store has no list, so each load asks for the snapshot before the last.
         HashSet<long> numbers = [];
-        while (next is { Metadata.SequenceNr: var number } && numbers.Count < KeptSnapshots && numbers.Add(number))
+        while (next is { Metadata.SequenceNr: var number } && numbers.Count < ChronikSnapshotStore.KeptSnapshots && numbers.Add(number))
         {
             if (!earlier.Any(entry => entry.SequenceNr == number) || !await TargetHasAsync(next))
             {

@@ -244,7 +244,8 @@ internal static class TopicConfigTable
             "There is no such limit for one record; only the default is accepted."),
         KeyIndexConfigs.Key,
         DeadLetterConfigs.TopicKey,
-    }.Concat(KeyIndexConfigs.KeysForVersions).Concat(SchemaConfigs.Keys).Concat(ScheduleConfigs.Keys).OrderBy(key => key.Name, StringComparer.Ordinal)];
+    }.Concat(KeyIndexConfigs.KeysForVersions).Concat(SchemaConfigs.Keys).Concat(ScheduleConfigs.Keys)
+        .OrderBy(key => key.Name, StringComparer.Ordinal)];
 
     /// <summary>Brokers below level 6 do not know these keys.</summary>
     public static ConfigKey IgnoredOfKafka44(string name, ConfigType type, string value, Func<string, string?>? check, string why) =>
