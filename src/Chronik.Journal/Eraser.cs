@@ -51,11 +51,9 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
     private static Task<long> CopiedEndAsync(TopicClient client, string topic) => client.RetryAsync(async () =>
     {
         IReadOnlyList<SettingRow> settings = await new SettingsOwner(ConfigResourceKind.Topic, topic).ReadAsync(client.Cluster);
-        if (!IsOn("remote.storage.enable") || IsOn("remote.log.copy.disable")) return long.MaxValue;
+        if (!settings.Any(row => row is { Name: "remote.storage.enable", Value: "true" })) return long.MaxValue;
         const int Partition = TopicClient.Partition;
         return 1 + (await PartitionOffsets.ListAsync(client.Cluster, topic, [Partition], PartitionOffsets.LastCopied))[Partition];
-
-        bool IsOn(string name) => settings.Any(row => row.Name == name && row.Value == "true");
     });
 
     private async Task RunRoundAsync(TopicClient client)

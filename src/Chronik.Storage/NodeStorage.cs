@@ -333,7 +333,7 @@ public sealed class NodeStorage : IDisposable
     public void CarryOver(PartitionId group, Action<Exception?>? done = null) =>
         _maintenance.Add(new CarryOver(Wal, _maintenance, group, done).Begin);
 
-    /// <summary>Asks for the work that <see cref="Wal.BeginPurge"/> still needs, if any. Call this regularly.</summary>
+    /// <summary>Asks for the work that <see cref="Wal.TryBeginPurge"/> still needs, if any. Call this regularly.</summary>
     internal void ContinuePurge()
     {
         if (!Wal.IsPurging) return;

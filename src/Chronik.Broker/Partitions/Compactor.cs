@@ -21,6 +21,7 @@ namespace Chronik.Broker.Partitions;
 internal sealed class Compactor : IDisposable
 {
     private const int LooksPerErasure = 50; // Within key.erase.ms. A round takes about six of them.
+    private const int LooksBeforePass = 10;
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(5);
 
@@ -30,6 +31,7 @@ internal sealed class Compactor : IDisposable
     private readonly LocalPartitions _partitions;
     private readonly ILoggingAdapter _logger;
     private readonly TokenBucket _rate;
+    private readonly WalPurges _purges;
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private readonly HashSet<PartitionId> _tried = []; // Since the current round began.
@@ -43,6 +45,7 @@ internal sealed class Compactor : IDisposable
         _partitions = partitions;
         _logger = Logging.GetLogger(system, typeof(Compactor));
         _rate = new TokenBucket(node.Limits.CompactionRate, node.Time);
+        _purges = new WalPurges(node.Storage, node.Time);
         new Thread(Run) { Name = "chronik-compactor", IsBackground = true, Priority = ThreadPriority.BelowNormal }.Start();
     }
 
@@ -72,6 +75,7 @@ internal sealed class Compactor : IDisposable
                 while (isDue && FindDirtiest() is { } partition)
                 {
                     _tried.Add(partition.Id);
+                    FinishErasures();
                     Try(partition, () => Compact(partition, isErasure: false));
                     Erase();
                 }
@@ -87,12 +91,22 @@ internal sealed class Compactor : IDisposable
         }
     }
 
+    /// <summary>An ordinary pass may be long, so the steps of a round must not wait for one each.</summary>
+    private void FinishErasures()
+    {
+        for (int look = 0; look < LooksBeforePass && _node.Compaction.Erasing.Any(one => one.Erasure.IsCleaning); look++)
+        {
+            _stop.Token.WaitHandle.WaitOne(CheckpointPause);
+            Erase();
+        }
+    }
+
     private void Erase()
     {
         Partition[] erasing = _node.Compaction.Erasing =
             Volatile.Read(ref _eraseMs) == long.MaxValue ? [] : [.. _partitions.All.Where(one => one.Published.Config.EraseMs is not null)];
         foreach (Partition partition in erasing.Where(one => !HasJustFailed(one))) Try(partition, () => Erase(partition));
-        _node.Storage.ContinuePurge();
+        _purges.Step(Volatile.Read(ref _eraseMs));
         HashSet<Partition> overdue = [.. erasing.Where(one => one.Erasure.IsOverdue(_node.Time, one.Published))];
         foreach (Partition partition in overdue.Except(_overdue))
             _logger.Warning("{0} has not erased its deleted records within key.erase.ms", partition.Name);

@@ -33,6 +33,7 @@ internal sealed class PartitionErasure
     private KafkaOffset _begunTo;
     private long _period = -1; // The one in which the last round began.
     private long _waitingSince = Never; // For the marks after the last round.
+    private long? _lookedAt; // A new mark may be as old as the last look, and a long pass may lie between two looks.
     private long _oldestSince = Never;
     private long _deletionDueAt = Never;
     private long _cleanedTo;
@@ -42,6 +43,9 @@ internal sealed class PartitionErasure
 
     /// <summary>True while a file or a listed object may have erased records.</summary>
     public bool IsPending => Volatile.Read(ref _oldestSince) != Never;
+
+    /// <summary>True while a round is under way.</summary>
+    public bool IsCleaning => _rounds.Count > 0;
 
     /// <summary>A mark waits so long for its round at most, and the store keeps unneeded objects so long.</summary>
     public static TimeSpan QuarterOf(TopicConfig config) =>
@@ -68,7 +72,7 @@ internal sealed class PartitionErasure
     public void Deleted(TimeProvider time, TimeSpan? wait) => Volatile.Write(
         ref _deletionDueAt, wait is { } left ? time.GetTimestamp() + (long)(left.TotalSeconds * time.TimestampFrequency) : Never);
 
-    /// <summary>Call this regularly, and do the step. Afterwards, call <see cref="NodeStorage.ContinuePurge"/>.</summary>
+    /// <summary>Call this regularly, and do the step. Afterwards, call <see cref="WalPurges.Step"/>.</summary>
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public ErasureStep Next(NodeContext node, PartitionView view)
     {
@@ -94,7 +98,7 @@ internal sealed class PartitionErasure
             Volatile.Write(ref _cleanedTo, Math.Max(_cleanedTo, round.To.Value));
             long durableTo = isDeleted ? view.Log.DurableTo : view.Log.Compaction.DurablyCleanedTo.Value;
             if (durableTo < round.To.Value || view.Log.KeepsRemovedBefore(round.To)) step = ErasureStep.Checkpoint;
-            else round.WalFile = node.Storage.Wal.BeginPurge();
+            else round.WalFile = node.Storage.Wal.RequestPurge();
         }
 
         return step;
@@ -111,11 +115,11 @@ internal sealed class PartitionErasure
     private void FindMarks(TimeProvider time, PartitionView view)
     {
         long now = time.GetTimestamp();
-        _waitingSince = Math.Min(_waitingSince, now); // First, so that a log that cannot be read becomes overdue.
+        _waitingSince = Math.Min(_waitingSince, _lookedAt ?? now); // First, so that a log that cannot be read becomes overdue.
+        _lookedAt = now;
         KafkaOffset markedTo = view.Config.IsCompacted ? view.HighWatermark : (_search ??= new MarkSearch(view.Log)).Continue();
         if (markedTo > _begunTo)
         {
-            // All partitions count the same periods, so that they share one purge of the WAL.
             long period = time.GetElapsedTime(0, now).Ticks / QuarterOf(view.Config).Ticks;
             if (period == _period) return;
             if (_rounds.Count < RoundsMax) _rounds.Add(new Round(markedTo, _waitingSince));
@@ -130,7 +134,7 @@ internal sealed class PartitionErasure
     /// <param name="Since">The timestamp at which its first mark was found.</param>
     private sealed record Round(KafkaOffset To, long Since)
     {
-        /// <summary>The last file of the WAL that must go; null until the segments are clean.</summary>
+        /// <summary>The value that <see cref="Wal.PurgedTo"/> must reach; null until the segments are clean.</summary>
         public uint? WalFile { get; set; }
     }
 }

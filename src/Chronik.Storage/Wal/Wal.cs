@@ -28,6 +28,7 @@ public sealed class Wal
     private readonly WalQueue _queue = new();
     private readonly WalIndex _index;
     private volatile uint _purgedTo;
+    private bool _wantsPurge;
 
     internal Wal(
         StorageOptions options, IDisk disk, WalFiles folder, BufferPool pool, FailureLatch latch, StorageMeters meters, Ballast ballast,
@@ -59,7 +60,7 @@ public sealed class Wal
 
     internal WalPosition End => _index.End;
 
-    /// <summary>No byte that was written to the files up to this generation is left. See <see cref="BeginPurge"/>.</summary>
+    /// <summary>No byte that was written to the files up to this generation is left. See <see cref="RequestPurge"/>.</summary>
     internal uint PurgedTo => _purgedTo;
 
     internal bool IsPurging => _purgedTo < _folder.PurgeTo;
@@ -189,8 +190,21 @@ public sealed class Wal
         }
     }
 
-    /// <summary>Has all present files deleted once they are unneeded, also the spare ones. Returns the newest generation.</summary>
-    internal uint BeginPurge() => _folder.BeginPurge();
+    /// <summary>Asks for the deletion of all present files. It is done when <see cref="PurgedTo"/> has reached the result.</summary>
+    internal uint RequestPurge()
+    {
+        _wantsPurge = true;
+        return _folder.PurgeTo + 1;
+    }
+
+    /// <summary>Serves all requests so far, on their thread. Each purge adds a file, so none begins while an earlier one waits.</summary>
+    internal bool TryBeginPurge()
+    {
+        if (!_wantsPurge || IsPurging) return false;
+        _wantsPurge = false;
+        _folder.BeginPurge();
+        return true;
+    }
 
     /// <summary>Returns the partitions whose checkpoints the purge needs now.</summary>
     internal List<PartitionId> ContinuePurge()
@@ -213,9 +227,8 @@ public sealed class Wal
         }
 
         if (!IsPurging) return;
-        uint retiredTo = Math.Min(_folder.PurgeTo, _index.OldestGeneration - 1);
         _folder.PurgeSpares();
-        _purgedTo = retiredTo;
+        if (_index.OldestGeneration > _folder.PurgeTo) _purgedTo = _folder.PurgeTo;
     }
 
     internal void CloseFiles() => _index.CloseFiles();

@@ -128,10 +128,10 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         lock (_lock) _spares.Enqueue((spare, generation));
     }
 
-    /// <summary>Moves <see cref="PurgeTo"/> to the newest file, and returns it.</summary>
-    public uint BeginPurge()
+    /// <summary>Moves <see cref="PurgeTo"/> to the newest file.</summary>
+    public void BeginPurge()
     {
-        lock (_lock) return _purgeTo = _newest;
+        lock (_lock) _purgeTo = _newest;
     }
 
     /// <summary>Durably deletes the spare files up to <see cref="PurgeTo"/>. Only the maintenance thread calls this.</summary>

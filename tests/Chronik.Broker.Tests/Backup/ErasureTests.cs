@@ -1,5 +1,6 @@
 using System.Text;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
 using Chronik.Broker.Tests.Cluster;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -111,6 +112,20 @@ public sealed class ErasureTests : IDisposable
         await Eventually.TrueAsync(() => !IsOverdue() && !StoreHas("secret"));
 
         bool IsOverdue() => partition.Erasure.IsOverdue(TimeProvider.System, partition.View);
+    }
+
+    [Fact]
+    public async Task A_restore_from_a_running_cluster_does_not_take_a_rewritten_object_for_a_lost_one()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+        await AppendAsync(node, partition, Batch(("anna", 1, "secret"), ("bert", 1, "kept")));
+        await UploadedAsync(partition);
+        RemoteRange planned = partition.View.Remote.Ranges[0];
+        await AppendAsync(node, partition, Marks(("anna", 1)));
+        await Eventually.TrueAsync(() => !StoreHas("secret"));
+        SourceObjects source = new(Options.Store, partition.Id, plan: null!, CancellationToken.None) { FailsIfRewritten = true };
+        Assert.Contains("Begin the restore again", Assert.Throws<InvalidDataException>(() => source.Read(planned, planned.First)).Message);
     }
 
     private static async Task AppendAsync(NodeFixture node, Partition partition, RecordBatchBuilder batch) =>

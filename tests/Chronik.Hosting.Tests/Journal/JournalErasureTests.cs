@@ -59,7 +59,7 @@ public sealed class JournalErasureTests(JournalFixture shop) : OwnJournal(shop)
         DirectoryInfo store = Directory.CreateTempSubdirectory("chronik-store-");
         await using ChronikBroker broker = await ChronikBroker.StartAsync(options =>
         {
-            options.Settings["chronik.remote.store"] = new Uri(store.FullName).AbsoluteUri;
+            options.Settings["chronik.remote.store"] = store.FullName;
             options.Settings["chronik.remote.upload-interval"] = "4s";
         });
         (string, string)[] copied = [("key.index", "versions"), ("cleanup.policy", "compact"), ("remote.storage.enable", "true")];

@@ -69,6 +69,7 @@ internal sealed class ErasureChecker(Simulation sim, SimRandom random) : IWorklo
             if (!host.HasEnded && !node.Disk.IsSuspect) Compare(host);
         }
 
+        node.Storage?.Wal.TryBeginPurge();
         if (node.Storage is not { Wal.IsPurging: true } storage) return;
         storage.ContinuePurge();
         node.Writes.Plan();

@@ -65,7 +65,7 @@ internal sealed class RestoreJobs(NodeContext node, IReplicaCalls replicas, Obje
         RestoredPartition filled = RestoredPartition.ReadOutline(source.Partitions[from.Partition]).FillIn(store, from, cancellation);
         SourceObjects objects = source.Store is null
             ? new OtherTopicObjects(store, from, filled, partition.Id, cancellation)
-            : new SourceObjects(store, from, filled, cancellation);
+            : new SourceObjects(store, from, filled, cancellation) { FailsIfRewritten = true };
         return Job(objects, OutlineOf);
 
         PartitionRestore Job(SourceObjects read, Func<TopicPartition, RestoredPartition?> planOf) =>

@@ -16,6 +16,9 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
 
     public RestoredPartition Plan => plan;
 
+    /// <summary>For the store of a cluster that may still run. It does not know of this restore, so it keeps no objects for it.</summary>
+    public bool FailsIfRewritten { get; init; }
+
     protected IObjectStore Store => store;
 
     protected CancellationToken Cancellation => cancellation;
@@ -39,7 +42,9 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
             .OrderBy(other => other.First.Value);
         foreach (RemoteRange other in others)
             if (TryRead(other) is { } same) return (other, same);
-        return null;
+        if (!FailsIfRewritten || !IsRewritten(planned)) return null;
+        throw new InvalidDataException(
+            $"{KeyOf(planned)} is gone, because its cluster has rewritten the partition meanwhile. Begin the restore again.");
     }
 
     /// <summary>Leaves a range in the store, where the restored log will name it. Returns how far the log can skip.</summary>
@@ -64,6 +69,13 @@ internal class SourceObjects(IObjectStore store, PartitionId id, RestoredPartiti
         {
             throw new InvalidDataException($"{KeyOf(range)} in {store.Name} cannot be restored: {damage.Message}. {AdviceOnDamage}");
         }
+    }
+
+    private bool IsRewritten(RemoteRange planned)
+    {
+        RangeList? newest = RangeList.Among(store.List(StoreKeys.Partition(id), cancellation), id).LastOrDefault();
+        return RangeList.TryRead(store, newest?.Object.Key, cancellation)?.Exists(range =>
+            range.IsRewritten && range.First < planned.Next && range.Next > planned.First && KeyOf(range) != KeyOf(planned)) == true;
     }
 }
 
