@@ -30,6 +30,7 @@ internal sealed class RangeCleaner(
         if (MustForget(view)) return true; // The log can forget its ranges without the store.
         if (!deletions.MayTry) return false;
         if (!_cleaned.TryGetValue(partition.Id, out Cleaned last) || last.State != StateOf(view)) return true;
+        if (view.Config.EraseMs is not null && MayHaveLateObjects(partition, last)) return true;
         return last.Wait is { } wait ? time.GetElapsedTime(last.At) >= wait : IsGivenUp(view) && mayRestart;
     }
 
@@ -120,6 +121,10 @@ internal sealed class RangeCleaner(
     /// </summary>
     private bool AwaitsLateRequests(Partition partition) =>
         _deletedAt.TryGetValue(partition.Id, out long at) && time.GetElapsedTime(at) < options.LateRequests;
+
+    /// <summary>A delayed upload may bring erased records back after their deletion. So the cleaner looks once more, later.</summary>
+    private bool MayHaveLateObjects(Partition partition, Cleaned last) => _deletedAt.TryGetValue(partition.Id, out long at)
+        && time.GetElapsedTime(at, last.At) < options.LateRequests && !AwaitsLateRequests(partition);
 
     private static LogState StateOf(PartitionView view) =>
         new(view.Epoch, view.LogStartOffset, view.Remote.Ranges.IsEmpty ? null : view.Remote.Ranges[0], view.Config.EraseMs);
