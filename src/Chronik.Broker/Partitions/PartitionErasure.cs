@@ -77,7 +77,9 @@ internal sealed class PartitionErasure
     public ErasureStep Next(NodeContext node, PartitionView view)
     {
         if (!view.IsLeader) Deleted(node.Time, wait: null);
-        _rounds.RemoveAll(round => round.WalFile <= node.Storage.Wal.PurgedTo && !IsInCopy(view, round.To));
+        if (_rounds.FindLast(round => round.WalFile <= node.Storage.Wal.PurgedTo) is { } last) view.Log.Removed.PurgedTo = last.To.Value;
+        KafkaOffset purgedTo = new(view.Log.Removed.PurgedTo);
+        _rounds.RemoveAll(round => round.To <= purgedTo && !view.Log.KeepsRemovedBefore(round.To) && !IsInCopy(view, round.To));
         try
         {
             if (!view.IsRestoring) FindMarks(node.Time, view);
@@ -89,7 +91,7 @@ internal sealed class PartitionErasure
 
         // New segments and a new file of the WAL must not use up the disk's reserve.
         if (_rounds.Count == 0 || view is not { Failure: null, IsRecovering: false } || !node.Storage.HasRoom) return ErasureStep.Wait;
-        ErasureStep step = ErasureStep.Wait;
+        ErasureStep step = view.Log.KeepsRemovedBefore(purgedTo) ? ErasureStep.Checkpoint : ErasureStep.Wait;
         foreach (Round round in _rounds.Where(round => round.WalFile is null))
         {
             Segment[] segments = view.Log.Segments;
@@ -97,7 +99,7 @@ internal sealed class PartitionErasure
             if (!isDeleted && view.Log.Cleaning.CleanedTo < round.To) return StepToClean(view, segments, round.To) ?? step;
             Volatile.Write(ref _cleanedTo, Math.Max(_cleanedTo, round.To.Value));
             long durableTo = isDeleted ? view.Log.DurableTo : view.Log.Compaction.DurablyCleanedTo.Value;
-            if (durableTo < round.To.Value || view.Log.KeepsRemovedBefore(round.To)) step = ErasureStep.Checkpoint;
+            if (durableTo < round.To.Value) step = ErasureStep.Checkpoint;
             else round.WalFile = node.Storage.Wal.RequestPurge();
         }
 

@@ -37,6 +37,7 @@ internal sealed class Checkpoints(GroupContext group, StateMachine machine)
         IsInProgress = true;
         _receivedBytes = 0;
         _index = core.AppliedIndex;
+        if (_index == core.LastIndex) machine.Log.Removed.ReleasePurged();
         Write(new SnapshotPoint(_index, core.TermAt(_index), machine.AppliedNext, machine.Log.LogStartOffset), machine.Describe(core));
     }
 

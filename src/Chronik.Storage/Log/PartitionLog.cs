@@ -88,6 +88,8 @@ public sealed class PartitionLog
 
     internal bool IsClosed => _closed;
 
+    internal RemovedSegments Removed => _removed;
+
     internal StorageFault PlantedFault => _storage.PlantedFault;
 
     /// <summary>

@@ -15,6 +15,19 @@ internal sealed class RemovedSegments(StorageFault fault)
     /// <summary>The lowest base offset of these segments. Thread-safe.</summary>
     public long FirstOffset => Volatile.Read(ref _firstOffset);
 
+    /// <summary>The WAL was purged after the segments before this offset were closed. Thread-safe.</summary>
+    public long PurgedTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>
+    /// Call this only if the next checkpoint covers all entries. A segment that still waits then has batches of entries that a new leader
+    /// has cut off. A quiet partition would never reach their indexes again, and the purge has removed their references.
+    /// </summary>
+    public void ReleasePurged()
+    {
+        if (FirstOffset >= PurgedTo) return;
+        foreach (Segment segment in _removed.Concat(_sealed).Where(segment => segment.BaseOffset < PurgedTo)) segment.ForgetPlaced();
+    }
+
     /// <summary>Takes over the log's reference to a segment.</summary>
     public void Add(Segment segment)
     {

@@ -184,6 +184,9 @@ internal sealed class Segment
         Volatile.Write(ref _placedTo, end);
     }
 
+    /// <summary>The WAL no longer has any entry that refers to this segment.</summary>
+    public void ForgetPlaced() => LastPlaced = LogIndex.Zero;
+
     /// <summary>Removes the bytes behind the end of a sealed segment.</summary>
     public void Trim()
     {

@@ -1,7 +1,6 @@
 using System.Text;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
-using Chronik.Replication;
 
 namespace Chronik.Replication.Tests;
 
