@@ -1,4 +1,3 @@
-using Akka.Persistence;
 using Chronik.Clients;
 
 namespace Chronik.Journal;
@@ -63,7 +62,7 @@ internal sealed class ActorIndexes(JournalTopic topic, EventReader events, Journ
         while (highest < index.LastEvent)
         {
             NewRecord[] fillers = new NewRecord[Math.Min(FillersPerWrite, index.LastEvent - highest)];
-            for (int i = 0; i < fillers.Length; i++) fillers[i] = StoredEvent.FillerOf(new Persistent("", ++highest, persistenceId));
+            for (int i = 0; i < fillers.Length; i++) fillers[i] = StoredEvent.FillerOf(persistenceId, ++highest);
             await eventsTopic.WriteAsync(persistenceId, fillers);
         }
 

@@ -43,7 +43,7 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         // An earlier incarnation may have saved a snapshot and deleted its events after this recovery loaded an older one.
         bool missesSnapshot = index.Snapshots.Any(entry => entry.LastEvent >= fromSequenceNr);
         long from = Math.Max(fromSequenceNr, missesSnapshot ? 1 : index.DeletedTo + 1);
-        await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, from, toSequenceNr, isLive: false))
+        await foreach (StoredEvent stored in _store.Reader.ReadAsync(persistenceId, from, toSequenceNr))
         {
             if (stored.Payload?.Deserialize(_system, stored.Place) is not { } payload) continue;
             recoveryCallback(new Persistent(
@@ -108,7 +108,8 @@ internal sealed class ChronikJournal(Config section) : AsyncWriteJournal
         }
         catch (Exception e)
         {
-            foreach (IPersistentRepresentation rejected in EventsOf(write)) groups.Add([StoredEvent.FillerOf(rejected)]);
+            foreach (IPersistentRepresentation rejected in EventsOf(write))
+                groups.Add([StoredEvent.FillerOf(rejected.PersistenceId, rejected.SequenceNr)]);
             return e;
         }
     }

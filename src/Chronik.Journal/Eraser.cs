@@ -117,8 +117,7 @@ internal sealed class Eraser(JournalStore store, long eraseMs, ILoggingAdapter l
         if (to <= events.DeletedTo) return;
         try
         {
-            NewRecord mark = new(StoredEvent.KeyOf(id), Value: null, [JournalHeaders.Of(DeletionMark.Name, to)], Timestamp: null);
-            await store.Events.WriteAsync(id, [mark]);
+            await store.Events.WriteAsync(id, [StoredEvent.MarkOf(id, to)]);
         }
         catch (ChronikJournalException e) when (e.IsConflict)
         {

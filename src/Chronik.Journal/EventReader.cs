@@ -73,9 +73,8 @@ internal sealed class EventReader(JournalTopic topic, IReadOnlySet<long> skipped
     }
 
     /// <summary>Fails at an event that is missing, erased or unreadable.</summary>
-    public IAsyncEnumerable<StoredEvent> ReadAsync(
-        string persistenceId, long from, long to, bool isLive, CancellationToken cancel = default) =>
-        FindAsync(persistenceId, from, to, isLive, skipsErased: false, cancel).Select(found => found.Open());
+    public IAsyncEnumerable<StoredEvent> ReadAsync(string persistenceId, long from, long to, CancellationToken cancel = default) =>
+        FindAsync(persistenceId, from, to, isLive: false, skipsErased: false, cancel).Select(found => found.Open());
 
     /// <param name="from">The first sequence number; at least 1.</param>
     /// <param name="isLive">True to wait for new events. Otherwise <paramref name="to"/> must exist.</param>

@@ -27,11 +27,14 @@ internal sealed record StoredEvent(
     }
 
     /// <summary>A rejected event has used its number, and versions have no gaps. A null value would reset the key's version.</summary>
-    public static NewRecord FillerOf(IPersistentRepresentation rejected) => new(
-        KeyOf(rejected.PersistenceId),
+    public static NewRecord FillerOf(string persistenceId, long sequenceNr) => new(
+        KeyOf(persistenceId),
         ReadOnlyMemory<byte>.Empty,
-        [JournalHeaders.Of(JournalHeaders.Version, rejected.SequenceNr), JournalHeaders.Of(JournalHeaders.Rejected, "true")],
+        [JournalHeaders.Of(JournalHeaders.Version, sequenceNr), JournalHeaders.Of(JournalHeaders.Rejected, "true")],
         Timestamp: null);
+
+    public static NewRecord MarkOf(string persistenceId, long deletedTo) =>
+        new(KeyOf(persistenceId), Value: null, [JournalHeaders.Of(DeletionMark.Name, deletedTo)], Timestamp: null);
 
     /// <exception cref="ChronikJournalException">The journal has not written this record.</exception>
     public static StoredEvent Read(string topic, in RecordView record)

@@ -107,7 +107,7 @@ internal sealed class ImportRun(
     private async Task CompareAgainAsync(ImportedActor actor)
     {
         long digest = 0;
-        await foreach (StoredEvent stored in store.Reader.ReadAsync(actor.Id, actor.First!.Value, actor.Highest, isLive: false, cancel))
+        await foreach (StoredEvent stored in store.Reader.ReadAsync(actor.Id, actor.First!.Value, actor.Highest, cancel))
         {
             if (ImportedEvent.Of(stored) is not { } one) continue;
             digest += (one with { Payload = StoredPayload.Of(system, one.Payload.Deserialize(system, stored.Place)) }).Digest();

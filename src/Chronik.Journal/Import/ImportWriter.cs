@@ -1,6 +1,4 @@
-using Akka.Persistence;
 using Chronik.Clients;
-using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Journal;
 
@@ -33,11 +31,11 @@ internal sealed class ImportWriter(JournalTopic topic, CancellationToken cancel)
     {
         if (actor.Highest == 0 && number > 0)
         {
-            await AddAsync(new(StoredEvent.KeyOf(actor.Id), Value: null, [JournalHeaders.Of(DeletionMark.Name, number)], Timestamp: null));
+            await AddAsync(StoredEvent.MarkOf(actor.Id, number));
             actor.Highest = number;
         }
 
-        while (actor.Highest < number) await AddAsync(StoredEvent.FillerOf(new Persistent(payload: "", ++actor.Highest, actor.Id)));
+        while (actor.Highest < number) await AddAsync(StoredEvent.FillerOf(actor.Id, ++actor.Highest));
     }
 
     public async Task FlushAsync()

@@ -4,7 +4,7 @@ using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Replication;
 
-/// <summary>The form that a topic with key.index=versions demands of each record, whatever its key's version is.</summary>
+/// <summary>Checks the key, the partition and the headers of each record for a topic with key.index=versions.</summary>
 internal static class VersionedRecords
 {
     /// <summary>Why the record is refused; null if it is well formed.</summary>
