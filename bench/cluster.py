@@ -206,7 +206,10 @@ def measure(options, rows, home, work, brokers, table):
 
     def failover(cluster):
         r = cluster.gap("--topic", "gap", "--partitions", 30, *rf, "--seconds", options.failover)
-        table.add("leader killed: longest time without an append", "ms", cluster.name, r.get("victim_ms"), cache=("<=", 0.1), absolute=("<=", 150))
+        label, gap = "leader killed: longest time without an append", r.get("victim_ms")
+        progress(f"{cluster.name}: {label}: {gap} ms")
+        table.add(f"{label}, the median of {options.rounds}", "ms", cluster.name, gap, cache=("<=", 0.1), absolute=("<=", 150))
+        table.add(f"{label}, the worst of {options.rounds}", "ms", cluster.name, gap, summary=max)
         table.add("leader killed: partitions of others", "ms", cluster.name, r.get("other_ms"))
         label = f"leader killed: partitions of others, the worst of {options.rounds}"
         table.add(label, "ms", cluster.name, r.get("other_ms"), absolute=("<=", 60), summary=max)
