@@ -1,0 +1,54 @@
+using System.Globalization;
+using System.Text.Json;
+using Chronik.Applications;
+using Confluent.Kafka;
+
+const string Help = """
+    usage: applications HOST:PORT PID...
+    Give the process of each broker. Topics get one partition, with a replica on each broker.
+    Each line of the input is "LOAD SECONDS", and is answered with a line of JSON. The loads:
+      await-N        N tasks that each await ProduceAsync
+      codec-NAME     full batches with none, gzip, snappy, lz4 or zstd
+      commits        a consumer that commits after each record
+      transactions   one transaction after the other
+    """;
+
+if (args.Length < 2)
+{
+    Console.Error.WriteLine(Help);
+    return 2;
+}
+
+// The loads live on between their turns, so that no turn pays for compiling, connecting or joining a group.
+Dictionary<string, ILoad> loads = [];
+try
+{
+    Brokers brokers = new(args[0], [.. args[1..].Select(pid => int.Parse(pid, CultureInfo.InvariantCulture))]);
+    while (Console.ReadLine() is { } line)
+    {
+        if (line.Split(' ') is not [string name, string seconds]) throw new FormatException($"'{line}' is not LOAD SECONDS");
+        TimeSpan duration = TimeSpan.FromSeconds(double.Parse(seconds, CultureInfo.InvariantCulture));
+        if (!loads.TryGetValue(name, out ILoad? load)) loads[name] = load = Create(name, await Topic.CreateAsync(brokers, name));
+        Console.WriteLine(JsonSerializer.Serialize(await load.RunAsync(new Turn(brokers, duration))));
+    }
+
+    return 0;
+}
+catch (Exception e) when (e is KafkaException or InvalidDataException or FormatException)
+{
+    Console.Error.WriteLine($"applications: {e.Message}");
+    return 1;
+}
+finally
+{
+    foreach (ILoad load in loads.Values) load.Dispose();
+}
+
+static ILoad Create(string name, Topic topic) => name.Split('-') switch
+{
+    ["await", string count] when int.TryParse(count, out int tasks) && tasks > 0 => new AwaitedWrites(topic, tasks),
+    ["codec", string text] when Enum.TryParse(text, ignoreCase: true, out CompressionType codec) => new FullBatches(topic, codec),
+    ["commits"] => new Commits(topic),
+    ["transactions"] => new Transactions(topic),
+    _ => throw new FormatException($"unknown load {name}"),
+};
