@@ -26,3 +26,11 @@ class Contestant(Protocol):
 
 def progress(text: str) -> None:
     print(f"[{time.strftime('%H:%M:%S')}] {text}", file=sys.stderr)
+
+
+def checked_load(contestant: Contestant, *arguments: object) -> Report:
+    """Ends the run if the load had errors. They are printed already."""
+    report = contestant.load(*arguments)
+    if not report.get("records") or report.get("errors"):
+        sys.exit(f"{contestant.name}: the load failed")
+    return report

@@ -1,4 +1,4 @@
-"""Starts single brokers that check retention every 2 s: our builds, and Kafka without fsync."""
+"""Starts single brokers that check retention every 2 s: our builds, and Kafka without fsync. Also sets up new clusters."""
 import contextlib
 import os
 import shutil
@@ -6,7 +6,8 @@ import signal
 from argparse import Namespace
 from collections.abc import Iterator
 
-from brokers import CACHE, Broker, builds, chronik, kafka_nodes
+from brokers import CACHE, FSYNC, Broker, builds, chronik, kafka_nodes
+from cluster import NODES, Cluster, chronik_nodes
 
 
 def names(options: Namespace, home: str | None) -> list[str]:
@@ -33,3 +34,23 @@ def running(options: Namespace, home: str | None, work: str, chosen: list[str]) 
         for broker in brokers:
             broker.stop(signal.SIGKILL)
         shutil.rmtree(parent, ignore_errors=True)
+
+
+@contextlib.contextmanager
+def new_cluster(options: Namespace, home: str | None, work: str, name: str, size: int, place: int = 0) -> Iterator[Cluster]:
+    """One node or three with default settings, not started yet. Clusters that run at the same time need different places."""
+    folder, port = os.path.join(work, f"new-{name}"), options.port + 3 * NODES * place
+    if name in (CACHE, FSYNC):
+        settings = ["log.flush.interval.messages=1"] if name == FSYNC else []
+        nodes = kafka_nodes(name, home, folder, port, size, settings, options.last if size > 1 else None)
+    elif size == 1:
+        nodes = [chronik(options, folder, port, name)]
+    else:
+        nodes = chronik_nodes(options, folder, port, name=name)
+    try:
+        yield Cluster(name, nodes)
+    finally:
+        for node in nodes:
+            node.stop(signal.SIGKILL)
+            shutil.rmtree(node.folder, ignore_errors=True)
+        shutil.rmtree(folder, ignore_errors=True)
