@@ -215,7 +215,8 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         time.CancelAfter(_connectionTimeout);
         try
         {
-            using PeerSocket socket = await ConnectAsync(node, time.Token).ConfigureAwait(false);
+            if (!await IsResetAsync(node, time.Token).ConfigureAwait(false)) return;
+            using PeerSocket second = await ConnectAsync(node, time.Token).ConfigureAwait(false);
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
         {
@@ -223,7 +224,27 @@ internal sealed class PeerTransport : Akka.Remote.Transport.Transport
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
         {
-            // Unreachable: the process may still run.
+            // The node is unreachable, or has kept the connection: its process may still run.
+        }
+    }
+
+    /// <summary>
+    /// Connects to a node, and sends nothing. The system closes the sockets of an ending process one by one, so its port may still take
+    /// this connection. Closing the port then resets it.
+    /// </summary>
+    /// <exception cref="OperationCanceledException">The connection has lasted for <see cref="EndsWithin"/>.</exception>
+    private async Task<bool> IsResetAsync(Address node, CancellationToken cancellation)
+    {
+        try
+        {
+            using PeerSocket socket = await ConnectAsync(node, cancellation).ConfigureAwait(false);
+            using CancellationTokenSource wait = new(EndsWithin, Time);
+            await socket.PeekAsync(wait.Token).ConfigureAwait(false);
+            return false;
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            return true;
         }
     }
 

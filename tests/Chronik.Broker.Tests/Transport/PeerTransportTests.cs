@@ -297,6 +297,46 @@ public sealed class PeerTransportTests : IAsyncLifetime
         Task<object> NextAsync() => heard.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Timeout);
     }
 
+    [Fact]
+    public async Task A_node_whose_port_closes_after_its_connections_has_ended()
+    {
+        _one.Transport.Time = new FakeTimeProvider();
+        ChannelReader<object> ended = ListenForEnds();
+        using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
+        Address node = _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port);
+        (await ConnectWithoutFlagsAsync(port, node)).Close();
+        using Socket probe = await port.AcceptAsync().WaitAsync(Eventually.Timeout);
+
+        port.Dispose();
+        probe.Close(timeout: 0); // Resets the connection.
+
+        NodeEnded expected = new(node.WithProtocol($"akka.{node.Protocol}"));
+        Assert.Equal(expected, await ended.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));
+    }
+
+    [Fact]
+    public async Task A_node_that_resets_a_probe_but_takes_the_next_has_not_ended()
+    {
+        _one.Transport.Time = new FakeTimeProvider();
+        ChannelReader<object> ended = ListenForEnds();
+        using Socket port = PeerSocket.Listen(IPAddress.Loopback, 0, 10);
+        (await ConnectWithoutFlagsAsync(port, _two.Address.WithPort(((IPEndPoint)port.LocalEndPoint!).Port))).Close();
+
+        (await port.AcceptAsync().WaitAsync(Eventually.Timeout)).Close(timeout: 0);
+        using Socket second = await port.AcceptAsync().WaitAsync(Eventually.Timeout);
+
+        Address other = await LoseNodeAsync(closes: true);
+        Assert.Equal(new NodeEnded(other), await ended.ReadAsync().AsTask().WaitAsync(Eventually.Timeout));
+    }
+
+    private ChannelReader<object> ListenForEnds()
+    {
+        Channel<object> heard = Channel.CreateUnbounded<object>();
+        ActorSystem system = _one.Transport.System;
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Listener(heard))), typeof(NodeEnded));
+        return heard.Reader;
+    }
+
     private const string TooOld =
         "runs a release that cannot form a cluster with this one: stop all nodes, then start all of them on the same version "
         + "(docs/operations.md)";
