@@ -29,6 +29,8 @@ internal sealed class WalFile(uint generation, IDiskFile file, long end)
 internal sealed class WalFiles(IDisk disk, string directory, StorageOptions options)
 {
     private const int FillStepBytes = 1 << 20;
+    private const int LargeWriteBytes = 128 << 10; // For such writes, the zeros cost the disk more time than they save each sync.
+    private const int AveragedWrites = 16;
     private const string Suffix = ".wal";
     private const string SparePrefix = "spare-";
 
@@ -41,6 +43,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     private uint _filling;
     private long _filled;
     private long _written;
+    private long _averageWriteBytes; // A moving average.
     private bool _fillInProgress;
 
     public string Directory => directory;
@@ -167,7 +170,12 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
     /// <summary>The writer calls this before it writes up to a position. Waits if zeros are being written there.</summary>
     public void BeforeWrite(long end)
     {
-        lock (_lock) _written = end;
+        lock (_lock)
+        {
+            _averageWriteBytes += (end - _written - _averageWriteBytes) / AveragedWrites;
+            _written = end;
+        }
+
         SpinWait spin = default;
         // One step of zeros takes about 1 ms, and the writer rarely catches up with it.
         while (Volatile.Read(ref _fillInProgress) && end > Volatile.Read(ref _filled)) spin.SpinOnce();
@@ -179,6 +187,7 @@ internal sealed class WalFiles(IDisk disk, string directory, StorageOptions opti
         {
             lock (_lock)
             {
+                if (_averageWriteBytes >= LargeWriteBytes) return false;
                 long target = Math.Min(options.WalFileBytes, _written + options.WalFillAheadBytes);
                 return options.WalFillAheadBytes > 0 && _filling != 0 && Math.Max(_filled, _written) < target;
             }

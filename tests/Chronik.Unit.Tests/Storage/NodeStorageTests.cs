@@ -288,6 +288,32 @@ public class NodeStorageTests
     }
 
     [Fact]
+    public void Zeros_are_written_ahead_of_small_writes_but_not_of_large_ones()
+    {
+        HookedDisk disk = new(new MemoryDisk());
+        StorageOptions options = Make.Small() with { WalFileBytes = 16 << 20, WalFillAheadBytes = 1 << 20 };
+        using NodeStorage storage = Make.Open(disk, options, _pool);
+        GroupWriter writer = new(storage, _pool, Make.GroupA);
+        Assert.NotEqual(0, FillsDuring(writes: 8, bytes: 512 << 10));
+        Assert.Equal(0, FillsDuring(writes: 8, bytes: 512 << 10));
+        Assert.NotEqual(0, FillsDuring(writes: 24, bytes: 100));
+
+        int FillsDuring(int writes, int bytes)
+        {
+            int fills = 0;
+            disk.ZeroFilling = _ => fills++;
+            for (int i = 0; i < writes; i++)
+            {
+                Outcome outcome = writer.Append(1, new byte[bytes]);
+                storage.RunQueued();
+                Assert.True(outcome is { Done: true, Failure: null });
+            }
+
+            return fills;
+        }
+    }
+
+    [Fact]
     public void A_new_data_directory_is_synced_up_to_the_first_existing_folder()
     {
         MemoryDisk inner = new();
