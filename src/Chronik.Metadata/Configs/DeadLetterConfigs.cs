@@ -10,7 +10,8 @@ internal static class DeadLetterConfigs
     public const string Prefix = "errors.deadletterqueue.topic.name.prefix";
     public const string Copies = "errors.deadletterqueue.copy.record.enable";
 
-    public static readonly ConfigKey TopicKey = Key(Consent, ConfigType.Boolean, "false", "Whether share groups may put letters here.");
+    public static readonly ConfigKey TopicKey =
+        Key(Consent, ConfigType.Boolean, "false", "Whether share groups may use this topic for their dead letters.");
 
     public static readonly ConfigKey[] GroupKeys =
     [

@@ -22,14 +22,22 @@ internal static class ScheduleConfigs
 
     public static readonly ConfigKey[] Keys =
     [
-        Key(Target, ConfigType.String, "", _ => null, "Records wait here until they are due, and then go to this topic. Set at creation."),
-        Key(Delay, ConfigType.Long, "0", ConfigValues.Range(0, CenturyMs), "The wait without chronik.deliver.at. Set at creation."),
+        Key(
+            Target, ConfigType.String, "", _ => null,
+            "Makes a new topic a schedule, and names the topic that gets its records when they are due."),
+        Key(
+            Delay, ConfigType.Long, "0", ConfigValues.Range(0, CenturyMs),
+            "How long a record without the header chronik.deliver.at waits. Only a new topic can set it."),
         Key(MaxDelay, ConfigType.Long, $"{30 * DayMs}", ConfigValues.Range(0, CenturyMs), "A record that would wait longer is refused."),
-        Key(MaxRecords, ConfigType.Int, "2000000", ConfigValues.Range(1, 20_000_000), "How many records may wait in a partition."),
+        Key(
+            MaxRecords, ConfigType.Int, "2000000", ConfigValues.Range(1, 20_000_000),
+            "How many records may wait in a partition. Further ones get NOT_ENOUGH_REPLICAS, and producers retry. Cancelling still works."),
         Key(
             ResumeAt, ConfigType.String, "", text => text.Length == 0 ? null : DeliveryTime.Parse(Encoding.UTF8.GetBytes(text), out _),
             "After a restore or a take-over: deliver all records that were due from this time on, also a second time."),
-        Key(IdScope, ConfigType.String, "topic", ConfigValues.OneOf("topic", "partition"), "Where an id replaces and cancels records.")
+        Key(
+            IdScope, ConfigType.String, "topic", ConfigValues.OneOf("topic", "partition"),
+            "Whether an id replaces and cancels records in the whole topic, or only in the partition that it is written to.")
             with { Since = FeatureLevel.Recoverable },
     ];
 

@@ -3,7 +3,7 @@ using static Chronik.Metadata.TopicConfigs;
 
 namespace Chronik.Metadata;
 
-/// <summary>The table of all topic configs. Validation, defaults and DescribeConfigs use it.</summary>
+/// <summary>The table of all topic configs. Validation, defaults, DescribeConfigs and docs/topic-settings.md use it.</summary>
 internal static class TopicConfigTable
 {
     private const string MaxLong = "9223372036854775807";
@@ -58,8 +58,8 @@ internal static class TopicConfigTable
             Type = ConfigType.String,
             Default = "",
             BrokerKey = LeaderDataCenter,
-            Doc = "The data centre (chronik.datacenter) where partitions are led while their replica there is in sync, and where most of " +
-                  "their replicas are, so that producers there wait for no other. Empty: any.",
+            Doc = "The data centre (chronik.datacenter) that holds most replicas of each partition, and its leader while a replica " +
+                  "there is in sync. Producers there need not wait for another data centre. Empty: any.",
         },
         Throttled(
             LeaderThrottledReplicas,
@@ -91,7 +91,7 @@ internal static class TopicConfigTable
             Default = "3600000",
             BrokerKey = "log.message.timestamp.after.max.ms",
             Check = Range(0),
-            Doc = "How far a producer's timestamp may lie ahead of the broker's clock, in milliseconds. Not with LogAppendTime.",
+            Doc = "How far a producer's timestamp may lie ahead of the broker's clock, in milliseconds. Only for CreateTime.",
         },
         new ConfigKey
         {
@@ -100,7 +100,7 @@ internal static class TopicConfigTable
             Default = MaxLong,
             BrokerKey = "log.message.timestamp.before.max.ms",
             Check = Range(0),
-            Doc = "How far a producer's timestamp may lie behind the broker's clock, in milliseconds. Not with LogAppendTime.",
+            Doc = "How far a producer's timestamp may lie behind the broker's clock, in milliseconds. Only for CreateTime.",
         },
         new ConfigKey
         {
@@ -206,7 +206,7 @@ internal static class TopicConfigTable
         Ignored("index.interval.bytes", ConfigType.Int, "4096", Range(0), "The index's density is fixed."),
         Ignored("preallocate", ConfigType.Boolean, "false", null, "The write-ahead log is always preallocated, segments never are."),
         Ignored("segment.index.bytes", ConfigType.Int, "10485760", Range(4), "An index grows with its segment."),
-        Ignored("segment.jitter.ms", ConfigType.Long, "0", Range(0), "Closing a segment costs nothing that would have to be spread."),
+        Ignored("segment.jitter.ms", ConfigType.Long, "0", Range(0), "Closing a segment is cheap, so many may close at once."),
         new ConfigKey
         {
             Name = RemoteCopyDisable,

@@ -4,7 +4,7 @@ using static Chronik.Metadata.TopicChangeKind;
 namespace Chronik.Metadata;
 
 /// <param name="Kinds">The commands that must keep the rule.</param>
-/// <param name="Doc">The rule as a sentence for users.</param>
+/// <param name="Doc">The rule as a sentence in docs/topic-settings.md.</param>
 /// <param name="Check">Returns why a change breaks the rule; null if it does not.</param>
 internal sealed record TopicRule(
     TopicChangeKind Kinds, string Doc, Func<TopicChange, string?> Check, KafkaError Error = KafkaError.InvalidConfig);
@@ -21,31 +21,31 @@ internal static class TopicRules
     /// <summary>The rules that need only the values in effect, which is all that <see cref="TopicConfigs.Conflict"/> has.</summary>
     public static readonly IReadOnlyList<(string Doc, Func<Func<string, string>, string?> Check)> OfValues =
     [
-        ("min.compaction.lag.ms is not above max.compaction.lag.ms.", TopicConfigs.RefuseCompactionLags),
-        ("A topic with compaction, key.index or schedule.target has no shorter local retention.",
+        ("min.compaction.lag.ms must not exceed max.compaction.lag.ms.", TopicConfigs.RefuseCompactionLags),
+        ("With remote.storage.enable, a topic with compaction, key.index or schedule.target cannot have a shorter local retention.",
             RemoteConfigs.RefuseShorterLocalRetention),
-        ("With remote.storage.enable, the local retention is not above the retention.", RemoteConfigs.RefuseLongerLocalRetention),
+        ("With remote.storage.enable, the local retention must not exceed the retention.", RemoteConfigs.RefuseLongerLocalRetention),
     ];
 
     /// <summary>The client hears of the first rule that its change breaks.</summary>
     public static readonly IReadOnlyList<TopicRule> All =
     [
-        new(Create, "A schedule's target is another topic, is not internal, and has no schedule.target, schema validation or versions.",
+        new(Create, "A schedule's target cannot be internal, be a schedule, validate schemas, or have key.index=versions.",
             ScheduleConfigs.RefuseTarget),
-        new(Configure, "schedule.target and schedule.delay.ms never change.",
+        new(Configure, "schedule.target and schedule.delay.ms cannot change.",
             change => ScheduleConfigs.RefuseChange(change.Before.Configs, change.Configs)),
         .. OfValues.Select(rule => new TopicRule(SetConfigs, rule.Doc, change => rule.Check(RemoteConfigs.JudgedValues(change)))),
-        new(SetConfigs, "Below level 6, a topic with remote.storage.enable is not compacted.",
+        new(SetConfigs, "Below level 6, a topic with remote.storage.enable cannot be compacted.",
             RemoteConfigs.RefuseCompaction),
         new(SetConfigs, "chronik.schema.validation=payload needs the validation of keys or values.",
             change => SchemaConfigs.Conflict(change.Configs)),
         new(SetConfigs, "The other schedule.* settings need schedule.target.",
             change => ScheduleConfigs.RefuseWithoutTarget(change.Configs)),
-        new(SetConfigs, "A schedule has cleanup.policy=delete and message.timestamp.type=LogAppendTime.",
+        new(SetConfigs, "A schedule gets cleanup.policy=delete and message.timestamp.type=LogAppendTime, and accepts no other values.",
             change => ScheduleConfigs.RefuseWithoutImplied(change.Configs)),
-        new(SetConfigs, "schedule.delay.ms is not above schedule.max.delay.ms.",
+        new(SetConfigs, "schedule.delay.ms must not exceed schedule.max.delay.ms.",
             change => ScheduleConfigs.RefuseDelay(change.Configs)),
-        new(SetConfigs, "Below level 6, milliseconds in schedule.resume.at have no fraction.",
+        new(SetConfigs, "Below level 6, milliseconds in schedule.resume.at cannot have a fraction.",
             ScheduleConfigs.RefuseNewerTime),
         new(SetConfigs, "remote.storage.enable needs brokers with an object store.",
             RemoteConfigs.RefuseWithoutStore),
@@ -55,7 +55,7 @@ internal static class TopicRules
             change => KeyIndexConfigs.RefuseChange(change.Before.Configs, change.Configs)),
         new(SetConfigs, "key.erase.ms, key.index.header and key.required.headers need key.index=versions.",
             change => KeyIndexConfigs.RefuseWithoutVersions(change.Configs)),
-        new(SetConfigs, "A compacted topic has no key.index.header.",
+        new(SetConfigs, "A compacted topic cannot have key.index.header.",
             change => KeyIndexConfigs.RefuseCompactedHeaderIndex(RemoteConfigs.JudgedValues(change))),
         new(Configure, "key.erase.ms can be changed, but not removed.",
             KeyIndexConfigs.RefuseEndOfErasure),
@@ -63,9 +63,9 @@ internal static class TopicRules
             SchemasTopic.RefuseNew),
         new(Configure, "The registry's topic _schemas keeps cleanup.policy=compact, and cannot get durability=relaxed.",
             SchemasTopic.RefuseChange),
-        new(SetConfigs, "A topic that a schedule names cannot get schedule.target, schema validation or key.index=versions.",
+        new(SetConfigs, "A schedule's target cannot get schedule.target, schema validation or key.index=versions.",
             MoveTargets.RefuseToStopSchedule),
-        new(SetConfigs, "A topic that takes a group's dead letters has the limits of a schedule's target, and is not compacted.",
+        new(SetConfigs, "A group's dead-letter topic cannot get compaction, schedule.target, schema validation or key.index=versions.",
             MoveTargets.RefuseToStopLetters),
         new(AddPartitions, "The registry's topic _schemas keeps its one partition.",
             SchemasTopic.RefuseChange, KafkaError.PolicyViolation),

@@ -69,6 +69,7 @@ public sealed partial class ConfigurationReferenceTests
             `--set KEY=VALUE`, or with a short option such as `--data DIR` (`--help` lists them). The command line takes precedence. Keys
             below `akka` go to Akka.NET. Sizes are bytes, or for example `64 KiB`; durations for example `500 ms`, `10 s`, `5 m`.
             `--config` also takes the [`server.properties`](migration.md#settings) of a Kafka broker.
+            [Topic settings](topic-settings.md) have their own page.
 
             An unknown key or an invalid value ends the start with one line that names it, before anything on disk has changed.
             `chronik --check --config FILE` only checks: it exits with 0, or with 1 and that line. It does not notice that a port is in use,
