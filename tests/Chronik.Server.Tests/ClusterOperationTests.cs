@@ -146,7 +146,7 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         await TestCluster.CreateTopicAsync(first.Node!, "t", partitions: 6, replicas: 1);
         (int exit, string? text) = await RunAsync(first, "add");
         Assert.Equal(0, exit);
-        Assert.Contains("--node-id 2 --data DIR --kafka HOST:9092 --akka HOST:2552", text, StringComparison.Ordinal);
+        Assert.Matches(@"--node-id 2 --data DIR --kafka HOST:9092 --akka HOST:(\d+) --seed \S+:\1\b", text);
         Assert.Contains($"--seed 127.0.0.1:{first.AkkaPort}", text, StringComparison.Ordinal);
 
         ChronikHost second = await StartAsync(2, expect: 1, seed: first.AkkaPort);

@@ -58,7 +58,8 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
                 "this node has no address for other nodes: first start it with --akka HOST:PORT, where other nodes can reach it");
         }
 
-        string command = $"chronik --node-id {node} --data DIR --kafka HOST:9092 --akka HOST:2552{seeds}";
+        string port = seeds[(seeds.LastIndexOf(':') + 1)..]; // Firewalls between the nodes already admit a seed's port.
+        string command = $"chronik --node-id {node} --data DIR --kafka HOST:9092 --akka HOST:{port}{seeds}";
         await SayAsync(command, $"On the new machine, with a folder and addresses of its own:\n\n  {command}\n");
         return await Follow.JoinAsync(node);
     }
