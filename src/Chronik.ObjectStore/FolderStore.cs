@@ -96,7 +96,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         try
         {
             // Only Windows checks and renames in one step. Elsewhere, two writers at the same moment may both succeed.
-            FileRetry.Default.Run("create", path, () => File.Move(unfinished, path, overwrite: false));
+            FileRetry.Default.Run("create", path, () => FileRename.Move(unfinished, path, overwrite: false));
             return true;
         }
         catch (IOException) when (File.Exists(path))

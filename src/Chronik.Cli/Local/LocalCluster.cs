@@ -1,4 +1,5 @@
 using System.Globalization;
+using Chronik.Storage;
 
 namespace Chronik.Cli;
 
@@ -45,7 +46,7 @@ internal sealed class LocalCluster(string folder)
     public bool SaveNewOptions()
     {
         if (!File.Exists(NewOptionsFile)) return false;
-        File.Move(NewOptionsFile, OptionsFile, overwrite: true);
+        FileRename.Move(NewOptionsFile, OptionsFile, overwrite: true);
         return true;
     }
 

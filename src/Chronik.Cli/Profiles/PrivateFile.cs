@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Security.AccessControl;
 using System.Security.Principal;
+using Chronik.Storage;
 
 namespace Chronik.Cli;
 
@@ -25,7 +26,7 @@ internal static class PrivateFile
                 file.Flush(flushToDisk: true);
             }
 
-            File.Move(draft, path, overwrite: true);
+            FileRename.Move(draft, path, overwrite: true);
         }
         finally
         {

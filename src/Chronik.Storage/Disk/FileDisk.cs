@@ -74,7 +74,7 @@ public sealed class FileDisk : IDisk
     }
 
     public void Rename(string from, string to) =>
-        FileRetry.Default.Run("rename", $"{from} to {to}", () => File.Move(from, to, overwrite: true));
+        FileRetry.Default.Run("rename", $"{from} to {to}", () => FileRename.Move(from, to, overwrite: true));
 
     public void AwaitWriteback(string path, long position, long length)
     {
@@ -98,7 +98,7 @@ public sealed class FileDisk : IDisk
 
     public void SyncDirectory(string path)
     {
-        // Windows stores names together with the file, and has no directory handle to sync.
+        // Windows documents no sync of a directory. A new file's name is synced with the file, and FileRename waits for the disk.
         if (OperatingSystem.IsWindows()) return;
         SafeFileHandle handle;
         try
