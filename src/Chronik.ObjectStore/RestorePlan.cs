@@ -24,7 +24,8 @@ public sealed record RestorePlan
     public required IReadOnlyList<RestoredTopic> Topics { get; init => (field, _byId, _byName) = (value, null, null); }
 
     /// <summary>Null if the previous cluster was below level 6.</summary>
-    public StoredSettings? Settings { get; init; }
+    [JsonInclude]
+    internal StoredSettings? Settings { get; init; }
 
     /// <summary>True if a surviving node has the records, so the plan only says what the store had at that time.</summary>
     [JsonInclude]

@@ -16,7 +16,8 @@ public sealed record StoredCluster
     public required IReadOnlyList<StoredTopic> Topics { get; init; }
 
     /// <summary>Null in format 1.</summary>
-    public StoredSettings? Settings { get; init; }
+    [JsonInclude]
+    internal StoredSettings? Settings { get; init; }
 
     /// <summary>Null if the object is gone.</summary>
     internal static StoredCluster? Read(IObjectStore store, string key, CancellationToken cancellation) =>
@@ -30,7 +31,7 @@ public sealed record StoredCluster
 }
 
 /// <summary>The metadata of a cluster, without its brokers and topics.</summary>
-public sealed record StoredSettings
+internal sealed record StoredSettings
 {
     /// <summary>Metadata records: settings of all brokers and of groups, users, ACLs, quotas.</summary>
     public required IReadOnlyList<byte[]> Records { get; init; }

@@ -12,7 +12,7 @@ internal static class MessageEmitter
 
         Schema schema = message.Schema;
         code.Summary(About(message));
-        code.Open($"public sealed class {message.Name} : {Interfaces(message)}");
+        code.Open($"{(schema.IsInternal ? "internal" : "public")} sealed class {message.Name} : {Interfaces(message)}");
         if (schema.IsApi)
         {
             code.Summary("The API that the message belongs to.").Line($"public static ApiKey ApiKey => ApiKey.{schema.Name};").Line();

@@ -58,6 +58,9 @@ internal sealed class SchemaParser
             case "record-key" or "record-value":
                 Head(words, at, hasKey: true);
                 break;
+            case "internal":
+                _schema.IsInternal = true;
+                break;
             case "versions":
                 _schema.Versions = Range(Word(words, 1, at), short.MaxValue, at);
                 _schema.Served = _schema.Versions.Low;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Chronik.Model;
 
 namespace Chronik.Metadata;
@@ -50,7 +51,8 @@ public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epo
     : MetadataCommand
 {
     /// <summary>Null if the old cluster has stored none.</summary>
-    public SettingsToRestore? Settings { get; init; }
+    [JsonInclude]
+    internal SettingsToRestore? Settings { get; init; }
 
     public override int Since =>
         Settings is not null || Topics.Any(topic => topic.Source is not null) ? FeatureLevel.Recoverable : FeatureLevel.Compacting;
@@ -58,14 +60,15 @@ public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epo
 
 /// <param name="Records">The old cluster's settings, users, ACLs and quotas, as encoded metadata records.</param>
 /// <param name="TopicDefaults">The values that its topics had if they did not set them.</param>
-public sealed record SettingsToRestore(IReadOnlyList<byte[]> Records, IReadOnlyDictionary<string, string> TopicDefaults);
+internal sealed record SettingsToRestore(IReadOnlyList<byte[]> Records, IReadOnlyDictionary<string, string> TopicDefaults);
 
 /// <param name="Id">The id in the old cluster, which the topic keeps.</param>
 /// <param name="Topic">The topic as it was. It gets fewer replicas if the cluster has fewer brokers.</param>
 public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
 {
     /// <summary>Null if the records come from the cluster's own store.</summary>
-    public RestoreSource? Source { get; init; }
+    [JsonInclude]
+    internal RestoreSource? Source { get; init; }
 }
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>

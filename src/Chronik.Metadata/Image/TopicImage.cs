@@ -22,7 +22,7 @@ public sealed record TopicImage
     public int RestoredPartitions { get; init; }
 
     /// <summary>Null unless the topic was restored from the objects of another cluster or of another topic.</summary>
-    public RestoreSource? RestoreSource { get; init; }
+    internal RestoreSource? RestoreSource { get; init; }
 
     /// <summary>The number of replicas of new partitions.</summary>
     public int ReplicationFactor => Partitions[0].Target.Length;

@@ -80,7 +80,7 @@ public sealed record TopicCreated(
 public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : MetadataRecord
 {
     /// <summary>Null if the records come from the cluster's own store, which has the plan.</summary>
-    public RestoreSource? Source { get; init; }
+    internal RestoreSource? Source { get; init; }
 
     public override int Since => Source is null ? FeatureLevel.Compacting : FeatureLevel.Recoverable;
 }
@@ -89,7 +89,7 @@ public sealed record TopicRestored(TopicId Id, int Epoch, int Partitions) : Meta
 /// <param name="Store">As in chronik.remote.store; null for the cluster's own.</param>
 /// <param name="Topic">The id under which that store has the records.</param>
 /// <param name="Partitions">By number: the outline of each partition's plan, as JSON.</param>
-public sealed record RestoreSource(string? Store, TopicId Topic, IReadOnlyList<string> Partitions);
+internal sealed record RestoreSource(string? Store, TopicId Topic, IReadOnlyList<string> Partitions);
 
 public sealed record TopicDeleted(TopicId Id) : MetadataRecord;
 

@@ -1,7 +1,7 @@
 namespace Chronik.Metadata;
 
 /// <summary>The topics that the object store has of a lost cluster, and that a new cluster restores.</summary>
-public sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics)
+internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopicAnswer> Topics)
 {
     /// <summary>How the new cluster differs from the old one. Null from a node of an older version.</summary>
     public IReadOnlyList<string>? Notes { get; init; }
@@ -10,17 +10,17 @@ public sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTopic
 /// <param name="Records">About how many records: the offsets from the start of each log to its end.</param>
 /// <param name="Missing">How many records between them are lost, because objects are missing.</param>
 /// <param name="LatestUpload">Null if nothing was ever copied.</param>
-public sealed record RestoredTopicAnswer(string Name, int Partitions, long Records, long Missing, DateTimeOffset? LatestUpload);
+internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Records, long Missing, DateTimeOffset? LatestUpload);
 
 /// <summary>A living or a deleted topic whose records the store has.</summary>
 /// <param name="Records">About how many, with the deleted ones that the store still keeps.</param>
 /// <param name="DeletedAt">Null for a living topic.</param>
 /// <param name="KeptUntil">When the first of the deleted records leave the store; null if none will.</param>
-public sealed record KeptTopicAnswer(
+internal sealed record KeptTopicAnswer(
     string Name, string Id, long Records, DateTimeOffset? LatestUpload, DateTimeOffset? DeletedAt, DateTimeOffset? KeptUntil);
 
 /// <summary>The progress or the result of a check of the store.</summary>
-public sealed record VerifyAnswer
+internal sealed record VerifyAnswer
 {
     /// <summary>True for the result.</summary>
     public bool Ended { get; init; }

@@ -6,7 +6,7 @@ namespace Chronik.Metadata;
 /// <param name="PendingBytes">The size of the changes that wait.</param>
 /// <param name="LostObjects">Objects that are known to be damaged, or that are missing and cannot be copied again.</param>
 /// <param name="Problem">Why nothing is copied; null while the store works.</param>
-public sealed record BackupStatus(string Store, double SecondsBehind, long PendingBytes, int LostObjects, string? Problem)
+internal sealed record BackupStatus(string Store, double SecondsBehind, long PendingBytes, int LostObjects, string? Problem)
 {
     private const int NamesMax = 100;
 
@@ -36,7 +36,7 @@ public sealed record BackupStatus(string Store, double SecondsBehind, long Pendi
 /// <param name="Topic">The topic's name.</param>
 /// <param name="BytesLeft">The size of the objects that its leaders have yet to read, as far as they have begun.</param>
 /// <param name="Problem">Why a partition's restore waits; null if none does.</param>
-public sealed record RestoreStatus(string Topic, long BytesLeft, string? Problem)
+internal sealed record RestoreStatus(string Topic, long BytesLeft, string? Problem)
 {
     /// <summary>One status for each topic.</summary>
     internal static List<RestoreStatus> ByTopic(IEnumerable<RestoreStatus> parts) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Chronik.Model;
 
 namespace Chronik.Metadata;
@@ -37,10 +38,12 @@ public sealed record ClusterStatus
     public required IReadOnlyList<TransferStatus> Transfers { get; init; }
 
     /// <summary>By the nodes that answered; null without an object store.</summary>
-    public BackupStatus? Backup { get; init; }
+    [JsonInclude]
+    internal BackupStatus? Backup { get; init; }
 
     /// <summary>Null from a node of an older version.</summary>
-    public IReadOnlyList<RestoreStatus>? Restores { get; init; }
+    [JsonInclude]
+    internal IReadOnlyList<RestoreStatus>? Restores { get; init; }
 }
 
 /// <param name="Leader">The controller.</param>

@@ -28,7 +28,7 @@ internal abstract class MessageType
     private static List<MessageType> Find() =>
     [
         .. typeof(IMessage).Assembly.GetTypes()
-            .Where(type => type is { IsClass: true, IsPublic: true } && type.IsAssignableTo(typeof(IMessage)))
+            .Where(type => type is { IsClass: true, IsNested: false } && type.IsAssignableTo(typeof(IMessage)))
             .OrderBy(type => type.Name, StringComparer.Ordinal)
             .Select(type => (MessageType)Activator.CreateInstance(typeof(Of<>).MakeGenericType(type))!),
     ];
