@@ -30,6 +30,7 @@ namespace Chronik.Broker;
 /// Stops with the actor system's CoordinatedShutdown: in phase before-service-unbind the node transfers its leaderships, in phase
 /// service-stop its actors end.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ChronikNode : IBrokerNode
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);

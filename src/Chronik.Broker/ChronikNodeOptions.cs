@@ -8,6 +8,7 @@ using Chronik.Replication;
 
 namespace Chronik.Broker;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChronikNodeOptions
 {
     /// <summary>The addresses for clients.</summary>
@@ -55,6 +56,7 @@ public sealed record ChronikNodeOptions
     internal long MetadataLogRecords { get; init; } = 10_000;
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterOptions
 {
     /// <summary>Number of nodes that must be present to create a cluster.</summary>

@@ -9,6 +9,7 @@ namespace Chronik.Gateway;
 /// Parent of all connection actors, <c>/user/chronik/connections</c>. Creates one for each connection. Closes connections that are idle for
 /// too long, and those that hold memory that other connections need.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConnectionsActor : UntypedActor, IWithTimers
 {
     private const double LongestSweepSeconds = 15;

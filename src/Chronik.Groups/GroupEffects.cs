@@ -9,11 +9,13 @@ namespace Chronik.Groups;
 /// </summary>
 /// <param name="Id">Comes back with the answers.</param>
 /// <param name="Partitions">At least one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShareOrder(long Id, string GroupId, ShareOrderKind Kind, IReadOnlyList<SharePlace> Partitions);
 
 /// <summary>A partition, and where a share group is to begin there.</summary>
 /// <param name="Offset">The first record; -1 if the time decides.</param>
 /// <param name="SinceMs">The first record that is not older; -1 for the end of the log, -2 for its start.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SharePlace(PartitionId Partition, long Offset = -1, long SinceMs = SharePlace.Latest)
 {
     public const long Latest = -1;
@@ -24,8 +26,10 @@ public readonly record struct SharePlace(PartitionId Partition, long Offset = -1
 /// <param name="Start">Every record before it is finished; -1 if the group does not read the partition.</param>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Open">How many records are not finished yet; -1 if that is not known.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ShareAnswer(KafkaError Error, long Start = -1, int Epoch = 0, long Open = -1);
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupEffects : CoordinatorEffects
 {
     public List<ShareOrder> Orders { get; } = [];

@@ -4,6 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The topics that brokers create for themselves.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class InternalTopics
 {
     /// <summary>Describes __consumer_offsets, which a broker creates when the first group needs it.</summary>

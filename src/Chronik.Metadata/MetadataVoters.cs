@@ -3,6 +3,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetadataVoters
 {
     private const int DefaultVoters = 3;

@@ -7,6 +7,7 @@ namespace Chronik.Model;
 /// A counter that exports each series from the start, with the value 0. An ordinary counter has no series before its first event, so rates
 /// miss that event. Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CounterFamily
 {
     private readonly ConcurrentDictionary<string, CounterSeries> _series = new();
@@ -37,6 +38,7 @@ public sealed class CounterFamily
 }
 
 /// <summary>Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CounterSeries
 {
     private readonly KeyValuePair<string, object?>[] _tags;

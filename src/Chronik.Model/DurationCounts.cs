@@ -7,6 +7,7 @@ namespace Chronik.Model;
 /// interlocked operation. Thread-safe.
 /// </summary>
 /// <remarks>Each bucket is at most 25 % wider than the one before, so a percentile is at most 25 % too large.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DurationCounts
 {
     private const int PerDoubling = 4;

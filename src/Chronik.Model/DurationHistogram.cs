@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 namespace Chronik.Model;
 
 /// <summary>Creates histograms of durations. All have the same buckets, so that they can be compared.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DurationHistogram
 {
     /// <summary>

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace Chronik.Model;
 
 /// <summary>The old name of <see cref="PartitionId"/>, for programs that were compiled against it.</summary>

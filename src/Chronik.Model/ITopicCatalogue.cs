@@ -1,6 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>The topics of the cluster at one moment. Immutable: a change makes another catalogue.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITopicCatalogue
 {
     IEnumerable<string> TopicNames { get; }
@@ -12,4 +13,5 @@ public interface ITopicCatalogue
     CataloguedTopic? FindTopic(TopicId id);
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CataloguedTopic(string Name, TopicId Id, int PartitionCount);

@@ -6,6 +6,7 @@ namespace Chronik.Model;
 /// Timers, at most one per key. Postponing a timer, which each heartbeat does, only stores its new time. The queue corrects the timer's
 /// position when it reaches it. Setting a timer to an earlier time moves it at once, so that old positions do not pile up.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TimerQueue<TKey> where TKey : notnull
 {
     private readonly Dictionary<TKey, Deadline> _deadlines = [];

@@ -1,6 +1,7 @@
 namespace Chronik.Model;
 
 /// <summary>When the leader acknowledges a record.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Durability
 {
     /// <summary>When a majority of the replicas has synced the record to disk.</summary>
@@ -11,6 +12,7 @@ public enum Durability
 }
 
 /// <summary>The source of a record's timestamp.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TimestampType
 {
     CreateTime,
@@ -19,6 +21,7 @@ public enum TimestampType
     LogAppendTime,
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicConfig
 {
     /// <summary>cleanup.policy contains compact: the log keeps the last record of each key.</summary>

@@ -4,6 +4,7 @@ namespace Chronik.ObjectStore;
 /// Objects outside the cluster; each is written once. Keys are paths with '/'. Thread-safe. A call blocks until the store answers, at most
 /// until its timeout, so it belongs on a thread that may wait.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IObjectStore : IDisposable
 {
     /// <summary>Where the store is; for messages.</summary>
@@ -35,9 +36,11 @@ public interface IObjectStore : IDisposable
 
 /// <summary>An object in a list.</summary>
 /// <param name="Written">When it was written, by the store's clock.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoredObject(string Key, DateTimeOffset Written);
 
 /// <summary>The store failed. The message says how to fix it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ObjectStoreException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>True if a later try may succeed without any action.</summary>

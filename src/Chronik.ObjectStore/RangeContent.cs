@@ -4,6 +4,7 @@ using Chronik.Protocol.RecordBatches;
 namespace Chronik.ObjectStore;
 
 /// <summary>The batches of a stored range, and the aborted transactions that read_committed consumers skip. Immutable.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RangeContent
 {
     private const int IndexedBytes = 64 << 10;

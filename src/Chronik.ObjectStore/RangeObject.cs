@@ -7,6 +7,7 @@ namespace Chronik.ObjectStore;
 /// <summary>An aborted transaction of a range. Consumers with read_committed skip its records.</summary>
 /// <param name="First">Where the transaction begins.</param>
 /// <param name="Last">Where its marker is.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoredAbort(long ProducerId, KafkaOffset First, KafkaOffset Last);
 
 /// <summary>The object that holds a range: record batches, then a footer that describes them. The footer is little endian.</summary>
@@ -19,6 +20,7 @@ public readonly record struct StoredAbort(long ProducerId, KafkaOffset First, Ka
 ///   CRC-32C of everything before it, uint32
 /// </code>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RangeObject
 {
     private const int Version = 1;

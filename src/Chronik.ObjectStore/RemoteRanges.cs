@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>Chooses the objects that make up a partition's log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemoteRanges
 {
     /// <summary>Returns the ranges of the log, in order and without overlaps. A gap means that an object is missing.</summary>

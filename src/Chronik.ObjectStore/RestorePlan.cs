@@ -7,6 +7,7 @@ namespace Chronik.ObjectStore;
 /// The topics that a new cluster restores. The plan is made once, from one look at the store, and kept there under the new owner's name. So
 /// an interrupted restore continues with the same plan.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestorePlan
 {
     private Dictionary<Guid, RestoredTopic>? _byId;
@@ -58,6 +59,7 @@ public sealed record RestorePlan
     };
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoredTopic
 {
     public required StoredTopic Topic { get; init; }

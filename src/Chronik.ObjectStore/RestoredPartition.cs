@@ -5,6 +5,7 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>The parts of a partition that are restored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoredPartition
 {
     public static readonly RestoredPartition Empty = new() { Ranges = [] };

@@ -5,6 +5,7 @@ namespace Chronik.ObjectStore;
 /// <summary>
 /// Opens the store that a setting names: s3://bucket/prefix at Amazon, http://host:port/bucket/prefix at a compatible server, or a folder.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreLocation
 {
     private const string S3Scheme = "s3";

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 namespace Chronik.ObjectStore;
 
 /// <summary>A cluster's description of itself, as JSON, so that another cluster can take its place.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredCluster
 {
     public int Format { get; init; } = StoredJson.Format;
@@ -40,6 +41,7 @@ internal sealed record StoredSettings
     public required SortedDictionary<string, string> TopicDefaults { get; init; }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredTopic
 {
     public required string Name { get; init; }
@@ -58,6 +60,7 @@ public sealed record StoredTopic
 }
 
 /// <summary>A cluster that has claimed the store, as JSON. The one with the highest number owns the store.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredOwner
 {
     public int Format { get; init; } = StoredJson.Format;
@@ -82,6 +85,7 @@ public sealed record StoredOwner
         store.TryCreate(StoreKeys.Owner(number), StoredJson.ToBytes(this), cancellation);
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoredJson
 {
     internal const int Format = 1;

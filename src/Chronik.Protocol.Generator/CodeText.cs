@@ -31,5 +31,8 @@ internal sealed class CodeText
         return Line("}" + after);
     }
 
+    /// <summary>Hides the next type from the IntelliSense of users.</summary>
+    public CodeText Hidden() => Line("[System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]");
+
     public override string ToString() => _text.ToString();
 }

@@ -11,7 +11,7 @@ internal static class MessageEmitter
         code.Line("namespace Chronik.Protocol.Messages;").Line();
 
         Schema schema = message.Schema;
-        code.Summary(About(message));
+        code.Summary(About(message)).Hidden();
         code.Open($"{(schema.IsInternal ? "internal" : "public")} sealed class {message.Name} : {Interfaces(message)}");
         if (schema.IsApi)
         {

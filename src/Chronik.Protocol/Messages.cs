@@ -1,6 +1,7 @@
 namespace Chronik.Protocol;
 
 /// <summary>A message that can be written in all of its versions.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMessage
 {
     /// <summary>Writes the body, without the fields that <paramref name="version"/> does not have.</summary>
@@ -8,6 +9,7 @@ public interface IMessage
     void Write(KafkaWriter writer, short version);
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IMessage<TSelf> : IMessage
     where TSelf : IMessage<TSelf>
 {
@@ -23,23 +25,27 @@ public interface IMessage<TSelf> : IMessage
     static abstract TSelf Read(ref KafkaReader reader, short version);
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRequestMessage : IMessage
 {
     ApiKey ApiKey { get; }
 }
 
 /// <summary>A request, with the type of its response.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRequestMessage<TResponse> : IRequestMessage
     where TResponse : IResponseMessage
 {
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IResponseMessage : IMessage
 {
     ApiKey ApiKey { get; }
 }
 
 /// <summary>A response that can tell the client to pause (KIP-219).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IThrottledResponse : IResponseMessage
 {
     /// <summary>How long the client should send nothing, in milliseconds. Not written in versions without this field.</summary>
@@ -47,6 +53,7 @@ public interface IThrottledResponse : IResponseMessage
 }
 
 /// <summary>The key of a record in a coordinator's log. Stored as an int16 record type, followed by the body in version 0.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICoordinatorKey<TSelf> : IMessage<TSelf>
     where TSelf : ICoordinatorKey<TSelf>
 {
@@ -55,6 +62,7 @@ public interface ICoordinatorKey<TSelf> : IMessage<TSelf>
 }
 
 /// <summary>The value of a record in a coordinator's log. Stored as an int16 version, followed by the body in that version.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICoordinatorValue<TSelf> : IMessage<TSelf>
     where TSelf : ICoordinatorValue<TSelf>
 {

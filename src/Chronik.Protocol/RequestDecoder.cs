@@ -2,6 +2,7 @@ using Chronik.Protocol.Messages;
 
 namespace Chronik.Protocol;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestDecoder
 {
     /// <summary>Reads a request's header. The reader is then at the start of the body.</summary>

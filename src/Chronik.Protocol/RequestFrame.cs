@@ -1,6 +1,7 @@
 namespace Chronik.Protocol;
 
 /// <summary>Writes the frames that a client sends: length, header, body.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestFrame
 {
     /// <summary>The writer becomes the owner of the request's records.</summary>

@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Raft;
 
 /// <summary>How a leader sends entries to a peer.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplicationState : byte
 {
     Probe = 0, // One message at a time, to find where the logs agree.
@@ -15,5 +16,6 @@ public enum ReplicationState : byte
 /// <param name="NextOffset">The log end offset that it last reported.</param>
 /// <param name="IsRecovering">True if it lost its disk, and does not count yet.</param>
 /// <param name="SilentTicks">Ticks since the start of the latest round of contact that it has answered.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerProgress(
     LogIndex Match, KafkaOffset NextOffset, ReplicationState State, bool IsLost, bool IsRecovering, long SilentTicks);

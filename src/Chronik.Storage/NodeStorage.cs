@@ -9,6 +9,7 @@ namespace Chronik.Storage;
 /// filling new WAL files with zeros. Each partition has one writer, its actor, which appends to the WAL and to the log, and requests
 /// checkpoints. Large flows get further threads, which sync their segments (<see cref="DirectWrites"/>). docs/formats.md shows the files.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeStorage : IDisposable
 {
     private readonly StorageOptions _options;

@@ -1,6 +1,7 @@
 namespace Chronik.Transactions;
 
 /// <summary>The limits of a coordinator. They never change while it runs.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionLimits
 {
     /// <summary>

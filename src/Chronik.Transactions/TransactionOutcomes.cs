@@ -6,6 +6,7 @@ namespace Chronik.Transactions;
 /// Searches the coordinator's log for the outcome of open transactions. A standby needs this when it takes its cluster over, because its
 /// copy of a partition may lack the marker.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TransactionOutcomes
 {
     private readonly Dictionary<long, List<Open>> _byProducer = [];

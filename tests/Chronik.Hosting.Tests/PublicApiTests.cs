@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Aspire.Hosting;
@@ -14,12 +15,16 @@ namespace Chronik.Hosting.Tests;
 /// </summary>
 public sealed class PublicApiTests
 {
+    private static readonly Type[] OneOfEachPackage =
+    [
+        typeof(ChronikHostingExtensions), typeof(ChronikReadJournal), typeof(ChronikBroker), typeof(ChronikFixture),
+        typeof(ChronikBuilderExtensions),
+    ];
+
+    public static TheoryData<Type> Packages => new(OneOfEachPackage);
+
     [Theory]
-    [InlineData(typeof(ChronikHostingExtensions))]
-    [InlineData(typeof(ChronikReadJournal))]
-    [InlineData(typeof(ChronikBroker))]
-    [InlineData(typeof(ChronikFixture))]
-    [InlineData(typeof(ChronikBuilderExtensions))]
+    [MemberData(nameof(Packages))]
     public void The_public_api_is_the_one_that_was_agreed_on(Type one) => AssertAgreed(one.Assembly, Folder());
 
     [Fact]
@@ -31,6 +36,24 @@ public sealed class PublicApiTests
 
         // An assembly that leaves the package takes its types along.
         Assert.Equal(Directory.GetFiles(folder).Order(), assemblies.Select(assembly => FileOf(assembly, folder)).Order());
+    }
+
+    /// <summary>No test rewrites the two lists. The hidden types are public only because they were released, so never add one.</summary>
+    [Theory]
+    [InlineData("types-for-users.txt", false)]
+    [InlineData("types-hidden.txt", true)]
+    public void A_public_type_is_for_users_or_was_released_and_is_hidden(string list, bool isHidden)
+    {
+        string[] listed = File.ReadAllLines(Path.Combine(Folder(), list));
+        IEnumerable<string> types =
+            from assembly in PackedWith(typeof(ChronikHost).Assembly).Union(OneOfEachPackage.Select(type => type.Assembly))
+            from type in assembly.ExportedTypes
+            let state = type.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State
+            where !type.IsNested && (state == EditorBrowsableState.Never) == isHidden
+            select type.FullName;
+        string unlisted = string.Join(", ", types.Except(listed));
+        Assert.True(unlisted.Length == 0, $"Make these types internal, or add them to PublicApi/types-for-users.txt: {unlisted}");
+        Assert.Empty(listed.Except(types));
     }
 
     private static IEnumerable<Assembly> PackedWith(Assembly assembly) => assembly.GetReferencedAssemblies()

@@ -79,6 +79,7 @@ internal sealed record ControllerSetup(
 }
 
 /// <summary>A change of the metadata was refused, or its result is unknown.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetadataAppendException : Exception
 {
     internal MetadataAppendException(KafkaError error, string message)

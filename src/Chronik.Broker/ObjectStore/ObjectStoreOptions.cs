@@ -4,6 +4,7 @@ namespace Chronik.Broker.Partitions;
 
 /// <summary>The object store of a node.</summary>
 /// <param name="Store">The caller closes the store after the node has stopped.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ObjectStoreOptions(IObjectStore Store)
 {
     /// <summary>The longest time that committed records wait to be uploaded while they do not yet fill an object.</summary>

@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Partitions;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IFetchWaiter
 {
     /// <summary>
@@ -14,6 +15,7 @@ public interface IFetchWaiter
 /// <summary>
 /// The readers that wait for a partition's high watermark. Thread-safe. Each <see cref="Add"/> wakes its waiter at most once.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FetchWaiters
 {
     private readonly object _gate = new();

@@ -10,6 +10,7 @@ namespace Chronik.Broker.Partitions;
 /// The handle of a replica on this node: its published view, its waiting readers and its actor. Thread-safe. The handle stays valid after
 /// the replica has gone; its view then serves nothing.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Partition
 {
     private readonly Lock _readsLock = new();
@@ -34,7 +35,7 @@ public sealed class Partition
 
     /// <summary>The former name of <see cref="Id"/>.</summary>
     [Obsolete("It is called Id now.", true)]
-    [System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public GroupId Group => Id;
 
     public IActorRef Replica { get; }

@@ -10,6 +10,7 @@ namespace Chronik.Broker.Remote;
 /// Reads records that this node's replicas no longer keep from the object store, for clients, on threads of its own.
 /// Recently read objects stay in memory. Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemoteReader : IDisposable
 {
     private const int ClientThreads = 4;

@@ -8,6 +8,7 @@ namespace Chronik.Gateway.Access;
 /// Decides whether a client may do something, by the ACLs that this node has applied. A changed ACL counts from the next check on.
 /// Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog audit)
 {
     private readonly Authorizer _authorizer = new([.. settings.SuperUsers, InProcess.Principal], settings.AllowsUnprotected);

@@ -11,6 +11,7 @@ namespace Chronik.Gateway.Access;
 /// <remarks>
 /// Clients repeat what fails, so the same refusal is logged once a minute. They also choose the names, so there is a limit for all of them.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class AuditLog(ILogger log, TimeProvider time)
 {
     /// <summary>The category of its lines.</summary>

@@ -9,6 +9,7 @@ using Chronik.Security;
 
 namespace Chronik.Gateway;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GatewayMetrics : IDisposable
 {
     public const string MeterName = "Chronik.Gateway";

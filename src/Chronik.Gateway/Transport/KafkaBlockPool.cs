@@ -8,6 +8,7 @@ namespace Chronik.Gateway.Network;
 /// Gives Kestrel's transport blocks of 64 KiB instead of 4 KiB, so that one receive takes all that the kernel has. Kestrel finds the
 /// factory through the service provider. An idle connection holds no block, because the transport waits for data before it rents one.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KafkaBlockPoolFactory : IMemoryPoolFactory<byte>
 {
     public const int BlockBytes = 64 << 10;

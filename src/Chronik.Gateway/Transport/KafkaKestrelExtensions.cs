@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Chronik.Gateway;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KafkaKestrelExtensions
 {
     // Bytes that one connection may have in Kestrel's pipe, in addition to the request memory: two blocks.

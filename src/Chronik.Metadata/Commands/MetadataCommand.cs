@@ -7,6 +7,7 @@ namespace Chronik.Metadata;
 /// <summary>
 /// A request of a client or a broker to change the metadata. <see cref="MetadataMachine.Decide"/> returns a result for each item.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MetadataCommand
 {
     /// <summary>The first level whose nodes know the command. A controller of an older version never receives it.</summary>
@@ -14,12 +15,15 @@ public abstract record MetadataCommand
 }
 
 /// <summary>Sets the cluster's id. The first command of each cluster. Returns one <see cref="ItemResult"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FormCluster(string ClusterId) : MetadataCommand;
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CreateTopics(IReadOnlyList<NewTopic> Topics, bool ValidateOnly = false) : MetadataCommand;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NewTopic
 {
     public required string Name { get; init; }
@@ -38,6 +42,7 @@ public sealed record NewTopic
 }
 
 /// <summary>A partition's brokers as the client chose them, the preferred leader first.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Replicas);
 
 /// <summary>
@@ -47,6 +52,7 @@ public sealed record PartitionAssignment(int Partition, IReadOnlyList<NodeId> Re
 /// <param name="Epoch">All leaders of these topics get higher epochs.</param>
 /// <param name="NextProducerId">Lower producer ids are never allocated.</param>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RestoreTopics(IReadOnlyList<TopicToRestore> Topics, int Epoch, long NextProducerId, bool ValidateOnly = false)
     : MetadataCommand
 {
@@ -64,6 +70,7 @@ internal sealed record SettingsToRestore(IReadOnlyList<byte[]> Records, IReadOnl
 
 /// <param name="Id">The id in the old cluster, which the topic keeps.</param>
 /// <param name="Topic">The topic as it was. It gets fewer replicas if the cluster has fewer brokers.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
 {
     /// <summary>Null if the records come from the cluster's own store.</summary>
@@ -72,10 +79,12 @@ public sealed record TopicToRestore(TopicId Id, NewTopic Topic)
 }
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteTopics(IReadOnlyList<TopicReference> Topics) : MetadataCommand;
 
 /// <param name="Name">Null if the id is given.</param>
 /// <param name="Id"><see cref="TopicId.None"/> if the name is given.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct TopicReference(string? Name, TopicId Id)
 {
     public static TopicReference ByName(string name) => new(name, TopicId.None);
@@ -85,18 +94,22 @@ public readonly record struct TopicReference(string? Name, TopicId Id)
 
 /// <summary>Returns a <see cref="TopicResult"/> per topic.</summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CreatePartitions(IReadOnlyList<MorePartitions> Topics, bool ValidateOnly = false) : MetadataCommand;
 
 /// <param name="TotalCount">The new number of partitions, including the existing ones.</param>
 /// <param name="Assignments">The brokers of each new partition in order; null to let the controller choose.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MorePartitions(string Name, int TotalCount, IReadOnlyList<IReadOnlyList<NodeId>>? Assignments = null);
 
 /// <summary>Replaces all configs of resources (AlterConfigs). Returns a <see cref="ConfigResult"/> per resource.</summary>
 /// <param name="Resources">Keys that are not named return to their defaults.</param>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AlterConfigs(IReadOnlyList<ConfigReplacement> Resources, bool ValidateOnly = false) : MetadataCommand;
 
 /// <summary>The new configs of a resource. A null value is refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigReplacement(ConfigResource Resource, IReadOnlyList<KeyValuePair<string, string?>> Configs);
 
 /// <summary>
@@ -104,12 +117,15 @@ public sealed record ConfigReplacement(ConfigResource Resource, IReadOnlyList<Ke
 /// none.
 /// </summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record IncrementalAlterConfigs(IReadOnlyList<ConfigAlteration> Resources, bool ValidateOnly = false) : MetadataCommand;
 
 /// <summary>The changes of one resource, each key at most once.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigAlteration(ConfigResource Resource, IReadOnlyList<ConfigChange> Changes);
 
 /// <summary>The values are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ConfigOperation : byte
 {
     Set = 0,
@@ -123,9 +139,11 @@ public enum ConfigOperation : byte
 
 /// <param name="Operation">A value that is not in the enumeration is refused.</param>
 /// <param name="Value">The value or the list items; null only for <see cref="ConfigOperation.Delete"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigChange(string Key, ConfigOperation Operation, string? Value);
 
 /// <summary>Allocates a block of producer ids. Returns one <see cref="ProducerIdsResult"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AllocateProducerIds(int Count) : MetadataCommand;
 
 /// <summary>
@@ -133,6 +151,7 @@ public sealed record AllocateProducerIds(int Count) : MetadataCommand;
 /// live broker with another data directory has the id.
 /// </summary>
 /// <param name="Endpoints">The broker's listeners; at least one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack) : MetadataCommand
 {
     public Guid Directory { get; init; }
@@ -163,6 +182,7 @@ public sealed record RegisterBroker(NodeId Id, ImmutableArray<BrokerEndpoint> En
 /// broker does not support the level, or if it is below the current one, because older nodes cannot read records of the current level.
 /// </summary>
 /// <param name="ValidateOnly">True to check the command without changing anything.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeLevel(int Level, bool ValidateOnly = false) : MetadataCommand
 {
     public override int Since => FeatureLevel.Operable;
@@ -173,12 +193,14 @@ public sealed record ChangeLevel(int Level, bool ValidateOnly = false) : Metadat
 /// later leader has reported, UNKNOWN_TOPIC_OR_PARTITION if the partition was deleted.
 /// </summary>
 /// <param name="Leader">The node that leads the partitions.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeIsr(NodeId Leader, IReadOnlyList<PartitionIsr> Partitions) : MetadataCommand
 {
     public override int Since => FeatureLevel.Operable;
 }
 
 /// <summary>The in-sync replicas of a partition, including the leader, and the leader's epoch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionIsr(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Isr);
 
 /// <summary>
@@ -187,6 +209,7 @@ public sealed record PartitionIsr(TopicId Topic, int Partition, LeaderEpoch Epoc
 /// </summary>
 /// <param name="Items">Each partition at most once.</param>
 /// <param name="AllowFactorChange">True if the move may change the number of replicas.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool AllowFactorChange = true) : MetadataCommand
 {
     /// <summary>Whether the balancer sent the command. It leaves partitions alone for a while after an operator has placed some.</summary>
@@ -196,6 +219,7 @@ public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool 
 }
 
 /// <param name="Target">The new brokers, the preferred leader first; null to cancel the current move.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Reassignment(string Topic, int Partition, IReadOnlyList<NodeId>? Target);
 
 /// <summary>
@@ -204,6 +228,7 @@ public sealed record Reassignment(string Topic, int Partition, IReadOnlyList<Nod
 /// shows the end of the move, so a refusal does no harm.
 /// </summary>
 /// <param name="Voters">The group's current voters, in any order.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEpoch Epoch, IReadOnlyList<NodeId> Voters) : MetadataCommand
 {
     /// <summary>
@@ -218,18 +243,21 @@ public sealed record CompleteReassignment(TopicId Topic, int Partition, LeaderEp
 /// Removes a broker that will not return. Returns one <see cref="ItemResult"/>. Refused if the broker is live, because it would register
 /// again at once, and if it has replicas, because no other broker would replace them.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UnregisterBroker(NodeId Id) : MetadataCommand
 {
     public override int Since => FeatureLevel.Operable;
 }
 
 /// <summary>Marks a broker as live or down. Returns one <see cref="ItemResult"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeLiveness(NodeId Id, bool IsLive) : MetadataCommand;
 
 /// <summary>
 /// Drains a broker before it is removed or gets another disk, or ends the draining. Returns one <see cref="ItemResult"/>: POLICY_VIOLATION
 /// names the data that would be lost. Repeating the command changes nothing.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DrainBroker(NodeId Id, bool IsDraining) : MetadataCommand
 {
     public override int Since => FeatureLevel.Operable;

@@ -5,6 +5,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The configs of single groups.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupConfigs
 {
     internal const string ShareLockDuration = "share.record.lock.duration.ms";

@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Metadata;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TopicConfigs
 {
     public const string CleanupPolicy = "cleanup.policy";

@@ -4,6 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The address of a broker's listener, as clients or other brokers use it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BrokerEndpoint(string Listener, string Host, int Port)
 {
     /// <summary>The listener for other brokers. It comes after those for clients, and clients never see it.</summary>
@@ -11,6 +12,7 @@ public readonly record struct BrokerEndpoint(string Listener, string Host, int P
 }
 
 /// <param name="Endpoints">Its listeners; at least one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BrokerImage(NodeId Id, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack)
 {
     /// <summary>

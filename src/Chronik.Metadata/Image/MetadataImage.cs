@@ -8,6 +8,7 @@ namespace Chronik.Metadata;
 /// The persistent dictionaries share most of their nodes between images. So a change to one of thousands of topics is cheap, and readers
 /// may keep old images. Each topic is in both dictionaries, by name and by id.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetadataImage : ITopicCatalogue
 {
     internal static readonly ImmutableSortedDictionary<string, string> NoConfigs =
@@ -65,7 +66,7 @@ public sealed class MetadataImage : ITopicCatalogue
             : null;
 
     [Obsolete("GroupId is called PartitionId now.")]
-    [System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public PartitionImage? Find(GroupId group) => Find(new PartitionId(group.Topic, group.Partition));
 
     /// <summary>The configs that a resource has of its own. A topic must exist.</summary>

@@ -5,6 +5,7 @@ namespace Chronik.Metadata;
 /// <summary>
 /// The first metadata records after a node has taken its cluster over. The node is the only broker and has all partitions.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TakenOver
 {
     /// <summary>

@@ -7,6 +7,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>This version cannot read a metadata record.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetadataFormatException(string message) : Exception(message);
 
 /// <summary>
@@ -18,6 +19,7 @@ public sealed class MetadataFormatException(string message) : Exception(message)
 /// refuses newer ones: if it skipped unknown fields, nodes of different versions would disagree on the metadata.
 /// <see cref="MetadataRecord.Since"/> names the cluster level that a record needs. The code that creates records checks it.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetadataRecordCodec
 {
     private enum RecordType : byte

@@ -1,6 +1,7 @@
 namespace Chronik.Metadata;
 
 /// <summary>The kinds of resources that ACLs protect; the values are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AclResourceType : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
@@ -18,6 +19,7 @@ public enum AclResourceType : byte
 }
 
 /// <summary>How the name of a rule is compared with the name of a resource; the values are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AclPatternType : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
@@ -37,6 +39,7 @@ public enum AclPatternType : byte
 }
 
 /// <summary>What a client does with a resource; the values are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AclOperation : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
@@ -62,6 +65,7 @@ public enum AclOperation : byte
 }
 
 /// <summary>Whether a rule allows or denies; the values are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AclPermission : byte
 {
     /// <summary>A value that Kafka does not know; refused where it is used.</summary>
@@ -82,6 +86,7 @@ public enum AclPermission : byte
 /// <param name="Host">The client's address as text, or its network; <see cref="AnyName"/> for every address.</param>
 /// <param name="Operation">The operation, or <see cref="AclOperation.All"/>.</param>
 /// <param name="Permission">Whether it allows or denies.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AclRule(
     AclResourceType ResourceType,
     string ResourceName,

@@ -6,6 +6,7 @@ namespace Chronik.Metadata;
 /// <param name="User">The name of the principal.</param>
 /// <param name="ClientId">The client id.</param>
 /// <param name="Address">The client's address; never together with the others.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct QuotaEntity(string? User, string? ClientId = null, string? Address = null) : IComparable<QuotaEntity>
 {
     /// <summary>Stands for all names without a quota of their own. No client can have this name.</summary>
@@ -39,6 +40,7 @@ public readonly record struct QuotaEntity(string? User, string? ClientId = null,
 }
 
 /// <summary>The keys of quotas, which are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class QuotaKeys
 {
     /// <summary>Bytes per second that a client may produce.</summary>

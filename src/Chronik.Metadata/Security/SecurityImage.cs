@@ -4,6 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The part of the metadata with users, ACLs, quotas and delegation tokens.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SecurityImage
 {
     /// <summary>A cluster without ACLs, users, quotas and tokens.</summary>
@@ -72,6 +73,7 @@ public sealed record SecurityImage
 /// <summary>One credential's key: a user has one for each mechanism.</summary>
 /// <param name="Name">The name of the user.</param>
 /// <param name="Mechanism">The mechanism.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ScramUser(string Name, ScramMechanism Mechanism) : IComparable<ScramUser>
 {
     public int CompareTo(ScramUser other)

@@ -4,6 +4,7 @@ using Chronik.Model;
 namespace Chronik.Metadata;
 
 /// <summary>The status of the cluster. Facts of nodes that did not answer in time are null.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClusterStatus
 {
     public required string ClusterId { get; init; }
@@ -49,14 +50,17 @@ public sealed record ClusterStatus
 /// <param name="Leader">The controller.</param>
 /// <param name="Epoch">The leader's epoch.</param>
 /// <param name="Members">Voters and learners.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuorumStatus(NodeId Leader, int Epoch, IReadOnlyList<QuorumMemberStatus> Members);
 
 /// <summary>A member of the metadata's group.</summary>
 /// <param name="Node">Its node.</param>
 /// <param name="IsVoter">False for a learner, which only follows the log.</param>
 /// <param name="Lag">Missing records; -1 when unknown.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record QuorumMemberStatus(NodeId Node, bool IsVoter, long Lag);
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatus
 {
     public required NodeId Id { get; init; }
@@ -120,12 +124,14 @@ public sealed record NodeStatus
 /// <summary>How complete a standby's copy is, by its own account.</summary>
 /// <param name="SecondsBehind">The copy has all records that were committed before this time; null while it is incomplete.</param>
 /// <param name="RecordsBehind">Missing records, by the leaders' latest answers.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StandbyStatus(double? SecondsBehind, long RecordsBehind);
 
 /// <param name="Directory">The data directory.</param>
 /// <param name="TotalBytes">The disk's size; -1 when unknown.</param>
 /// <param name="FreeBytes">Free space; -1 when unknown.</param>
 /// <param name="Failure">The reason why storage has stopped; null while it works.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DiskStatus(string Directory, long TotalBytes, long FreeBytes, string? Failure);
 
 /// <param name="Topics">Number of topics.</param>
@@ -133,6 +139,7 @@ public sealed record DiskStatus(string Directory, long TotalBytes, long FreeByte
 /// <param name="UnderReplicated">Partitions with replicas out of sync. Replicas that are being added do not count.</param>
 /// <param name="Leaderless">Partitions without a known leader.</param>
 /// <param name="Moving">Partitions that are being moved.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionCounts(int Topics, int All, int UnderReplicated, int Leaderless, int Moving);
 
 /// <summary>A partition without a leader, or with replicas out of sync.</summary>
@@ -142,6 +149,7 @@ public sealed record PartitionCounts(int Topics, int All, int UnderReplicated, i
 /// <param name="Replicas">The nodes with a replica, the preferred leader first.</param>
 /// <param name="Isr">The in-sync replicas.</param>
 /// <param name="Reason">The problem, for people.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionTrouble(
     string Topic, int Partition, NodeId Leader, IReadOnlyList<NodeId> Replicas, IReadOnlyList<NodeId> Isr, string Reason);
 
@@ -153,6 +161,7 @@ public sealed record PartitionTrouble(
 /// <param name="Fraction">Progress of the slowest new replica, from 0 to 1; null while unknown.</param>
 /// <param name="RecordsLeft">Records that the slowest new replica lacks; -1 while unknown.</param>
 /// <param name="SecondsLeft">Estimated time at the current pace; null without one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveStatus(
     string Topic, int Partition, IReadOnlyList<NodeId> From, IReadOnlyList<NodeId> To, double? Fraction, long RecordsLeft,
     double? SecondsLeft);
@@ -165,6 +174,7 @@ public sealed record MoveStatus(
 /// <param name="Reason">Why it does not move the rest; null when it does, or nothing is left.</param>
 /// <param name="MovesLeft">Partitions that still need another replica, without those that are moving.</param>
 /// <param name="SecondsLeft">Estimated time for all moves at the current pace; null while unknown.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BalancerStatus(bool IsEnabled, string State, string? Reason, int MovesLeft, double? SecondsLeft);
 
 /// <summary>A replica that is being restored from a snapshot.</summary>
@@ -176,9 +186,11 @@ public sealed record BalancerStatus(bool IsEnabled, string State, string? Reason
 /// <param name="BytesDone">Bytes received.</param>
 /// <param name="BytesTotal">Bytes in total; 0 while unknown.</param>
 /// <param name="SecondsLeft">Estimated time at the current pace; null without one.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferStatus(
     string Topic, int Partition, NodeId From, NodeId To, bool IsWaiting, long BytesDone, long BytesTotal, double? SecondsLeft);
 
 /// <param name="Plan">All moves until the cluster is balanced.</param>
 /// <param name="Reason">Why the balancer does not carry out the plan now; null when it does, or nothing is left.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlannedBalance(BalancerPlan Plan, string? Reason);

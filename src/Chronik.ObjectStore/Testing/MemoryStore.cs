@@ -1,6 +1,7 @@
 namespace Chronik.ObjectStore.Testing;
 
 /// <summary>A fault in one call of a <see cref="MemoryStore"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StoreFault
 {
     None,
@@ -10,6 +11,7 @@ public enum StoreFault
 }
 
 /// <summary>A store in memory that fails when a test wants it to.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryStore : IObjectStore
 {
     private readonly SortedDictionary<string, byte[]> _objects = new(StringComparer.Ordinal);

@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Protocol.RecordBatches;
 
 /// <summary>One record of a batch, without a copy.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct RecordView
 {
     private readonly ReadOnlySpan<byte> _headers;
@@ -64,6 +65,7 @@ public readonly ref struct RecordView
     private ProtocolException Skipped() => new($"at offset {Offset}, {WhySkipped}");
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isNull)
 {
     /// <summary>In UTF-8.</summary>
@@ -76,6 +78,7 @@ public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan
 }
 
 /// <summary>Reads the headers of a record without allocations.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public ref struct RecordHeaders
 {
     private RecordScanner _scanner;

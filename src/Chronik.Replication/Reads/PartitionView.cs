@@ -4,6 +4,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>An immutable view of a replica, so that readers need not go through its mailbox. Each change makes a new one.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PartitionView
 {
     /// <summary>True if this node leads and has committed in its own term, so that the high watermark is current.</summary>

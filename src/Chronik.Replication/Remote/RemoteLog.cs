@@ -12,6 +12,7 @@ namespace Chronik.Replication;
 /// it may be deleted, even by a node that knows an older state. The exception is a rewrite, which replaces the last ranges. Only the
 /// leader that wrote its objects can list them.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemoteLog
 {
     public static readonly RemoteLog Empty = new([], KafkaOffset.Zero, isRestored: false, KafkaOffset.Unknown);

@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>The payload of an entry of kind <see cref="EntryKind.Remote"/>: a change of the <see cref="RemoteLog"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemoteLogChange
 {
     private const byte VersionWithErasure = 4; // Level 6.

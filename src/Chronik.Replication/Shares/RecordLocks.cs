@@ -3,13 +3,16 @@ using Chronik.Model;
 namespace Chronik.Replication;
 
 /// <summary>A member of a share group, on one connection. Its locks end with the connection.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShareMember(string Id, long Connection);
 
 /// <summary>A batch of the log, as a reader has found it.</summary>
 /// <param name="HasRecords">False if no member should get it: a marker, an aborted batch, or one that compaction has emptied.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct FoundBatch(KafkaOffset First, KafkaOffset Next, bool HasRecords);
 
 /// <summary>What a member did with a record. The numbers are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum AcknowledgeType : sbyte
 {
     Gap = 0, // There is no record at this offset.
@@ -19,6 +22,7 @@ public enum AcknowledgeType : sbyte
     Renew = 4,
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Acknowledgement(KafkaOffset First, KafkaOffset Next, AcknowledgeType Type) : IOffsetRange;
 
 /// <summary>

@@ -5,6 +5,7 @@ namespace Chronik.Replication;
 /// <summary>
 /// An input of a partition's leader about one share group. Its callbacks run on the replica's thread, and must only hand the answer over.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ShareInput(string GroupId)
 {
     /// <summary>Answers when this replica does not lead, or does not know the group.</summary>
@@ -12,6 +13,7 @@ public abstract record ShareInput(string GroupId)
 }
 
 /// <summary>A member that wants records. One member after the other reads the log itself, and then acquires what it has read.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IShareReader
 {
     /// <summary>
@@ -24,12 +26,14 @@ public interface IShareReader
 }
 
 /// <summary>A reader asks for records. Answered through <see cref="IShareReader.Offer"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AwaitShares(string GroupId, ShareTerms Terms, IShareReader Reader) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error) => Reader.Offer(error, null);
 }
 
 /// <summary>The reader stops waiting for records.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WithdrawReader(string GroupId, IShareReader Reader) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error)
@@ -39,6 +43,7 @@ public sealed record WithdrawReader(string GroupId, IShareReader Reader) : Share
 
 /// <summary>Takes records for a member (<see cref="RecordLocks.Acquire"/>).</summary>
 /// <param name="Answer">Gets the records; null if this replica may no longer lead.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcquireShares(
     string GroupId, IShareReader Reader, ShareMember Member, IReadOnlyList<FoundBatch> Found, int Most, bool IsExact,
     Action<IReadOnlyList<ShareRange>?> Answer) : ShareInput(GroupId)
@@ -47,6 +52,7 @@ public sealed record AcquireShares(
 }
 
 /// <summary>A member says what it did with records. Answered once that is committed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcknowledgeShares(
     string GroupId, ShareMember Member, IReadOnlyList<Acknowledgement> Acknowledgements, Action<KafkaError> Answer) : ShareInput(GroupId)
 {
@@ -54,6 +60,7 @@ public sealed record AcknowledgeShares(
 }
 
 /// <summary>A member is gone: others may have its records.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareInput(GroupId)
 {
     public override void Refuse(KafkaError error)
@@ -64,6 +71,7 @@ public sealed record ReleaseShares(string GroupId, ShareMember Member) : ShareIn
 /// <summary>A request of the group's coordinator. Answered once the change is committed.</summary>
 /// <param name="Epoch">The coordinator's epoch.</param>
 /// <param name="Start">Where the group begins; unknown for the end of the log.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CoordinatorOrder(
     string GroupId, ShareOrderKind Kind, LeaderEpoch Epoch, KafkaOffset Start, Action<KafkaError> Answer) : ShareInput(GroupId)
 {

@@ -1,6 +1,7 @@
 namespace Chronik.Replication;
 
 /// <summary>The settings of a share group that decide on deliveries. The defaults are Kafka's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShareTerms
 {
     public static readonly ShareTerms Default = new();

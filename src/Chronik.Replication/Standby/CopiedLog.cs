@@ -5,6 +5,7 @@ using Chronik.Storage;
 namespace Chronik.Replication;
 
 /// <summary>Reads a node's copies of partitions before their replicas start.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CopiedLog
 {
     private const int ReadBytes = 1 << 20;

@@ -5,6 +5,7 @@ namespace Chronik.Security;
 /// <summary>The principal and host of a client, which ACLs are matched against.</summary>
 /// <param name="Principal">Its identity.</param>
 /// <param name="Host">Its address, as <see cref="HostOf"/> writes it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Client(Principal Principal, string Host)
 {
     /// <summary>

@@ -9,6 +9,7 @@ namespace Chronik.Security;
 /// own, whose key is thrown away. A refused chain is tried again with these two. So the system still checks signatures, dates, constraints
 /// and purposes, and none of its errors is overlooked.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TrustStore
 {
     private const string AuthorityKeyIdentifier = "2.5.29.35";

@@ -4,6 +4,7 @@ using Chronik.Metadata;
 namespace Chronik.Security;
 
 /// <summary>The password that a cluster is created with. It is stored for both mechanisms, and its salt tells it from later ones.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FirstPassword
 {
     private static ReadOnlySpan<byte> Mark => "first-"u8;

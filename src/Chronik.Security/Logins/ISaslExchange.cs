@@ -8,6 +8,7 @@ public interface ISaslExchange
 }
 
 /// <summary>The answer to a token.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SaslStep
 {
     /// <summary>The bytes for the client.</summary>
@@ -53,4 +54,5 @@ public sealed record SaslStep
 /// <param name="Principal">The client.</param>
 /// <param name="ExpiresMs">When its token ends; null: never.</param>
 /// <param name="IsByToken">Whether it logged in with a delegation token. Such a client cannot create tokens.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SaslIdentity(Principal Principal, long? ExpiresMs = null, bool IsByToken = false);

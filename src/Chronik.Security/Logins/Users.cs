@@ -9,6 +9,7 @@ namespace Chronik.Security;
 /// Makes the salts that unknown users are answered with. Clients must not know it before they log in; the cluster id will do.
 /// </param>
 /// <param name="Tokens">The value of <c>delegation.token.secret.key</c>; null: there are no delegation tokens.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoginKeys(string Invention, string? Tokens = null)
 {
     /// <summary>Shows no key, so that a log cannot.</summary>
@@ -21,6 +22,7 @@ public sealed record LoginKeys(string Invention, string? Tokens = null)
 /// <param name="image">The users and tokens.</param>
 /// <param name="keys">The keys of the cluster.</param>
 /// <param name="nowMs">The present time.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Users(SecurityImage image, LoginKeys keys, long nowMs)
 {
     /// <summary>The present time.</summary>

@@ -7,6 +7,7 @@ namespace Chronik.Security;
 /// Measures what clients use of this node, and says how long each has to pause. The answer leaves at once with that time, and the node then
 /// reads nothing from the connection for as long (KIP-219). Thread-safe.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientQuotas
 {
     private const long SweepMs = 60_000;
@@ -172,4 +173,5 @@ public sealed class ClientQuotas
 /// <param name="Clients">The clients that share the quota.</param>
 /// <param name="Rate">What they use per second.</param>
 /// <param name="PauseMs">How long they had to pause lately, on average of the answers that named a pause.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientUsage(QuotaEntity Clients, double Rate, double PauseMs);

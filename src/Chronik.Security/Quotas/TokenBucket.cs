@@ -5,6 +5,7 @@ namespace Chronik.Security;
 /// until the bucket is no longer overdrawn. Not thread-safe.
 /// </summary>
 /// <param name="seconds">How many seconds of the limit the bucket holds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TokenBucket(int seconds = 11)
 {
     private double? _tokens; // Null: full.

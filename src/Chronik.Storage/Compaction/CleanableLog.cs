@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>Chooses the segments of a log that compaction may clean, and measures whether a pass is worth it. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CleanableLog
 {
     /// <summary>

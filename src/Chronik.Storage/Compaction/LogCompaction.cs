@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>How far a log is compacted, and the files of passes that the writer has not yet put in place.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LogCompaction
 {
     private readonly PartitionLog _log;

@@ -2,6 +2,7 @@
 namespace Chronik.Storage;
 
 /// <summary>The identity of a data directory. Changes are on disk before the node acts on them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DirectoryOwner
 {
     private readonly IDisk _disk;

@@ -5,6 +5,7 @@ namespace Chronik.Storage;
 /// <summary>
 /// The data directory of a stopped node. This class changes only its identity, because the rest may be the last copy of the data.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StandbyDirectory : IDisposable
 {
     private readonly IDisk _disk;

@@ -2,6 +2,7 @@ using Chronik.Model;
 
 namespace Chronik.Storage;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogReading
 {
     /// <summary>
@@ -258,4 +259,5 @@ public static class LogReading
 }
 
 /// <summary>The part of a log that lies in one segment: its first offset and its size in bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogRange(KafkaOffset From, long Bytes);

@@ -3,6 +3,7 @@ using Chronik.Model;
 namespace Chronik.Storage;
 
 /// <summary>Finds the segments that a log's retention time or size no longer allows.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogRetention
 {
     /// <summary>

@@ -10,6 +10,7 @@ namespace Chronik.Storage;
 /// never see bytes whose offsets they do not know. Appends are not synced until the next checkpoint. After a crash the log ends at the last
 /// checkpoint, and the WAL has the rest, or refers to it (<see cref="Place"/>).
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PartitionLog
 {
     private readonly IDisk _disk;

@@ -1,5 +1,6 @@
 namespace Chronik.Storage.Testing;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskOperation
 {
     Create,

@@ -17,6 +17,7 @@ namespace Chronik.Storage;
 /// A failed write or sync is final: all queued and later appends fail. If space or file handles are short, the thread repeats the write
 /// until it succeeds, and all appends wait.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Wal
 {
     private const int CheckpointsCarried = 2; // Times CheckpointBytes: the limit for a copy, which is read into memory.

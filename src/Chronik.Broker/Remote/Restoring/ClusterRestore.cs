@@ -18,6 +18,7 @@ internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Not
 /// Restores a cluster that has lost its disks: makes this new cluster the owner of the store, and creates the topics. The partitions'
 /// leaders then restore the records. A second call continues the same plan. A trial does the same, but only reads the store.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClusterRestore
 {
     internal const string NoStore = "this node has no object store: set chronik.remote.store";
