@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.RegularExpressions;
 
 namespace Chronik.EndToEnd.Tests.Standalone;
@@ -38,6 +39,7 @@ public sealed class InstallTests : IDisposable
         string packages = Path.Combine(_home, "packages");
         Directory.CreateDirectory(packages);
         await AtHomeAsync("bash", Path.Combine(Shell.Repository, "deploy", "install"), $"file://{Shell.Repository}", packages);
+        AssertExactVersions(packages);
 
         string chronik = Path.Combine(_home, ".dotnet", "tools", "chronik");
         await using (BrokerProcess tool = new() { File = chronik })
@@ -72,6 +74,19 @@ public sealed class InstallTests : IDisposable
 
         output = await RunAsync("Chronik.Aspire", AppHost);
         Assert.Contains("localhost:", output, StringComparison.Ordinal);
+    }
+
+    private static void AssertExactVersions(string packages)
+    {
+        string manifests = string.Concat(Directory.GetFiles(packages, "*.nupkg").Select(file =>
+        {
+            using ZipArchive package = ZipFile.OpenRead(file);
+            using StreamReader manifest = new(package.Entries.Single(entry => Path.GetExtension(entry.Name) == ".nuspec").Open());
+            return manifest.ReadToEnd();
+        }));
+        Assert.Equal($"[{Only("<version>(.*?)<")}]", Only("<dependency id=\"Chronik[^\"]*\" version=\"(.*?)\""));
+
+        string Only(string pattern) => Assert.Single(Regex.Matches(manifests, pattern).Select(match => match.Groups[1].Value).Distinct());
     }
 
     /// <summary>Runs a program that references one of the packages, or the tests in it.</summary>
