@@ -40,6 +40,8 @@ public sealed class InstallTests : IDisposable
         Directory.CreateDirectory(packages);
         await AtHomeAsync("bash", Path.Combine(Shell.Repository, "deploy", "install"), $"file://{Shell.Repository}", packages);
         AssertExactVersions(packages);
+        string installed = Directory.GetFiles(Path.Combine(_home, ".dotnet", "tools"), "chronik.dll", SearchOption.AllDirectories)[0];
+        NoticesTests.AssertComplete(Path.GetDirectoryName(installed)!);
 
         string chronik = Path.Combine(_home, ".dotnet", "tools", "chronik");
         await using (BrokerProcess tool = new() { File = chronik })
