@@ -4,6 +4,7 @@
 #   docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:9644:9644 -v chronik:/data chronik
 #
 # Port 9644 needs no password, and every client that reaches it can remove brokers: publish it on 127.0.0.1 only.
+# Port 8081 is for the schema registry, which is off by default (deploy/README.md).
 FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY . .
@@ -12,9 +13,10 @@ RUN dotnet publish -c Release -v q --nologo -o /opt/chronik src/Chronik.Server
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /opt/chronik /opt/chronik
 COPY hocon/container.conf /opt/chronik/container.conf
-RUN mkdir /data && chown "$APP_UID" /data
+# A new volume gets the owner of the folder at which it is mounted.
+RUN mkdir /data /backup && chown "$APP_UID" /data /backup
 USER $APP_UID
 VOLUME /data
 STOPSIGNAL SIGTERM
-EXPOSE 9092 9644
+EXPOSE 8081 9092 9644
 ENTRYPOINT ["/opt/chronik/chronik", "--config", "/opt/chronik/container.conf"]

@@ -23,6 +23,7 @@ public sealed class KubernetesTests
     [InlineData("external.type=LoadBalancer", "external.annotations.host=$(POD_NAME).example.com", "options={--rack=a}")]
     [InlineData("httpFrom[0].namespaceSelector.matchLabels.name=monitoring", "imagePullSecrets[0].name=registry")]
     [InlineData("envFrom[0].secretRef.name=object-store", "serviceAccountName=chronik")]
+    [InlineData("registry=null", "backup=null")] // The values of an older chart.
     public void Kubernetes_and_the_broker_know_every_field_and_option_of_the_chart(params string[] values)
     {
         Succeeds(Helm.Run("lint", "--strict", Chart, values));
@@ -34,9 +35,7 @@ public sealed class KubernetesTests
             objects.OfType<V1Service>().Count());
         for (int pod = 0; pod < count; pod++)
         {
-            string[] arguments = [.. nodes.Spec.Template.Spec.Containers[0].Args.Select(argument => argument
-                .Replace("$(POD_NAME)", $"shop-{pod}").Replace("$(POD_INDEX)", $"{pod}").Replace("$(POD_NAMESPACE)", "default"))];
-            ChronikOptions options = CommandLine.Parse(arguments, out string text) ?? throw new InvalidOperationException(text);
+            ChronikOptions options = OptionsOf(objects, pod);
             Assert.Equal(pod, options.NodeId.Value);
             Assert.Equal(Math.Min(count, 3), options.Cluster!.BootstrapExpect);
             Assert.Equal(Math.Min(count, 3), options.Cluster.Seeds.Count);
@@ -54,6 +53,9 @@ public sealed class KubernetesTests
     [InlineData("listeners[0].name=SSL", "'port'")]
     [InlineData("listeners[0].name=SSL,listeners[0].port=9093,advertise=example.com:1", "its own `advertise`")]
     [InlineData("listeners[0].name=SSL,listeners[0].port=9093,external.type=NodePort", "with an `advertise`")]
+    [InlineData("registry.enable=true", "'enable' not allowed")]
+    [InlineData("registry.enabled=true,listeners[0].name=SSL,listeners[0].port=8081", "8081 is the registry's")]
+    [InlineData("backup.store=/data/backup", "/backup/store")]
     public void A_value_that_is_wrong_or_misspelt_is_named(string value, string problem)
     {
         (int code, string said) = Helm.Run("template", "shop", Chart, [value]);
@@ -68,7 +70,7 @@ public sealed class KubernetesTests
         string folder = Directory.CreateTempSubdirectory("chronik-chart-").FullName.Replace('\\', '/');
         try
         {
-            File.WriteAllText($"{folder}/secure.yaml", Example("yaml"));
+            File.WriteAllText($"{folder}/secure.yaml", Example("yaml") + "registry: { enabled: true }");
             List<object> objects = KubernetesYaml.LoadAllFromString(
                 Succeeds(Helm.Tool.Run("", "template", "chronik", Chart, "-f", $"{folder}/secure.yaml")), strict: true);
             V1PodSpec pod = objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec;
@@ -91,7 +93,7 @@ public sealed class KubernetesTests
             Assert.All(options.Kafka, one => Assert.Equal("chronik-0.chronik-nodes.default.svc", one.Info.AdvertisedHost));
             Assert.Equal(("HTTPS", "HTTPS"), (broker.ReadinessProbe.HttpGet.Scheme, broker.LivenessProbe.HttpGet.Scheme));
             string[] ports = [.. options.Kafka.Select(one => broker.Ports.Single(port => port.ContainerPort == one.Endpoint.Port).Name)];
-            Assert.Equal(ports, objects.OfType<V1Service>().Last().Spec.Ports.Select(port => port.TargetPort.Value));
+            Assert.Equal([.. ports, "registry"], objects.OfType<V1Service>().Last().Spec.Ports.Select(port => port.TargetPort.Value));
             Assert.Equal(ports, objects.OfType<V1NetworkPolicy>().Single().Spec.Ingress[0].Ports.Select(port => port.Port.Value));
         }
         finally
@@ -116,6 +118,32 @@ public sealed class KubernetesTests
         Assert.Equal((9094, 31092), (port.Port, port.NodePort));
     }
 
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData]
+    [InlineData("registry.from[0].podSelector.matchLabels.app=shop")]
+    public void Clients_reach_the_registry_through_the_service_and_the_policy(params string[] peers)
+    {
+        List<object> objects = Render(["registry.enabled=true", "registry.hosts={schemas.example}", .. peers]);
+        ChronikOptions options = OptionsOf(objects, pod: 0);
+        string target = objects.OfType<V1Service>().Last().Spec.Ports.Single(port => port.Port == 8081).TargetPort.Value;
+        Assert.Equal($"0.0.0.0:{BrokerOf(objects).Ports.Single(one => one.Name == target).ContainerPort}", $"{options.Registry!.Endpoint}");
+        V1NetworkPolicyIngressRule rule = objects.OfType<V1NetworkPolicy>().Single().Spec.Ingress[^1];
+        Assert.Equal((target, peers.Length), (rule.Ports.Single().Port.Value, rule.FromProperty?.Count ?? 0));
+        Assert.Equal(["shop.default.svc", "shop.default.svc.cluster.local", "schemas.example"], options.HttpHosts);
+    }
+
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData("null", "true")]
+    [InlineData("false", "false")]
+    public void A_backup_has_all_topics_by_default(string allTopics, string expected)
+    {
+        List<object> objects = Render(["backup.store=http://127.0.0.1:9000/backups/shop", $"backup.allTopics={allTopics}"]);
+        Assert.Equal("http://127.0.0.1:9000/backups/shop", OptionsOf(objects, pod: 0).ObjectStore!.Location);
+        Assert.Contains($"chronik.broker.log.remote.storage.enable={expected}", BrokerOf(objects).Args);
+    }
+
     /// <summary>For users without Helm. CHRONIK_UPDATE_DOCS=1 writes the manifest.</summary>
     [HelmFact]
     [Trait("Tier", "2")]
@@ -126,6 +154,18 @@ public sealed class KubernetesTests
         if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1")
             File.WriteAllText(Path.Combine(Repository.Root, Manifest), made);
         Assert.Equal(made, Repository.Read(Manifest));
+    }
+
+    private static List<object> Render(string[] values) =>
+        KubernetesYaml.LoadAllFromString(Succeeds(Helm.Run("template", "shop", Chart, values)), strict: true);
+
+    private static V1Container BrokerOf(List<object> objects) => objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec.Containers[0];
+
+    private static ChronikOptions OptionsOf(List<object> objects, int pod)
+    {
+        string[] arguments = [.. BrokerOf(objects).Args.Select(argument => argument
+            .Replace("$(POD_NAME)", $"shop-{pod}").Replace("$(POD_INDEX)", $"{pod}").Replace("$(POD_NAMESPACE)", "default"))];
+        return CommandLine.Parse(arguments, out string text) ?? throw new InvalidOperationException(text);
     }
 
     private static string Succeeds((int Code, string Output) run)

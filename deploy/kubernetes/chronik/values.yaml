@@ -23,6 +23,17 @@ listeners: []
 # true: the HTTP port and the probes use TLS. The broker needs a certificate for that.
 https: false
 
+# The schema registry, at port 8081 of the service. With `https`, it uses TLS.
+registry:
+  enabled: false
+  from: []  # Who may reach it, as peers of a NetworkPolicy. Empty: everybody, as for the Kafka listeners.
+  hosts: [] # Host names that clients use besides those of the service, such as that of an Ingress. They replace chronik.http-hosts.
+
+# The continuous backup. Give it credentials with `envFrom` or `serviceAccountName`.
+backup:
+  store: ""       # s3://BUCKET/PREFIX, or http(s)://HOST:PORT/BUCKET/PREFIX for another server with the S3 API. Empty: no backup.
+  allTopics: true # false: only the records of topics with remote.storage.enable=true are copied.
+
 # Secrets with certificates, passwords or configuration files. The entries of the secret NAME are the files in /etc/chronik/NAME.
 secrets: []
 

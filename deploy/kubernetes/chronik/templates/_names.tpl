@@ -10,6 +10,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- $plain := dict "name" "PLAINTEXT" "port" 9092 "advertise" .Values.advertise "firstNodePort" .Values.external.firstNodePort }}
 {{- range .Values.listeners | default (list $plain) }}
+{{- if and ($.Values.registry).enabled (eq (int .port) 8081) }}{{ fail "port 8081 is the registry's: give the listener another" }}{{ end }}
 - name: {{ .name | quote }}
   port: {{ int .port }}
   portName: {{ eq (int .port) 9092 | ternary "kafka" (printf "kafka-%d" (int .port)) }}

@@ -76,6 +76,21 @@ spec:
             {{- if .Values.https }}
             - --http=https://0.0.0.0:9644
             {{- end }}
+            {{- /* The parentheses allow for `helm upgrade --reuse-values` from a chart that lacks these values. */}}
+            {{- if (.Values.registry).enabled }}
+            - --registry={{ if .Values.https }}https://{{ end }}0.0.0.0:8081
+            {{- $service := printf "%s.$(POD_NAMESPACE).svc" $name }}
+            {{- $hosts := concat (list $service (printf "%s.cluster.local" $service)) (.Values.registry.hosts | default list) }}
+            # The registry refuses requests under host names that the broker does not know.
+            - --set
+            - {{ printf "chronik.http-hosts=%s" (toJson $hosts) | quote }}
+            {{- end }}
+            {{- if (.Values.backup).store }}
+            - --set
+            - {{ printf "chronik.remote.store=%s" .Values.backup.store | quote }}
+            - --set
+            - chronik.broker.log.remote.storage.enable={{ dig "allTopics" true .Values.backup }}
+            {{- end }}
             {{- range .Values.options }}
             - {{ . | quote }}
             {{- end }}
@@ -95,6 +110,9 @@ spec:
           ports:
             {{- range $listeners }}
             - { name: {{ .portName }}, containerPort: {{ .port }} }
+            {{- end }}
+            {{- if (.Values.registry).enabled }}
+            - { name: registry, containerPort: 8081 }
             {{- end }}
             - { name: http, containerPort: 9644 }
             - { name: nodes, containerPort: 4055 }

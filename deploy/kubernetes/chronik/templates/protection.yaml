@@ -28,6 +28,13 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "chronik.labels" . | nindent 14 }}
+    {{- if (.Values.registry).enabled }}
+    - ports:
+        - { port: registry }
+      {{- with .Values.registry.from }}
+      from: {{- toYaml . | nindent 8 }}
+      {{- end }}
+    {{- end }}
     {{- with .Values.httpFrom }}
     - ports:
         - { port: http }

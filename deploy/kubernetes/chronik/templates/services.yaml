@@ -28,6 +28,9 @@ spec:
     {{- range $listeners }}
     - { name: {{ .portName }}, port: {{ .port }}, targetPort: {{ .portName }} }
     {{- end }}
+    {{- if (.Values.registry).enabled }}
+    - { name: registry, port: 8081, targetPort: registry }
+    {{- end }}
 {{- if .Values.external.type }}
 {{- $external := list }}
 {{- range $listeners }}{{ if .isExternal }}{{ $external = append $external . }}{{ end }}{{ end }}
