@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using Akka.Configuration;
 using Akka.Dispatch;
+using Chronik.Broker.Threads;
 
 namespace Chronik.Broker.Partitions;
 
 /// <summary>
-/// Runs the replicas of clients' partitions (chronik.replica-dispatcher) on a few work items of the thread pool. So heartbeats, the
-/// controller and clients' connections do not wait when thousands of replicas have work at once.
+/// Runs the replicas of clients' partitions (chronik.replica-dispatcher) as a few steps of the <see cref="ActorThreads"/>. So heartbeats,
+/// the controller and clients' connections do not wait when thousands of replicas have work at once.
 /// </summary>
 /// <remarks>
 /// Replicas that serve clients have a queue of their own, and get most turns. So their clients do not wait for thousands of idle groups
@@ -21,7 +22,7 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 
     private sealed class Turns(string id) : ExecutorService(id), IThreadPoolWorkItem
     {
-        private const int RunsAtOnce = 16; // Runs of replicas before other work in the pool gets its turn.
+        private const int RunsAtOnce = 16; // Runs of replicas before other actors get their turn.
 
         private const int OneIn = 4; // Of so many runs, one prefers the replicas without clients.
 
@@ -42,7 +43,7 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
 
         public override void Shutdown()
         {
-            // The threads belong to the pool.
+            // The threads belong to the process.
         }
 
         void IThreadPoolWorkItem.Execute()
@@ -50,7 +51,7 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
             for (int left = RunsAtOnce; left > 0 && Next(prefersOthers: left % OneIn == 1) is { } run; left--) run.Run();
             if (HasWork)
             {
-                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                ActorThreads.Queue(this);
                 return;
             }
 
@@ -70,7 +71,7 @@ internal sealed class ReplicaExecutor(Config config, IDispatcherPrerequisites pr
                 int seen = Interlocked.CompareExchange(ref _workers, workers + 1, workers);
                 if (seen == workers)
                 {
-                    ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                    ActorThreads.Queue(this);
                     return;
                 }
 

@@ -1,5 +1,6 @@
 using Akka.Configuration;
 using Akka.Dispatch;
+using Chronik.Broker.Threads;
 
 namespace Chronik.Broker.Transport;
 
@@ -10,7 +11,7 @@ namespace Chronik.Broker.Transport;
 internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    private const int StepsAtOnce = 64; // After so many steps, other threads of the pool may continue.
+    private const int StepsAtOnce = 64; // After so many steps, other threads may continue.
 
     [ThreadStatic]
     private static Queue<IThreadPoolWorkItem>? _next;
@@ -18,11 +19,11 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
     [ThreadStatic]
     private static bool _isRunning;
 
-    /// <summary>Runs a step after the current one, or on the thread pool if no step is running.</summary>
+    /// <summary>Runs a step after the current one, or on the <see cref="ActorThreads"/> if no step is running.</summary>
     public static void Queue(IThreadPoolWorkItem step)
     {
         if (_isRunning) _next!.Enqueue(step);
-        else ThreadPool.UnsafeQueueUserWorkItem(new First(step), preferLocal: true);
+        else ActorThreads.Queue(new First(step));
     }
 
     /// <summary>Runs a step, and all steps that it queues, on this thread.</summary>
@@ -56,7 +57,7 @@ internal sealed class SameThreadExecutor(Config config, IDispatcherPrerequisites
 
         public override void Shutdown()
         {
-            // The threads belong to the pool.
+            // The threads belong to the process.
         }
     }
 

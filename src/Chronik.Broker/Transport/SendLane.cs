@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Akka.Actor;
+using Chronik.Broker.Threads;
 using Chronik.Model;
 using Chronik.Raft;
 
@@ -67,12 +68,12 @@ internal enum Urgency
 
 /// <summary>
 /// One lane to a peer. The thread that adds the first message sends it at once, together with the messages that other threads add
-/// meanwhile. So a frame holds everything that gathered while the previous one was made. Less urgent messages are left to the thread
-/// pool or to a timer. Thread-safe.
+/// meanwhile. So a frame holds everything that gathered while the previous one was made. Less urgent messages are left to the
+/// <see cref="ActorThreads"/> or to a timer. Thread-safe.
 /// </summary>
 internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, TimeProvider time, BufferPool buffers) : IThreadPoolWorkItem
 {
-    private const int RoundsAtOnce = 8; // Frames that one thread sends for others before the thread pool continues.
+    private const int RoundsAtOnce = 8; // Frames that one thread sends for others before it queues the rest.
 
     /// <summary>The wait of <see cref="Urgency.Later"/>.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(5);
@@ -132,7 +133,6 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
         return true;
     }
 
-    /// <summary>Runs on the thread pool.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         lock (_lock)
@@ -160,7 +160,7 @@ internal sealed class SendLane(PeerLink link, PeerLane lane, int frameBytes, Tim
     {
         if (_scheduled) return;
         _scheduled = true;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        ActorThreads.Queue(this);
     }
 
     private void Send()

@@ -1,11 +1,14 @@
+using Chronik.Model;
+
 namespace Chronik.Storage;
 
 internal sealed class WalQueue
 {
     private readonly object _lock = new();
+    private readonly WakeSignal _signal = WakeSignal.Create();
     private List<WalWrite> _writes = [];
     private long _bytes;
-    private bool _isAwaited; // The writer waits for work.
+    private bool _isAwaited; // The writer waits for work. The thread that clears this flag wakes it.
     private bool _isWoken; // The writer has work that is not in this queue.
     private bool _stopping;
     private bool _stopped;
@@ -20,9 +23,10 @@ internal sealed class WalQueue
             if (_stopped) return false;
             _writes.Add(write);
             if (write.CountsAsQueued) Interlocked.Add(ref _bytes, write.QueuedBytes); // Done does not take this lock.
-            if (_isAwaited) Monitor.Pulse(_lock);
-            return true;
         }
+
+        WakeWriter();
+        return true;
     }
 
     /// <summary>
@@ -40,11 +44,8 @@ internal sealed class WalQueue
     /// <summary>Ends the writer's wait, because a segment was synced. Thread-safe.</summary>
     public void Wake()
     {
-        lock (_lock)
-        {
-            _isWoken = true;
-            if (_isAwaited) Monitor.Pulse(_lock);
-        }
+        lock (_lock) _isWoken = true;
+        WakeWriter();
     }
 
     /// <summary>Call this after a failed write, too.</summary>
@@ -56,18 +57,17 @@ internal sealed class WalQueue
     /// <summary>Waits for work. Returns false if there is none and the writer should end.</summary>
     public bool Wait()
     {
-        lock (_lock)
+        while (true)
         {
-            while (_writes.Count == 0 && !_isWoken)
+            lock (_lock)
             {
+                if (_writes.Count > 0 || _isWoken) return true;
                 if (_stopping) return false;
                 _isAwaited = true;
-                Monitor.Wait(_lock);
-                _isAwaited = false;
             }
-        }
 
-        return true;
+            _signal.Wait();
+        }
     }
 
     public bool Pause(TimeSpan pause)
@@ -85,12 +85,20 @@ internal sealed class WalQueue
         lock (_lock)
         {
             _stopping = true;
-            Monitor.PulseAll(_lock);
+            Monitor.PulseAll(_lock); // Ends a pause.
         }
+
+        WakeWriter();
     }
 
     public void Close()
     {
         lock (_lock) _stopped = true;
+    }
+
+    // Call this outside the lock, which the writer takes as soon as it runs.
+    private void WakeWriter()
+    {
+        if (Interlocked.Exchange(ref _isAwaited, false)) _signal.Wake();
     }
 }

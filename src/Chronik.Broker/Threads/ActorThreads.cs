@@ -1,0 +1,148 @@
+using Chronik.Model;
+
+namespace Chronik.Broker.Threads;
+
+/// <summary>
+/// Runs the steps of actors, and wakes a thread only for a step that no other thread is about to take (docs/decisions/actor-threads.md).
+/// Thread-safe.
+/// </summary>
+/// <remarks>
+/// A step may block, or take long. So a watcher hands overdue steps to .NET's thread pool, which adds threads as needed.
+/// </remarks>
+internal sealed class ActorThreads
+{
+    // Only Linux has a WakeSignal that is cheaper than the thread pool's.
+    private static readonly ActorThreads? OfProcess =
+        OperatingSystem.IsLinux() ? new(Environment.ProcessorCount, TimeSpan.FromMilliseconds(2)) : null;
+
+    [ThreadStatic]
+    private static ActorThreads? _ofThisThread;
+
+    private readonly TimeSpan _overdueAfter;
+    private readonly Lock _lock = new();
+    private readonly Queue<IThreadPoolWorkItem> _steps = new();
+    private readonly Stack<WakeSignal> _sleeping = new(); // The thread that slept last has the warmest cache.
+    private readonly WakeSignal _watcher = WakeSignal.Create();
+    private int _waking; // Threads that were woken, and have not looked for a step yet.
+    private long _added;
+    private bool _isWatched;
+    private volatile bool _isStuck; // A step became overdue while all threads were busy, and none has returned since.
+
+    /// <summary>Starts the threads, which end with the process.</summary>
+    public ActorThreads(int count, TimeSpan overdueAfter)
+    {
+        _overdueAfter = overdueAfter;
+        for (int i = 0; i < count; i++)
+        {
+            WakeSignal signal = WakeSignal.Create();
+            _sleeping.Push(signal);
+            Start("chronik-actors", () => Work(signal));
+        }
+
+        Start("chronik-watcher", Watch);
+    }
+
+    /// <summary>Runs a step on the threads that all nodes of this process share.</summary>
+    public static void Queue(IThreadPoolWorkItem step)
+    {
+        if (OfProcess is { } threads) threads.Add(step);
+        else HandToPool(step);
+    }
+
+    public void Add(IThreadPoolWorkItem step)
+    {
+        if (_isStuck)
+        {
+            HandToPool(step);
+            return;
+        }
+
+        int takenByCaller = _ofThisThread == this ? 1 : 0; // An actor usually sends a message near the end of its step.
+        WakeSignal? thread = null;
+        bool wakesWatcher;
+        lock (_lock)
+        {
+            _steps.Enqueue(step);
+            _added++;
+            if (_steps.Count > _waking + takenByCaller && _sleeping.TryPop(out thread)) _waking++;
+            wakesWatcher = !_isWatched && _steps.Count > _waking;
+            _isWatched |= wakesWatcher;
+        }
+
+        thread?.Wake();
+        if (wakesWatcher) _watcher.Wake();
+    }
+
+    private static void HandToPool(IThreadPoolWorkItem step) => ThreadPool.UnsafeQueueUserWorkItem(step, preferLocal: false);
+
+    // UnsafeStart keeps the caller's AsyncLocal values away from the thread.
+    private static void Start(string name, ThreadStart run) => new Thread(run) { Name = name, IsBackground = true }.UnsafeStart();
+
+    private void Work(WakeSignal signal)
+    {
+        _ofThisThread = this;
+        ExecutionContext empty = ExecutionContext.Capture()!;
+        while (true)
+        {
+            signal.Wait();
+            for (bool wasWoken = true; Take(signal, wasWoken) is { } step; wasWoken = false)
+            {
+                step.Execute();
+
+                // As in the thread pool, a step inherits no context from the step before it.
+                ExecutionContext.Restore(empty);
+                SynchronizationContext.SetSynchronizationContext(null);
+            }
+        }
+    }
+
+    /// <summary>Returns null if no step waits. The thread then counts as sleeping.</summary>
+    private IThreadPoolWorkItem? Take(WakeSignal signal, bool wasWoken)
+    {
+        lock (_lock)
+        {
+            _isStuck = false;
+            if (wasWoken) _waking--;
+            if (!_steps.TryDequeue(out IThreadPoolWorkItem? step)) _sleeping.Push(signal);
+            return step;
+        }
+    }
+
+    private void Watch()
+    {
+        while (true)
+        {
+            _watcher.Wait();
+            long addedBefore;
+            do
+            {
+                addedBefore = Volatile.Read(ref _added);
+                Thread.Sleep(_overdueAfter);
+            }
+            while (HandOverOverdue(addedBefore));
+        }
+    }
+
+    /// <summary>Returns false if no step was added meanwhile. The watcher then sleeps, so that an idle node uses no processor.</summary>
+    private bool HandOverOverdue(long addedBefore)
+    {
+        while (true)
+        {
+            IThreadPoolWorkItem overdue;
+            lock (_lock)
+            {
+                long addedSince = _added - addedBefore;
+                if (_steps.Count <= addedSince)
+                {
+                    _isWatched = addedSince > 0;
+                    return _isWatched;
+                }
+
+                overdue = _steps.Dequeue();
+                _isStuck = _sleeping.Count == 0;
+            }
+
+            HandToPool(overdue);
+        }
+    }
+}
