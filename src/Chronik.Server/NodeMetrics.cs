@@ -134,7 +134,11 @@ internal sealed class NodeMetrics : IDisposable
     private void Probe(Akka.Dispatch.MessageDispatcher dispatcher)
     {
         long posted = Stopwatch.GetTimestamp();
-        dispatcher.Schedule(() => _dispatcherDelay.Record(Stopwatch.GetElapsedTime(posted).TotalSeconds));
+
+        // The probe passes the thread pool, too, because the actors' timers and tasks run there.
+        ThreadPool.QueueUserWorkItem(_ => dispatcher.Schedule(Record));
+
+        void Record() => _dispatcherDelay.Record(Stopwatch.GetElapsedTime(posted).TotalSeconds);
     }
 
     private void Gauge(string name, string? unit, string description, Func<long> value) =>

@@ -44,13 +44,18 @@ public sealed class ActorThreadsTests
     {
         ActorThreads threads = new(1, Soon);
         TaskCompletionSource release = new();
-        Task<Thread> blocked = RunAsync(threads, release.Task.Wait);
-        while (!(await RunAsync(threads)).IsThreadPoolThread)
+        TaskCompletionSource blocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (!blocked.Task.IsCompleted)
         {
-            blocked = RunAsync(threads, release.Task.Wait); // The thread started late, so the pool got the blocking step.
+            await Task.WhenAny(blocked.Task, RunAsync(threads, () =>
+            {
+                if (Thread.CurrentThread.IsThreadPoolThread) return; // The actor thread started late.
+                blocked.SetResult();
+                release.Task.Wait();
+            }));
         }
 
-        Assert.False(blocked.IsCompleted);
+        Assert.True((await RunAsync(threads)).IsThreadPoolThread);
         release.SetResult();
         using CancellationTokenSource timeout = new(Patience);
         while ((await RunAsync(threads)).IsThreadPoolThread) await Task.Delay(Soon, timeout.Token);

@@ -7,7 +7,8 @@ namespace Chronik.Broker.Threads;
 /// Thread-safe.
 /// </summary>
 /// <remarks>
-/// A step may block, or take long. So a watcher hands overdue steps to .NET's thread pool, which adds threads as needed.
+/// A step may block, or take long. So a watcher wakes another thread for an overdue step. If all are busy, it hands the step to .NET's
+/// thread pool, which adds threads as needed.
 /// </remarks>
 internal sealed class ActorThreads
 {
@@ -138,8 +139,15 @@ internal sealed class ActorThreads
                     return _isWatched;
                 }
 
+                if (_sleeping.TryPop(out WakeSignal? thread))
+                {
+                    _waking++;
+                    thread.Wake();
+                    return true;
+                }
+
                 overdue = _steps.Dequeue();
-                _isStuck = _sleeping.Count == 0;
+                _isStuck = true;
             }
 
             HandToPool(overdue);

@@ -24,6 +24,9 @@ public sealed class WakeSignalTests
         await third.WaitAsync(Patience);
     }
 
+    [Fact]
+    public void Linux_has_POSIX_semaphores() => Assert.Equal(OperatingSystem.IsLinux(), WakeSignal.Create() is not WakeSignal.Portable);
+
     private static Task WaitAsync(WakeSignal signal) =>
         Task.Factory.StartNew(signal.Wait, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }
