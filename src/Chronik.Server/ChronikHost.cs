@@ -290,7 +290,7 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>The certificates of the ports; none without TLS.</summary>
     internal IReadOnlyCollection<CertificateStore> Certificates => _ports.Certificates.All;
 
-    private ActorSystem Actors => _ports.App.Services.GetRequiredService<ActorSystem>();
+    internal ActorSystem Actors => _ports.App.Services.GetRequiredService<ActorSystem>();
 
     private static int NewestLevel =>
         int.TryParse(Environment.GetEnvironmentVariable(NewestLevelVariable), CultureInfo.InvariantCulture, out int level)

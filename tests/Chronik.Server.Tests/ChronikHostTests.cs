@@ -38,6 +38,22 @@ public sealed class ChronikHostTests : IDisposable
     }
 
     [Fact]
+    public async Task Actors_have_their_own_threads_on_Linux()
+    {
+        await using ChronikHost host = await StartAsync();
+
+        // The thread pool takes a step while other tests keep all actor threads busy.
+        await Eventually.GetAsync(ThreadOfStepAsync, name => OperatingSystem.IsLinux() == (name == "chronik-actors"));
+
+        Task<string?> ThreadOfStepAsync()
+        {
+            TaskCompletionSource<string?> name = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            host.Actors.Dispatchers.DefaultGlobalDispatcher.Schedule(() => name.SetResult(Thread.CurrentThread.Name));
+            return name.Task;
+        }
+    }
+
+    [Fact]
     public async Task Durations_have_buckets_in_seconds_and_every_metric_has_a_help_text()
     {
         await using ChronikHost host = await StartAsync();
