@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -71,7 +72,7 @@ internal sealed class CoordinatorRouter(
 
     /// <summary>Has no timeout, because a join or sync waits for the other members.</summary>
     private static Task<IResponseMessage> AskCoordinatorAsync(IActorRef coordinator, ICoordinatorRequest request) =>
-        coordinator.Ask<IResponseMessage>(request, Timeout.InfiniteTimeSpan);
+        DirectAsk<IResponseMessage>.SendAsync(coordinator, request);
 
     private async Task<(KafkaError Error, NodeId Coordinator)> FindCoordinatorAsync(
         string name, string key, LocalCoordinators coordinators)
