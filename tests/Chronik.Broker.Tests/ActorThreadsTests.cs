@@ -40,7 +40,7 @@ public sealed class ActorThreadsTests
     }
 
     [Fact]
-    public async Task The_pool_runs_steps_only_while_all_threads_are_blocked()
+    public async Task The_pool_takes_over_for_a_while_when_all_threads_are_blocked()
     {
         ActorThreads threads = new(1, Soon);
         TaskCompletionSource release = new();
@@ -59,6 +59,17 @@ public sealed class ActorThreadsTests
         release.SetResult();
         using CancellationTokenSource timeout = new(Patience);
         while ((await RunAsync(threads)).IsThreadPoolThread) await Task.Delay(Soon, timeout.Token);
+    }
+
+    [Fact]
+    public async Task The_pool_takes_over_when_steps_pile_up()
+    {
+        ActorThreads threads = new(1, Never);
+        Task<Thread>[] steps = [];
+        await RunAsync(threads, () => steps = [.. Enumerable.Range(0, 10).Select(_ => RunAsync(threads))]);
+        Thread[] ran = await Task.WhenAll(steps);
+        Assert.DoesNotContain(ran[..3], thread => thread.IsThreadPoolThread);
+        Assert.Contains(ran[3..], thread => thread.IsThreadPoolThread);
     }
 
     [Fact]

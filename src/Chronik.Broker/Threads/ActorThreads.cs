@@ -7,11 +7,14 @@ namespace Chronik.Broker.Threads;
 /// Thread-safe.
 /// </summary>
 /// <remarks>
-/// A step may block, or take long. So a watcher wakes another thread for an overdue step. If all are busy, it hands the step to .NET's
-/// thread pool, which adds threads as needed.
+/// A step may block, or take long. So a watcher wakes another thread for an overdue step. If all are busy, or steps pile up,
+/// .NET's thread pool takes all steps for a while. It adds threads as needed, and is faster when its threads rarely sleep.
 /// </remarks>
 internal sealed class ActorThreads
 {
+    private const int OverloadMs = 500;
+    private const int BacklogPerThread = 2;
+
     // Only Linux has a WakeSignal that is cheaper than the thread pool's.
     private static readonly ActorThreads? OfProcess =
         OperatingSystem.IsLinux() ? new(Environment.ProcessorCount, TimeSpan.FromMilliseconds(2)) : null;
@@ -20,6 +23,7 @@ internal sealed class ActorThreads
     private static ActorThreads? _ofThisThread;
 
     private readonly TimeSpan _overdueAfter;
+    private readonly int _maxBacklog;
     private readonly Lock _lock = new();
     private readonly Queue<IThreadPoolWorkItem> _steps = new();
     private readonly Stack<WakeSignal> _sleeping = new(); // The thread that slept last has the warmest cache.
@@ -27,12 +31,13 @@ internal sealed class ActorThreads
     private int _waking; // Threads that were woken, and have not looked for a step yet.
     private long _added;
     private bool _isWatched;
-    private volatile bool _isStuck; // A step became overdue while all threads were busy, and none has returned since.
+    private long _overloadedUntilMs;
 
     /// <summary>Starts the threads, which end with the process.</summary>
     public ActorThreads(int count, TimeSpan overdueAfter)
     {
         _overdueAfter = overdueAfter;
+        _maxBacklog = BacklogPerThread * count;
         for (int i = 0; i < count; i++)
         {
             WakeSignal signal = WakeSignal.Create();
@@ -52,7 +57,7 @@ internal sealed class ActorThreads
 
     public void Add(IThreadPoolWorkItem step)
     {
-        if (_isStuck)
+        if (Environment.TickCount64 < Volatile.Read(ref _overloadedUntilMs))
         {
             HandToPool(step);
             return;
@@ -65,6 +70,7 @@ internal sealed class ActorThreads
         {
             _steps.Enqueue(step);
             _added++;
+            if (_steps.Count > _maxBacklog) NoteOverload();
             if (_steps.Count > _waking + takenByCaller && _sleeping.TryPop(out thread)) _waking++;
             wakesWatcher = !_isWatched && _steps.Count > _waking;
             _isWatched |= wakesWatcher;
@@ -78,6 +84,8 @@ internal sealed class ActorThreads
 
     // UnsafeStart keeps the caller's AsyncLocal values away from the thread.
     private static void Start(string name, ThreadStart run) => new Thread(run) { Name = name, IsBackground = true }.UnsafeStart();
+
+    private void NoteOverload() => Volatile.Write(ref _overloadedUntilMs, Environment.TickCount64 + OverloadMs);
 
     private void Work(WakeSignal signal)
     {
@@ -102,7 +110,6 @@ internal sealed class ActorThreads
     {
         lock (_lock)
         {
-            _isStuck = false;
             if (wasWoken) _waking--;
             if (!_steps.TryDequeue(out IThreadPoolWorkItem? step)) _sleeping.Push(signal);
             return step;
@@ -147,7 +154,7 @@ internal sealed class ActorThreads
                 }
 
                 overdue = _steps.Dequeue();
-                _isStuck = true;
+                NoteOverload();
             }
 
             HandToPool(overdue);
