@@ -1,4 +1,5 @@
 using Chronik.Broker.Threads;
+using Xunit;
 
 namespace Chronik.Broker.Tests;
 

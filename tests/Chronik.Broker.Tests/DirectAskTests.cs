@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker.Threads;
+using Xunit;
 
 namespace Chronik.Broker.Tests;
 

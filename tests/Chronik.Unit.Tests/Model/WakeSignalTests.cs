@@ -1,5 +1,3 @@
-using Chronik.Model;
-
 namespace Chronik.Model.Tests;
 
 public sealed class WakeSignalTests
