@@ -18,6 +18,7 @@ GROUPS = {
         ("await ProduceAsync, 50 tasks", "Applications", "awaits `ProduceAsync` in 50 tasks"),
         ("Transactions", "Applications", "commits transactions of 10 records"),
         ("Read with 20 consumers", "Reading", "20 readers of the same 200 MB"),
+        ("Read from the disk, beside a producer", "Reading", "1.6 GB from the disk, beside a producer"),
     ],
     "Less is better": [
         ("Start", "Start and rest", "process start, until Metadata is answered"),
