@@ -41,18 +41,7 @@ public sealed partial class ConfigurationReferenceTests
     }
 
     [Fact]
-    public void The_configuration_page_matches_the_reference()
-    {
-        string made = MakePage();
-        if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1")
-        {
-            File.WriteAllText(Path.Combine(Repository.Root, Page), made);
-        }
-
-        Assert.True(
-            Repository.Exists(Page) && Repository.Read(Page) == made,
-            $"{Page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it again");
-    }
+    public void The_configuration_page_matches_the_reference() => Repository.AssertGenerated(Page, MakePage());
 
     [Fact]
     public void The_configuration_page_has_each_heading_once() =>

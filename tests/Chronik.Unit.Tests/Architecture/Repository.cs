@@ -41,6 +41,14 @@ internal static class Repository
 
     public static bool Exists(string path) => Path.Exists(Path.Combine(Root, path));
 
+    public static void AssertGenerated(string page, string text)
+    {
+        if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1") File.WriteAllText(Path.Combine(Root, page), text);
+        Assert.True(
+            Exists(page) && Read(page) == text,
+            $"{page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it again");
+    }
+
     /// <summary>The projects and packages that a project references, including our own analyzers.</summary>
     public static (string[] Projects, string[] Packages) References(string project)
     {

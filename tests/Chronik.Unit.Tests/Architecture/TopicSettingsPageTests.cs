@@ -29,18 +29,7 @@ public sealed partial class TopicSettingsPageTests
         $"Settings that do not match exactly one of {nameof(Sections)}:");
 
     [Fact]
-    public void The_page_matches_the_settings_and_rules()
-    {
-        string made = MakePage();
-        if (Environment.GetEnvironmentVariable("CHRONIK_UPDATE_DOCS") == "1")
-        {
-            File.WriteAllText(Path.Combine(Repository.Root, Page), made);
-        }
-
-        Assert.True(
-            Repository.Exists(Page) && Repository.Read(Page) == made,
-            $"{Page} is stale: CHRONIK_UPDATE_DOCS=1 dotnet test tests/Chronik.Unit.Tests writes it again");
-    }
+    public void The_page_matches_the_settings_and_rules() => Repository.AssertGenerated(Page, MakePage());
 
     private static string MakePage() => $"""
         # Topic settings
