@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
@@ -118,6 +120,30 @@ public sealed class NodeTests
         Assert.False(await ConfirmAsync());
 
         Task<bool> ConfirmAsync() => partition.ConfirmReadAsync().WaitAsync(Eventually.Timeout);
+    }
+
+    [Fact]
+    public async Task Questions_and_waits_end_when_their_replica_stops()
+    {
+        await using NodeFixture fixture = await NodeFixture.StartAsync();
+        Partition partition = await fixture.CreateAsync("t");
+        IReplicaCalls calls = fixture.Node.Backup.Replicas;
+        Task<bool> waiting = Task.Factory.StartNew(
+            () => calls.Await(partition, _ => false, TimeSpan.FromHours(1), default), TaskCreationOptions.LongRunning);
+        Task unanswered = partition.AskAsync<object>(CloseSegment.Instance);
+
+        await fixture.Node.SubmitAsync(new DeleteTopics([TopicReference.ByName("t")]), Eventually.Timeout);
+
+        Assert.False(await waiting.WaitAsync(Eventually.Timeout));
+        RemoteLogChange change = new() { ExpectedEnd = KafkaOffset.Zero, End = KafkaOffset.Zero };
+        Task[] questions =
+        [
+            unanswered, partition.DeleteRecordsAsync(KafkaOffset.Unknown), partition.DescribeProducersAsync(),
+            partition.DescribeMovesAsync(maxRecords: 1), partition.DescribeQuorumAsync(),
+            Task.Run(() => calls.ChangeRemoteLog(partition, change, default)),
+        ];
+        foreach (Task question in questions)
+            Assert.Equal("t-0 has stopped on this node", (await Assert.ThrowsAsync<AskTimeoutException>(() => question)).Message);
     }
 
     [Fact]

@@ -211,13 +211,13 @@ internal sealed class Compactor : IDisposable
         PartitionLog log = partition.Published.Log;
         long began = Stopwatch.GetTimestamp();
         if (log.Compaction.AwaitsCheckpoint) partition.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
-        while (log.Compaction.AwaitsCheckpoint && Stopwatch.GetElapsedTime(began) < LocalAsk.Timeout)
+        while (log.Compaction.AwaitsCheckpoint && !partition.HasStopped && Stopwatch.GetElapsedTime(began) < LocalAsk.Timeout)
             _stop.Token.WaitHandle.WaitOne(CheckpointPause);
         _stop.Token.ThrowIfCancellationRequested();
     }
 
     private TAnswer Ask<TAnswer>(Partition partition, object request) =>
-        partition.Replica.Ask<TAnswer>(request, LocalAsk.Timeout, _stop.Token).GetAwaiter().GetResult();
+        partition.AskAsync<TAnswer>(request, _stop.Token).GetAwaiter().GetResult();
 
     private void Pace(int bytes)
     {

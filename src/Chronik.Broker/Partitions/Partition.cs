@@ -14,6 +14,7 @@ namespace Chronik.Broker.Partitions;
 public sealed class Partition
 {
     private readonly Lock _readsLock = new();
+    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile PartitionView _view;
     private IActorRef? _readIndex;
 
@@ -70,6 +71,9 @@ public sealed class Partition
 
     public FetchWaiters Waiters { get; } = new();
 
+    /// <summary>True once the replica's actor has stopped. It answers nothing after that, and its view stays as it is.</summary>
+    internal bool HasStopped => _stopped.Task.IsCompleted;
+
     /// <summary>Sends a batch to the replica. Its sink always gets a result. Batches of one caller are appended in order.</summary>
     public void Append(AppendRequest request)
     {
@@ -119,15 +123,14 @@ public sealed class Partition
     /// Makes every record before <paramref name="before"/> unreadable for good; <see cref="KafkaOffset.Unknown"/> stands for the high
     /// watermark (KIP-107). The task completes when the deletion would survive a crash.
     /// </summary>
-    public Task<DeleteRecordsResult> DeleteRecordsAsync(KafkaOffset before) =>
-        Replica.Ask<DeleteRecordsResult>(new DeleteRecords(before), LocalAsk.Timeout);
+    public Task<DeleteRecordsResult> DeleteRecordsAsync(KafkaOffset before) => AskAsync<DeleteRecordsResult>(new DeleteRecords(before));
 
     public Task<IReadOnlyList<ProducerSummary>> DescribeProducersAsync() =>
-        Replica.Ask<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance, LocalAsk.Timeout);
+        AskAsync<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance);
 
     /// <summary>The scheduled records and dead letters that wait here; null unless this replica leads.</summary>
     internal async Task<IReadOnlyList<MoverStatus>?> DescribeMovesAsync(int maxRecords) =>
-        (await Replica.Ask<MovesDescribed>(new DescribeMoves(maxRecords), LocalAsk.Timeout).ConfigureAwait(false)).Moves;
+        (await AskAsync<MovesDescribed>(new DescribeMoves(maxRecords)).ConfigureAwait(false)).Moves;
 
     internal Task<FoundIds> FindIdsAsync(KeyId[] ids)
     {
@@ -139,7 +142,19 @@ public sealed class Partition
     /// <summary>
     /// Returns the state of the partition's Raft group (DescribeQuorum, KIP-595). Only the leader knows the log ends of the other members.
     /// </summary>
-    public Task<QuorumState> DescribeQuorumAsync() => Replica.Ask<QuorumState>(DescribeQuorum.Instance, LocalAsk.Timeout);
+    public Task<QuorumState> DescribeQuorumAsync() => AskAsync<QuorumState>(DescribeQuorum.Instance);
+
+    /// <summary>Fails at once if the replica stops, because a caller such as the compactor serves all partitions with one thread.</summary>
+    /// <exception cref="AskTimeoutException">The replica has not answered in time, or has stopped.</exception>
+    internal async Task<TAnswer> AskAsync<TAnswer>(object question, CancellationToken cancellation = default)
+    {
+        Task<TAnswer> answer = Replica.Ask<TAnswer>(question, LocalAsk.Timeout, cancellation);
+        await Task.WhenAny(answer, _stopped.Task).ConfigureAwait(false);
+        return answer.IsCompleted ? await answer.ConfigureAwait(false) : throw new AskTimeoutException($"{Name} has stopped on this node");
+    }
+
+    /// <summary>The replica's actor calls this after its last answer.</summary>
+    internal void NoteStop() => _stopped.SetResult();
 
     /// <summary>Returns the view as clients may see it now: without the leader's role once the lease has expired.</summary>
     internal PartitionView Shown(PartitionView view)

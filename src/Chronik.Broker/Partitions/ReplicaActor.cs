@@ -94,6 +94,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _node.Ticker.Sleep(_self);
         _node.Peers.Unregister(_spec.Group);
         _replica.End(_stopError, _failure);
+        _effects.Partition!.NoteStop();
     }
 
     private void Handle(object message)

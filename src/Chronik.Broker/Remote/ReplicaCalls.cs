@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
@@ -18,7 +17,7 @@ internal interface IReplicaCalls
     /// </summary>
     KafkaOffset? RestoreBatches(Partition partition, BufferSlice batches, CancellationToken cancellation);
 
-    /// <summary>Waits for a condition; false after the timeout.</summary>
+    /// <summary>Waits for a condition; false after the timeout, or when the replica has stopped.</summary>
     bool Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation);
 
     /// <summary>Asks all nodes. A partition is missing if no leader answers for it.</summary>
@@ -33,17 +32,17 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionCopies copies, Nod
     private const int PollMs = 1;
 
     public bool ChangeRemoteLog(Partition partition, RemoteLogChange change, CancellationToken cancellation) =>
-        partition.Replica.Ask<bool>(change, LocalAsk.Timeout, cancellation).GetAwaiter().GetResult();
+        partition.AskAsync<bool>(change, cancellation).GetAwaiter().GetResult();
 
-    public KafkaOffset? RestoreBatches(Partition partition, BufferSlice batches, CancellationToken cancellation) => partition.Replica
-        .Ask<BatchesRestored>(new RestoreBatches(batches), LocalAsk.Timeout, cancellation).GetAwaiter().GetResult().End;
+    public KafkaOffset? RestoreBatches(Partition partition, BufferSlice batches, CancellationToken cancellation) =>
+        partition.AskAsync<BatchesRestored>(new RestoreBatches(batches), cancellation).GetAwaiter().GetResult().End;
 
     public bool Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
         long began = node.Time.GetTimestamp();
         while (!condition(partition.Published))
         {
-            if (node.Time.GetElapsedTime(began) >= timeout) return false;
+            if (partition.HasStopped || node.Time.GetElapsedTime(began) >= timeout) return false;
             if (cancellation.WaitHandle.WaitOne(PollMs)) cancellation.ThrowIfCancellationRequested();
         }
 
