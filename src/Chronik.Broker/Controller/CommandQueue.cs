@@ -172,7 +172,8 @@ internal sealed class CommandQueue(
         if (appending.CommandSender is not { } asked) return;
         CommandDone done = new(metadata.Next, appending.Decision.Results);
         if (answers.Add(asked.Submitter, done, appending.Decision.Records) is not { } waiting) return;
-        scheduler.ScheduleTellOnce(asked.Timeout, controller, new AnswerTimeout(waiting), controller);
+        TimeSpan wait = PendingAnswers.LongestWait(appending.Decision.Records, asked.Timeout);
+        scheduler.ScheduleTellOnce(wait, controller, new AnswerTimeout(waiting), controller);
     }
 
     /// <summary>

@@ -10,11 +10,18 @@ namespace Chronik.Broker.Controller;
 /// </summary>
 internal sealed class PendingAnswers(ControllerSetup setup)
 {
+    // A restored partition gets its leader only with its last record. The operator's command shows no progress until it is answered.
+    private static readonly TimeSpan LongestWaitForRestore = TimeSpan.FromSeconds(2);
+
     private readonly List<PendingAnswer> _waiting = [];
     private int _count; // Read by the threads that report leaders.
 
     /// <summary>True while an answer waits for leaders. Thread-safe.</summary>
     public bool Any => Volatile.Read(ref _count) > 0;
+
+    /// <summary>How long the answer to a command with these records and this timeout may wait.</summary>
+    public static TimeSpan LongestWait(IEnumerable<MetadataRecord> records, TimeSpan timeout) =>
+        timeout > LongestWaitForRestore && records.OfType<TopicRestored>().Any() ? LongestWaitForRestore : timeout;
 
     /// <summary>Answers at once if all new partitions have leaders. Otherwise returns the waiting answer.</summary>
     public PendingAnswer? Add(IActorRef submitter, CommandDone done, IEnumerable<MetadataRecord> records)

@@ -130,6 +130,19 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    public async Task The_controller_answers_before_a_long_restore_has_ended()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(); // Without a store, the restore never ends.
+        NewTopic orders = new() { Name = "orders", PartitionCount = 1, ReplicationFactor = 1 };
+        RestoreTopics restore = new([new TopicToRestore(new TopicId(Guid.NewGuid()), orders)], Epoch: 1, NextProducerId: 0);
+
+        IReadOnlyList<ItemResult> results = await node.Node.SubmitAsync(restore, TimeSpan.FromHours(1)).WaitAsync(Eventually.Timeout);
+
+        Assert.Equal(KafkaError.None, Assert.Single(results).Error);
+        await Eventually.TrueAsync(() => node.Node.Find(new TopicPartition("orders", 0)) is { View.IsRestoring: true });
+    }
+
+    [Fact]
     public async Task A_name_that_was_used_twice_needs_an_id_and_a_taken_name_is_refused()
     {
         await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));
