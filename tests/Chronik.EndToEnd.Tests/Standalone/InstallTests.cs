@@ -25,6 +25,40 @@ public sealed class InstallTests : IDisposable
         Console.WriteLine(await kafka.Resource.ConnectionStringExpression.GetValueAsync(default));
         """;
 
+    // Each run adds the queue's next job to a persistent actor, which answers with all its jobs.
+    private const string JournalAndQueue = """
+        using Akka.Actor;
+        using Akka.Hosting;
+        using Akka.Persistence;
+        using Chronik.Hosting;
+        using Chronik.Journal;
+        using Microsoft.Extensions.DependencyInjection;
+        using Microsoft.Extensions.Hosting;
+
+        var builder = Host.CreateApplicationBuilder();
+        builder.Services.AddAkka("shop", akka => akka.WithRemoteChronik("BROKERS").WithChronikJournal("shop"));
+        builder.Services.AddChronikQueue<string>("BROKERS", "jobs", group: "workers", async (job, services, stop) =>
+        {
+            IActorRef jobs = services.GetRequiredService<ActorSystem>().ActorOf<Jobs>();
+            Console.WriteLine($"jobs: {await jobs.Ask<string>(job.Value, stop)}.");
+            services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        });
+        await builder.Build().RunAsync();
+
+        public sealed class Jobs : ReceivePersistentActor
+        {
+            private readonly List<string> _jobs = [];
+
+            public Jobs()
+            {
+                Recover<string>(_jobs.Add);
+                Command<string>(job => Persist(job, _ => Sender.Tell(string.Join(", ", [.. _jobs, job]))));
+            }
+
+            public override string PersistenceId => "jobs";
+        }
+        """;
+
     // The packages that this build has restored.
     private static readonly string Restored = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
@@ -49,6 +83,7 @@ public sealed class InstallTests : IDisposable
             await tool.StartAsync();
             await Shell.RunAsync(chronik, ["produce", "greetings", "-b", tool.Bootstrap], "hello\n");
             Assert.Equal("hello\n", await Shell.RunAsync(chronik, ["consume", "greetings", "-b", tool.Bootstrap]));
+            await AssertJournalAndQueueAsync(chronik, tool.Bootstrap);
         }
 
         string page = await File.ReadAllTextAsync(Path.Combine(Shell.Repository, "docs", "hosting.md"));
@@ -76,6 +111,16 @@ public sealed class InstallTests : IDisposable
 
         output = await RunAsync("Chronik.Aspire", AppHost);
         Assert.Contains("localhost:", output, StringComparison.Ordinal);
+    }
+
+    private async Task AssertJournalAndQueueAsync(string chronik, string brokers)
+    {
+        string program = JournalAndQueue.Replace("BROKERS", brokers, StringComparison.Ordinal);
+        await Shell.RunAsync(chronik, ["group", "config", "workers", "share.auto.offset.reset=earliest", "-b", brokers]);
+        await Shell.RunAsync(chronik, ["produce", "jobs", "-b", brokers], "tea\n");
+        Assert.Contains("jobs: tea.", await RunAsync("Chronik.Journal", program), StringComparison.Ordinal);
+        await Shell.RunAsync(chronik, ["produce", "jobs", "-b", brokers], "cups\n");
+        Assert.Contains("jobs: tea, cups.", await RunAsync("Chronik.Journal", program), StringComparison.Ordinal);
     }
 
     private static void AssertExactVersions(string packages)
