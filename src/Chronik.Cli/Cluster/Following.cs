@@ -95,8 +95,11 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     public Task<int> RestoreAsync(string topic) => FollowAsync(status =>
     {
         List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
-        return restores.Count > 0 || status.UnderReplicated.Any(one => one.Topic == topic && !one.Leader.IsSome)
-            ? Restoring($"restoring {topic}", restores)
+        List<PartitionTrouble> leaderless = [.. status.UnderReplicated.Where(one => !one.Leader.IsSome)];
+        if (restores.Count > 0 || leaderless.Exists(one => one.Topic == topic)) return Restoring($"restoring {topic}", restores);
+        // The status lists only the first partitions that are in trouble.
+        return status.Partitions.Leaderless > leaderless.Count
+            ? new(null, $"{status.Partitions.Leaderless} partitions have no leader, and some may belong to {topic}")
             : new(ExitCodes.Done, $"{topic} is restored and serves clients");
     });
 

@@ -418,7 +418,7 @@ public sealed class ObjectStoreTests
         _store.Delete([key], default);
         _store.TryCreate(key, damaged, default);
         await using NodeFixture fresh = await StartAsync();
-        Task<RestorePlan> restoring = fresh.Node.Restore.RestoreAsync(validateOnly: false); // Completes when the partition serves clients.
+        await fresh.Node.Restore.RestoreAsync(validateOnly: false);
         await Eventually.TrueAsync(() => fresh.Node.Find(new TopicPartition("orders", 0)) is { View.IsRestoring: true });
         int calls = _store.Calls;
         await Eventually.TrueAsync(() => _store.Calls > calls + 5);
@@ -426,7 +426,6 @@ public sealed class ObjectStoreTests
         _store.Delete([key], default);
         _store.TryCreate(key, intact, default);
         Assert.Equal(["one"], NodeFixture.Values(await ServedAsync(fresh, "orders")));
-        await restoring;
     }
 
     [Fact]

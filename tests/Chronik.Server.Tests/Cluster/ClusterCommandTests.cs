@@ -53,7 +53,10 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         """;
 
     private readonly ConcurrentQueue<string> _requests = [];
+    private string _status = Status;
     private WebApplication? _node;
+
+    private string Address => new Uri(_node!.Urls.Single()).Authority;
 
     public async Task InitializeAsync()
     {
@@ -69,9 +72,9 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             if (isRefused) context.Response.StatusCode = StatusCodes.Status409Conflict;
             await context.Response.WriteAsync(asked switch
             {
-                "GET /cluster/status" => Status,
+                "GET /cluster/status" => _status,
                 "POST /cluster/balance?dry-run=true" => Plan,
-                _ when asked.StartsWith("POST /cluster/restore", StringComparison.Ordinal) => Restore,
+                _ when asked.Contains("/restore", StringComparison.Ordinal) => Restore,
                 _ => $$"""{"ok":{{(isRefused ? "false" : "true")}},"error":null,"message":"Told."}""",
             });
         });
@@ -148,6 +151,18 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Contains("waiting for broker 5", (await RunAsync("add 5 --wait --timeout 0.1")).Output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(0, 0, "t is restored and serves clients")]
+    [InlineData(200, 3, "200 partitions have no leader, and some may belong to t")]
+    public async Task A_topic_is_restored_only_if_the_status_lists_all_leaderless_partitions(int unlisted, int code, string said)
+    {
+        _status = Status.Replace("\"leaderless\":0", $"\"leaderless\":{unlisted}", StringComparison.Ordinal);
+        (int exit, string output, _) =
+            await ClusterShell.RunAsync("topic", ["restore", "old", "--as", "t", "--timeout", "0.1", "--http", Address], default);
+        Assert.Equal(code, exit);
+        Assert.Contains(said, output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_refusal_is_an_error()
     {
@@ -170,5 +185,5 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     private Task<(int Code, string Output, string Errors)> RunAsync(string command) =>
-        ClusterShell.RunAsync([.. command.Split(' '), "--http", new Uri(_node!.Urls.Single()).Authority]);
+        ClusterShell.RunAsync([.. command.Split(' '), "--http", Address]);
 }

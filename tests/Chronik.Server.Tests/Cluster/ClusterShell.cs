@@ -6,13 +6,16 @@ namespace Chronik.Server.Tests;
 /// <summary>Runs <c>chronik cluster</c> in this process.</summary>
 internal static class ClusterShell
 {
-    public static async Task<(int Code, string Output, string Errors)> RunAsync(string[] args, CancellationToken stop = default)
+    public static Task<(int Code, string Output, string Errors)> RunAsync(string[] args, CancellationToken stop = default) =>
+        RunAsync("cluster", args, stop);
+
+    public static async Task<(int Code, string Output, string Errors)> RunAsync(string command, string[] args, CancellationToken stop)
     {
         MemoryStream output = new();
         StringWriter errors = new() { NewLine = "\n" };
         int code;
         using (Terminal terminal = new(Stream.Null, output, errors))
-            code = await CommandTree.RunAsync(["cluster", .. args], terminal, stop);
+            code = await CommandTree.RunAsync([command, .. args], terminal, stop);
         return (code, Encoding.UTF8.GetString(output.ToArray()), errors.ToString());
     }
 }
