@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -134,8 +135,7 @@ internal sealed class CommandRouter(
         while (await Task.WhenAny(answer, Task.Delay(LossInterval)).ConfigureAwait(false) != answer)
         {
             if (peers.IsAlive(leader)) continue;
-            _ = answer.ContinueWith(
-                static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+            answer.Abandon();
             return new CommandRefused(KafkaError.RequestTimedOut, $"controller {leader} was lost before it answered");
         }
 

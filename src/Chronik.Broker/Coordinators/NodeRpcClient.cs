@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Model;
 
@@ -23,8 +24,7 @@ internal sealed class NodeRpcClient(NodeContext node, PeerRegistry others)
             while (await Task.WhenAny(answer, Task.Delay(LossInterval)).ConfigureAwait(false) != answer)
             {
                 if (node.Peers.IsAlive(other)) continue;
-                _ = answer.ContinueWith(
-                    static late => late.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
+                answer.Abandon();
                 return null; // The node was lost.
             }
 

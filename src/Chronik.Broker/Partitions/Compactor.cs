@@ -175,7 +175,7 @@ internal sealed class Compactor : IDisposable
         {
             _failedAt[partition.Id] = _node.Time.GetTimestamp();
             if (failure is StorageException { IsDamage: true }) partition.ReportDamage(failure.Message);
-            else if (failure is not ObjectDisposedException) // The replica has ended.
+            else if (!partition.HasStopped && failure is not ObjectDisposedException) // A replica closes its log before it stops.
                 _logger.Warning("{0} could not be compacted and will be tried again later: {1}", partition.Name, failure.Message);
         }
         finally

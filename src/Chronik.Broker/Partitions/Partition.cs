@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Chronik.Broker.Threads;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
@@ -150,7 +151,9 @@ public sealed class Partition
     {
         Task<TAnswer> answer = Replica.Ask<TAnswer>(question, LocalAsk.Timeout, cancellation);
         await Task.WhenAny(answer, _stopped.Task).ConfigureAwait(false);
-        return answer.IsCompleted ? await answer.ConfigureAwait(false) : throw new AskTimeoutException($"{Name} has stopped on this node");
+        if (answer.IsCompleted) return await answer.ConfigureAwait(false);
+        answer.Abandon();
+        throw new AskTimeoutException($"{Name} has stopped on this node");
     }
 
     /// <summary>The replica's actor calls this after its last answer.</summary>

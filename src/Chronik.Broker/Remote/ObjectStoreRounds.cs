@@ -237,7 +237,7 @@ internal sealed class ObjectStoreRounds : IDisposable
             _failedAt[partition.Id] = _node.Time.GetTimestamp();
             if (failure is StorageException { IsDamage: true }) _replicas.ReportDamage(partition, failure.Message);
             else if (failure is InvalidDataException) _logger.Error("{0}", failure.Message);
-            else _logger.Warning("{0}: {1}", partition.Name, failure.Message);
+            else if (!partition.HasStopped) _logger.Warning("{0}: {1}", partition.Name, failure.Message);
             return false;
         }
     }

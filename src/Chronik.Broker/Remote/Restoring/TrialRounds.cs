@@ -38,7 +38,8 @@ internal sealed class TrialRounds(NodeContext node, LocalPartitions partitions, 
         catch (Exception failure)
         {
             _failedAt[partition.Id] = node.Time.GetTimestamp();
-            if (!cancellation.IsCancellationRequested) logger.Warning("{0} is not restored yet: {1}", partition.Name, failure.Message);
+            if (!cancellation.IsCancellationRequested && !partition.HasStopped)
+                logger.Warning("{0} is not restored yet: {1}", partition.Name, failure.Message);
             return false;
         }
     }
