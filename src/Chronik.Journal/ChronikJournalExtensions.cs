@@ -32,11 +32,18 @@ public static class ChronikJournalExtensions
             .WithJournal(new Plugin(options, plugins.GetConfig(journal)), options.Adapters)
             .AddHocon(plugins, HoconAddMode.Prepend)
             .AddHocon(RecoveryTimeoutFor(journal, options.Timeout), HoconAddMode.Append)
+            .WithActors((system, _) => StartScheduler(system))
             .WithActors((system, _) => StoreOf(system).StartAsync(system.Log))
             .WithHealthCheck(options.Identifier, (system, _, cancel) => StoreOf(system).CheckHealthAsync(cancel), tags: ["ready"]);
 
         JournalStore StoreOf(ActorSystem system) => JournalStore.Of(system, JournalSettings.At(system, journal));
     }
+
+    /// <summary>
+    /// Akka starts its scheduler at the first use, and blocks each caller until a thread of the pool has done that. Every recovery sets a
+    /// timer, so many actors that start together can block the whole pool for half a minute.
+    /// </summary>
+    private static void StartScheduler(ActorSystem system) => system.Scheduler.Advanced.ScheduleOnce(TimeSpan.Zero, static () => { });
 
     private static void Check(ChronikJournalOptions options, List<ChronikJournalOptions> others)
     {

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Akka.Persistence.Query;
 
 namespace Chronik.Hosting.Tests;
@@ -16,6 +17,15 @@ public sealed class IndexedQueryTests(JournalFixture shop) : OwnJournal(shop)
         for (int i = 0; i < 25; i++) await actor.WriteAsync([.. Enumerable.Range(0, 200).Select(n => n % 2 == 0 ? "#odd" : "#even")]);
         IReadOnlyList<EventEnvelope> found = await AllAsync(Queries.CurrentEventsByTag("#even", Offset.Sequence(2)));
         Assert.Equal(Enumerable.Range(2, 2_499).Select(n => 2L * n), found.Select(one => one.SequenceNr));
+    }
+
+    [Fact]
+    public async Task The_first_recoveries_need_not_start_the_scheduler_of_Akka()
+    {
+        const int Started = 1;
+        await StartAsync();
+        FieldInfo state = Scheduler.GetType().GetField("_workerState", BindingFlags.Instance | BindingFlags.NonPublic)!;
+        Assert.Equal(Started, state.GetValue(Scheduler));
     }
 
     [Fact]

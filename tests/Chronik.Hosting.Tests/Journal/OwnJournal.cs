@@ -1,4 +1,5 @@
 using Akka;
+using Akka.Actor;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 using Chronik.Journal;
@@ -16,6 +17,8 @@ public abstract class OwnJournal(JournalFixture shop) : IClassFixture<JournalFix
     private protected string Name { get; } = Guid.NewGuid().ToString();
 
     private protected string Events => $"{Name}-events";
+
+    private protected IScheduler Scheduler => _app!.System.Scheduler;
 
     private protected ChronikReadJournal Queries => _app!.System.ReadJournalFor<ChronikReadJournal>(ChronikReadJournal.Identifier);
 
