@@ -28,12 +28,13 @@ namespace Chronik.Broker;
 /// </summary>
 /// <remarks>
 /// Stops with the actor system's CoordinatedShutdown: in phase before-service-unbind the node transfers its leaderships, in phase
-/// service-stop its actors end.
+/// service-stop its actors and its background work end.
 /// </remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ChronikNode : IBrokerNode
 {
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WorkersTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(7); // A node that works needs 6 s at most.
 
     private readonly NodeParts _parts;
@@ -69,6 +70,9 @@ public sealed class ChronikNode : IBrokerNode
             finally
             {
                 _parts.Dispose(); // In any case: this is the last chance to do it.
+                foreach (string thread in await _parts.Node.Workers.StopAsync(WorkersTimeout).ConfigureAwait(false))
+                    Logging.GetLogger(system, typeof(ChronikNode)).Warning(
+                        "stopping: the thread {0} did not end in {1} s; its disk or store may hang", thread, WorkersTimeout.TotalSeconds);
             }
 
             return Done.Instance;

@@ -99,7 +99,11 @@ internal sealed class NodeParts : IDisposable
         Operator = new ClusterOperator(
             _controller, Router, Locator, controllerActor,
             () => ((ExtendedActorSystem)system).Provider.DefaultAddress is { Host: { } host, Port: { } port } ? $"{host}:{port}" : null);
-        Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync) { Predecessor = identity.Predecessor };
+        Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync)
+        {
+            Predecessor = identity.Predecessor,
+            Stopping = Node.Workers.Stopping,
+        };
         Mover = new LeaderMover(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         NodeRpcClient calls = new(Node, _others);
@@ -204,6 +208,7 @@ internal sealed class NodeParts : IDisposable
     /// <summary>Disposes of the parts that are not actors, but not of the storage.</summary>
     public void Dispose()
     {
+        Node.Workers.Dispose();
         Node.Ticker.Dispose();
         Node.Peers.Dispose();
         Node.Meters.Dispose();

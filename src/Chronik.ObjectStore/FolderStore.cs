@@ -33,7 +33,7 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         {
             disk.Delete(unfinished);
         }
-    });
+    }, cancellation);
 
     public byte[]? Read(string key, CancellationToken cancellation) => Call(() =>
     {
@@ -45,9 +45,9 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         {
             return null;
         }
-    });
+    }, cancellation);
 
-    public bool Exists(string key, CancellationToken cancellation) => Call(() => File.Exists(PathOf(key)));
+    public bool Exists(string key, CancellationToken cancellation) => Call(() => File.Exists(PathOf(key)), cancellation);
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => Call<IEnumerable<StoredObject>>(() =>
     {
@@ -59,13 +59,18 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
             .Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
             .Order(StringComparer.Ordinal)
             .Select(key => new StoredObject(key, File.GetLastWriteTimeUtc(PathOf(key)))).ToList();
-    });
+    }, cancellation);
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Call(() =>
     {
-        foreach (string path in keys.Select(PathOf).Where(File.Exists)) disk.Delete(path);
+        foreach (string path in keys.Select(PathOf).Where(File.Exists))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            disk.Delete(path);
+        }
+
         return true;
-    });
+    }, cancellation);
 
     public void Dispose()
     {
@@ -123,8 +128,9 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
 
     private string PathOf(string key) => Path.Combine(folder, key);
 
-    private T Call<T>(Func<T> call)
+    private T Call<T>(Func<T> call, CancellationToken cancellation)
     {
+        cancellation.ThrowIfCancellationRequested();
         if (!Directory.Exists(folder))
             throw new ObjectStoreException(
                 $"there is no folder {folder}. Create or mount it, or correct its name in chronik.remote.store or --from.");

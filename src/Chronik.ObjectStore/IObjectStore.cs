@@ -2,7 +2,8 @@ namespace Chronik.ObjectStore;
 
 /// <summary>
 /// Objects outside the cluster; each is written once. Keys are paths with '/'. Thread-safe. A call blocks until the store answers, at most
-/// until its timeout, so it belongs on a thread that may wait.
+/// until its timeout, so it belongs on a thread that may wait. A call with a cancelled token only throws an
+/// <see cref="OperationCanceledException"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IObjectStore : IDisposable

@@ -32,7 +32,7 @@ internal sealed class Compactor : IDisposable
     private readonly ILoggingAdapter _logger;
     private readonly TokenBucket _rate;
     private readonly WalPurges _purges;
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stop;
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private readonly HashSet<PartitionId> _tried = []; // Since the current round began.
     private readonly SemaphoreSlim _changed = new(0);
@@ -46,7 +46,8 @@ internal sealed class Compactor : IDisposable
         _logger = Logging.GetLogger(system, typeof(Compactor));
         _rate = new TokenBucket(node.Limits.CompactionRate, node.Time);
         _purges = new WalPurges(node.Storage, node.Time);
-        new Thread(Run) { Name = "chronik-compactor", IsBackground = true, Priority = ThreadPriority.BelowNormal }.Start();
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(node.Workers.Stopping);
+        node.Workers.Start("chronik-compactor", Run);
     }
 
     /// <summary>Stops the thread soon. An interrupted compaction starts from the beginning after the next start of the node.</summary>
@@ -96,7 +97,7 @@ internal sealed class Compactor : IDisposable
     {
         for (int look = 0; look < LooksBeforePass && _node.Compaction.Erasing.Any(one => one.Erasure.IsCleaning); look++)
         {
-            _stop.Token.WaitHandle.WaitOne(CheckpointPause);
+            Pause(CheckpointPause);
             Erase();
         }
     }
@@ -212,7 +213,7 @@ internal sealed class Compactor : IDisposable
         long began = Stopwatch.GetTimestamp();
         if (log.Compaction.AwaitsCheckpoint) partition.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
         while (log.Compaction.AwaitsCheckpoint && !partition.HasStopped && Stopwatch.GetElapsedTime(began) < LocalAsk.Timeout)
-            _stop.Token.WaitHandle.WaitOne(CheckpointPause);
+            Pause(CheckpointPause);
         _stop.Token.ThrowIfCancellationRequested();
     }
 
@@ -222,7 +223,12 @@ internal sealed class Compactor : IDisposable
     private void Pace(int bytes)
     {
         _rate.Charge(bytes);
-        for (TimeSpan wait; (wait = _rate.Take(0)) > TimeSpan.Zero;) _stop.Token.WaitHandle.WaitOne(wait);
+        for (TimeSpan wait; (wait = _rate.Take(0)) > TimeSpan.Zero;) Pause(wait);
         _stop.Token.ThrowIfCancellationRequested();
+    }
+
+    private void Pause(TimeSpan time)
+    {
+        if (_stop.Token.WaitHandle.WaitOne(time)) _stop.Token.ThrowIfCancellationRequested();
     }
 }

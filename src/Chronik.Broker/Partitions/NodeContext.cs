@@ -1,5 +1,6 @@
 using Chronik.Broker.Liveness;
 using Chronik.Broker.ObjectStore;
+using Chronik.Broker.Threads;
 using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -33,6 +34,8 @@ internal sealed record NodeContext(
     public SnapshotTransfers Snapshots { get; init; } = new(Storage.Meters, Limits, Time);
 
     public CompactionStatus Compaction { get; } = new(Storage.Meters, Time);
+
+    public WorkerThreads Workers { get; } = new();
 
     /// <summary>The object store for committed records; null when none is configured.</summary>
     public NodeObjectStore? ObjectStore { get; init; }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Metadata;
 
 namespace Chronik.Broker.Remote;
@@ -17,11 +18,14 @@ namespace Chronik.Broker.Remote;
 /// </remarks>
 internal sealed class ObjectStoreWorker : IDisposable
 {
-    private readonly CancellationTokenSource _stop = new();
+    private readonly WorkerThreads _threads;
+    private readonly CancellationTokenSource _stop;
 
     public ObjectStoreWorker(
         NodeContext node, LocalPartitions partitions, PartitionCopies copies, IReplicaCalls replicas, ActorSystem system)
     {
+        _threads = node.Workers;
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(_threads.Stopping);
         node.Metadata.Changed += StartTrial;
         if (node.ObjectStore is not { } store) return;
         ObjectStoreRounds rounds = new(node, partitions, copies, store.Options, replicas, Logger(), Random.Shared, store.Status);
@@ -41,13 +45,8 @@ internal sealed class ObjectStoreWorker : IDisposable
     public void Dispose() => _stop.Cancel();
 
     /// <param name="round">Returns the pause before the next round.</param>
-    private void Start(string name, TimeSpan pause, Func<CancellationToken, TimeSpan> round)
+    private void Start(string name, TimeSpan pause, Func<CancellationToken, TimeSpan> round) => _threads.Start(name, () =>
     {
-        new Thread(Run) { Name = name, IsBackground = true, Priority = ThreadPriority.BelowNormal }.Start();
-
-        void Run()
-        {
-            while (!_stop.Token.WaitHandle.WaitOne(pause)) pause = round(_stop.Token);
-        }
-    }
+        while (!_stop.Token.WaitHandle.WaitOne(pause)) pause = round(_stop.Token);
+    });
 }

@@ -23,18 +23,19 @@ internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, 
     public bool IsCleaningDue => _count > _cleanAt;
 
     /// <summary>Watches the store for some intervals. False at once if the owner has never written a sign, as below level 6.</summary>
-    public static async Task<bool> AppearAsync(IObjectStore store, int owner, TimeProvider time, TimeSpan interval)
+    public static async Task<bool> AppearAsync(
+        IObjectStore store, int owner, TimeProvider time, TimeSpan interval, CancellationToken cancellation)
     {
         HashSet<string> known = [.. Keys()];
         for (int look = 0; known.Count > 0 && look < WatchedIntervals * LooksInInterval; look++)
         {
-            await Task.Delay(interval / LooksInInterval, time).ConfigureAwait(false);
+            await Task.Delay(interval / LooksInInterval, time, cancellation).ConfigureAwait(false);
             if (!known.IsSupersetOf(Keys())) return true;
         }
 
         return false;
 
-        IEnumerable<string> Keys() => store.List(StoreKeys.SignsOf(owner), default).Select(found => found.Key);
+        IEnumerable<string> Keys() => store.List(StoreKeys.SignsOf(owner), cancellation).Select(found => found.Key);
     }
 
     /// <param name="epoch">The controller's.</param>

@@ -41,29 +41,31 @@ public sealed class MemoryStore : IObjectStore
         _objects.Add(key, content.ToArray());
         _written[key] = Clock();
         return true;
-    });
+    }, cancellation);
 
-    public byte[]? Read(string key, CancellationToken cancellation) => Call(() => (byte[]?)_objects.GetValueOrDefault(key)?.Clone());
+    public byte[]? Read(string key, CancellationToken cancellation) =>
+        Call(() => (byte[]?)_objects.GetValueOrDefault(key)?.Clone(), cancellation);
 
-    public bool Exists(string key, CancellationToken cancellation) => Call(() => _objects.ContainsKey(key));
+    public bool Exists(string key, CancellationToken cancellation) => Call(() => _objects.ContainsKey(key), cancellation);
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
         Call(() => _objects.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Select(key => new StoredObject(key, _written[key])).ToList());
+            .Select(key => new StoredObject(key, _written[key])).ToList(), cancellation);
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Call(() =>
     {
         foreach (string key in keys)
             if (_objects.Remove(key)) _written.Remove(key);
         return true;
-    });
+    }, cancellation);
 
     public void Dispose()
     {
     }
 
-    private T Call<T>(Func<T> call)
+    private T Call<T>(Func<T> call, CancellationToken cancellation)
     {
+        cancellation.ThrowIfCancellationRequested();
         lock (_lock)
         {
             Calls++;

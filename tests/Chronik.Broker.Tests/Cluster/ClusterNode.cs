@@ -129,6 +129,7 @@ internal sealed class ClusterNode : IAsyncDisposable
         await _partitions.WatchAsync().WaitAsync(Eventually.Timeout);
         await _releaser.GracefulStop(Eventually.Timeout);
         await _system.Terminate().WaitAsync(Eventually.Timeout);
+        await Context.Workers.StopAsync(Eventually.Timeout);
         _ticker.Dispose();
         _meters.Dispose();
         Snapshots.Dispose();

@@ -3,7 +3,7 @@ using Chronik.Cli;
 
 namespace Chronik.Server.Tests;
 
-/// <summary>Runs <c>chronik cluster</c> in this process.</summary>
+/// <summary>Runs a command of <c>chronik</c> in this process: <c>cluster</c>, unless another is named.</summary>
 internal static class ClusterShell
 {
     public static Task<(int Code, string Output, string Errors)> RunAsync(string[] args, CancellationToken stop = default) =>

@@ -180,6 +180,10 @@ public sealed class StoreTests : IDisposable
             Assert.All(store.List("a", default), found => Assert.True(found.Written > earliest));
             store.Delete(["a/1", "never"], default);
             Assert.Null(store.Read("a/1", default));
+            CancellationToken cancelled = new(canceled: true);
+            Assert.ThrowsAny<OperationCanceledException>(() => store.TryCreate("a/1", large, cancelled));
+            Assert.ThrowsAny<OperationCanceledException>(() => store.Delete(["ab"], cancelled));
+            Assert.Equal(["a/b/2", "ab"], store.List("a", default).Select(found => found.Key));
         }
     }
 

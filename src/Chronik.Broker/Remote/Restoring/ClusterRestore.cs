@@ -46,6 +46,9 @@ public sealed class ClusterRestore
     /// <summary>The cluster that this node has taken over; null if there is none.</summary>
     internal string? Predecessor { get; init; }
 
+    /// <summary>Ends a restore that has not taken the store yet, so that a stopped node does not take it later.</summary>
+    internal CancellationToken Stopping { get; init; }
+
     /// <summary>Starts the restore, or only returns its plan. Completes when the topics exist; their records follow.</summary>
     /// <exception cref="ObjectStoreException">The restore was refused, or the store does not answer.</exception>
     /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
@@ -105,7 +108,7 @@ public sealed class ClusterRestore
         if (!isRepeated) RequireUnused();
         if (StoreLocation.Refusal(location) is { } refusal) throw new ObjectStoreException($"the store {location} {refusal}");
         using IObjectStore store = StoreLocation.Open(location);
-        RestorePlan plan = RestorePlan.Make(store, LastOwner.Of(store, default).Number, default);
+        RestorePlan plan = RestorePlan.Make(store, LastOwner.Of(store, Stopping).Number, Stopping);
         RestoreResult result = await SubmitAsync(plan, location, isDry).ConfigureAwait(false);
         return isRepeated ? result with { Notes = [.. result.Notes, RepeatedTrial] } : result;
     }
@@ -114,7 +117,7 @@ public sealed class ClusterRestore
     {
         if (_options is null) throw new ObjectStoreException(NoStore);
         string self = _metadata.Image.ClusterId;
-        LastOwner last = LastOwner.Of(_options.Store, default);
+        LastOwner last = LastOwner.Of(_options.Store, Stopping);
         bool isOurs = last.Owner.ClusterId == self;
         if (isOurs && last.Next > last.Number + 1)
             throw new ObjectStoreException($"{last.Store.Name} has newer records than this cluster: restore it into a new cluster");
@@ -126,10 +129,10 @@ public sealed class ClusterRestore
         if (!isOurs && !request.IsDry) RequireUnused(); // This refusal need not wait.
         // Before the plan, because the old cluster may copy its last records meanwhile.
         if (!isOurs) await RequireStoppedAsync(request, last).ConfigureAwait(false);
-        RestorePlan plan = isOurs ? last.Owner.Restores! : FitToCluster(RestorePlan.Make(last.Store, last.Number, default));
+        RestorePlan plan = isOurs ? last.Owner.Restores! : FitToCluster(RestorePlan.Make(last.Store, last.Number, Stopping));
         RestoreResult checkedOnly = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
         if (request.IsDry) return checkedOnly;
-        if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, default);
+        if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, Stopping);
         return await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
     }
 
@@ -145,7 +148,7 @@ public sealed class ClusterRestore
     {
         NodeBackup.RequireLevel(_metadata.Image, "To copy after a take-over");
         await RequireStoppedAsync(request, last).ConfigureAwait(false);
-        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, default);
+        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, Stopping);
         return TakenOver(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }
 
@@ -161,8 +164,8 @@ public sealed class ClusterRestore
     private async Task RequireStoppedAsync(RestoreRequest request, LastOwner last)
     {
         if (request.IsDry || request.IsForced) return;
-        if (!await SignsOfLife.AppearAsync(last.Store, last.Number, TimeProvider.System, _options!.SignInterval).ConfigureAwait(false))
-            return;
+        Task<bool> runs = SignsOfLife.AppearAsync(last.Store, last.Number, TimeProvider.System, _options!.SignInterval, Stopping);
+        if (!await runs.ConfigureAwait(false)) return;
         throw new ObjectStoreException(
             $"cluster {last.Owner.ClusterId} still runs, and uses {last.Store.Name}; nothing was done. To try its backup, run 'chronik "
             + "cluster restore --from STORE', which only reads. To replace that cluster, stop it first, or add --force.");
