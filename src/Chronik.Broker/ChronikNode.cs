@@ -72,7 +72,7 @@ public sealed class ChronikNode : IBrokerNode
                 _parts.Dispose(); // In any case: this is the last chance to do it.
                 foreach (string thread in await _parts.Node.Workers.StopAsync(WorkersTimeout).ConfigureAwait(false))
                     Logging.GetLogger(system, typeof(ChronikNode)).Warning(
-                        "stopping: the thread {0} did not end in {1} s; its disk or store may hang", thread, WorkersTimeout.TotalSeconds);
+                        "stopping: {0} did not end in {1} s; its disk or store may hang", thread, WorkersTimeout.TotalSeconds);
             }
 
             return Done.Instance;

@@ -102,7 +102,7 @@ internal sealed class NodeParts : IDisposable
         Restore = new ClusterRestore(options.ObjectStore, Published, Router.SubmitAsync)
         {
             Predecessor = identity.Predecessor,
-            Stopping = Node.Workers.Stopping,
+            Workers = Node.Workers,
         };
         Mover = new LeaderMover(identity.NodeId, Published, Locator, peers, _others, ActorAsync(actors => actors.Leaderships));
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);

@@ -57,8 +57,14 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
             .Where(file => !Path.GetFileName(file).StartsWith(Unfinished, StringComparison.Ordinal))
             .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
             .Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Order(StringComparer.Ordinal)
-            .Select(key => new StoredObject(key, File.GetLastWriteTimeUtc(PathOf(key)))).ToList();
+            .Select(Describe)
+            .OrderBy(found => found.Key, StringComparer.Ordinal).ToList();
+
+        StoredObject Describe(string key)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return new StoredObject(key, File.GetLastWriteTimeUtc(PathOf(key)));
+        }
     }, cancellation);
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Call(() =>

@@ -168,8 +168,9 @@ public sealed class ChronikHost : IAsyncDisposable
     }
 
     /// <summary>
-    /// Transfers this node's leaderships, stops serving clients, then stops the actors and closes the storage. Takes at most 2 s if no
-    /// other node can take over, and some seconds more if one can. Acknowledged records are on disk even if this is never called.
+    /// Transfers this node's leaderships, stops serving clients, then stops the actors and closes the storage. Usually takes less than
+    /// 2 s; some seconds more if other nodes take over, or if the disk or the object store is slow. Acknowledged records are on disk even
+    /// if this is never called.
     /// </summary>
     public Task StopAsync()
     {

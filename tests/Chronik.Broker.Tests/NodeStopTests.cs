@@ -27,7 +27,7 @@ public sealed class NodeStopTests
             _store.NextFault = () =>
             {
                 began.TrySetResult();
-                node.Node.Restore.Stopping.WaitHandle.WaitOne(Eventually.Timeout);
+                node.Node.Restore.Workers!.Stopping.WaitHandle.WaitOne(Eventually.Timeout);
                 Thread.Sleep(SlowRequest);
                 Interlocked.Increment(ref answers);
                 return StoreFault.None;
@@ -46,7 +46,8 @@ public sealed class NodeStopTests
         await using (node)
         {
             Partition partition = await node.CreateAsync("orders", 1, new("cleanup.policy", "compact"), new("segment.bytes", "1048576"));
-            for (int i = 0; i < 3; i++) await PutAsync(node, partition, "key", new string('x', 600_000));
+            // The second record closes the first segment. No more follow, because no later checkpoint would be requested.
+            for (int i = 0; i < 2; i++) await PutAsync(node, partition, "key", new string('x', 600_000));
             await Eventually.TrueAsync(() => node.Node.Compaction.Running is not null && !partition.View.Log.Compaction.AwaitsCheckpoint);
             await Task.Delay(SlowRequest); // The pass reads its first piece.
         }
@@ -62,7 +63,7 @@ public sealed class NodeStopTests
         await using (NodeFixture fresh = await StartWithAsync(Quick(_store) with { SignInterval = TimeSpan.FromHours(1) }))
             restore = fresh.Node.Restore.RestoreAsync(new RestoreRequest()); // It watches for signs of the old cluster.
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => restore.WaitAsync(Eventually.Timeout));
+        Assert.True(restore.IsCanceled);
         Assert.Equal(1, StoreKeys.LatestOwner(_store, default));
     }
 

@@ -17,13 +17,23 @@ internal sealed class WorkerThreads : IDisposable
     public void Start(string name, Action run)
     {
         TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_lock) _threads.Add((name, ended.Task));
+        Track(name, ended.Task);
         new Thread(Run) { Name = name, IsBackground = true, Priority = ThreadPriority.BelowNormal }.Start();
 
         void Run()
         {
             run();
             ended.SetResult();
+        }
+    }
+
+    /// <summary>Makes a stop wait for work that has no thread of its own. The caller still observes its failure.</summary>
+    public void Track(string name, Task work)
+    {
+        lock (_lock)
+        {
+            _threads.RemoveAll(thread => thread.Ended.IsCompleted);
+            _threads.Add((name, work));
         }
     }
 

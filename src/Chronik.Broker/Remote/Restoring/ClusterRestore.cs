@@ -1,5 +1,6 @@
 using Chronik.Broker.Controller;
 using Chronik.Broker.Partitions;
+using Chronik.Broker.Threads;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
@@ -46,8 +47,10 @@ public sealed class ClusterRestore
     /// <summary>The cluster that this node has taken over; null if there is none.</summary>
     internal string? Predecessor { get; init; }
 
-    /// <summary>Ends a restore that has not taken the store yet, so that a stopped node does not take it later.</summary>
-    internal CancellationToken Stopping { get; init; }
+    /// <summary>Their stop cancels a restore and waits for it, so that a stopped node does not take the store later.</summary>
+    internal WorkerThreads? Workers { get; init; }
+
+    private CancellationToken Stopping => Workers?.Stopping ?? CancellationToken.None;
 
     /// <summary>Starts the restore, or only returns its plan. Completes when the topics exist; their records follow.</summary>
     /// <exception cref="ObjectStoreException">The restore was refused, or the store does not answer.</exception>
@@ -56,7 +59,12 @@ public sealed class ClusterRestore
         (await RestoreAsync(new RestoreRequest(IsDry: validateOnly)).ConfigureAwait(false)).Plan;
 
     /// <inheritdoc cref="RestoreAsync(bool)"/>
-    internal Task<RestoreResult> RestoreAsync(RestoreRequest request) => Task.Run(() => Restore(request));
+    internal Task<RestoreResult> RestoreAsync(RestoreRequest request)
+    {
+        Task<RestoreResult> restore = Task.Run(() => Restore(request));
+        Workers?.Track("chronik-cluster-restore", restore);
+        return restore;
+    }
 
     /// <summary>As <see cref="RestoreAsync(RestoreRequest)"/>, but the store blocks the caller's thread.</summary>
     internal Task<RestoreResult> Restore(RestoreRequest request) =>
@@ -88,7 +96,9 @@ public sealed class ClusterRestore
     /// <exception cref="ObjectStoreException">The controller has refused.</exception>
     internal async Task<string[]> SubmitAsync(RestoreTopics command, RestoreNotes notes)
     {
-        ItemResult result = (await _submit(command, CommandTimeout).ConfigureAwait(false)).Results[0];
+        Task<CommandDone> done = _submit(command, CommandTimeout);
+        done.Abandon(); // A stop does not wait for the controller.
+        ItemResult result = (await done.WaitAsync(Stopping).ConfigureAwait(false)).Results[0];
         if (result.Error != KafkaError.None) throw new ObjectStoreException(result.Message ?? result.Error.ToString());
         return $"{result.Message}\n{notes.Text}".Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
