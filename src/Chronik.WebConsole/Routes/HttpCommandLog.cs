@@ -18,6 +18,9 @@ internal sealed class HttpCommandLog(AuditLog audit)
         bool isRefused = status is >= StatusCodes.Status400BadRequest and < StatusCodes.Status500InternalServerError;
         if (isRefused || HttpLogins.Reads(request)) return;
         Client sender = HttpCaller.Of(context).Client with { Host = HttpLogins.HostOf(context) };
-        audit.Changed(sender, $"sent the command {request.Method} {request.Path}{request.QueryString}: status {status}");
+        // A response has status 200 until a route chooses its answer.
+        bool isUnanswered = status == StatusCodes.Status200OK && context.Response.ContentType is null;
+        string result = isUnanswered ? "it ended without an answer" : $"status {status}";
+        audit.Changed(sender, $"sent the command {request.Method} {request.Path}{request.QueryString}: {result}");
     }
 }
