@@ -47,6 +47,11 @@ public sealed class ClusterOperationTests : IAsyncLifetime
         Assert.Equal(host.Node!.ClusterId, Text(status, "clusterId"));
         Assert.Equal(3, status.GetProperty("partitions").GetProperty("all").GetInt32());
         Assert.Equal("balanced", Text(status.GetProperty("balancer"), "state"));
+        foreach ((string topic, int all) in ((string, int)[])[("t", 3), ("other", 0)])
+        {
+            (_, status) = await AskAsync(host, HttpMethod.Get, $"/cluster/status?topic={topic}");
+            Assert.Equal(all, status.GetProperty("partitions").GetProperty("all").GetInt32());
+        }
 
         // Impossible commands are refused with the reason, and change nothing.
         await RefusedAsync(host, HttpMethod.Post, "/cluster/nodes/1/drain", HttpStatusCode.Conflict, "the last one that is live");

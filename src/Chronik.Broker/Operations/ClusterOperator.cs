@@ -41,7 +41,11 @@ public sealed class ClusterOperator
     private NodeId Self => _setup.Node.Self;
 
     /// <summary>The status of the cluster. Nodes that do not answer within 2 s are described by the data of the other nodes.</summary>
-    public async Task<ClusterStatus> DescribeAsync()
+    public Task<ClusterStatus> DescribeAsync() => DescribeAsync(topic: null);
+
+    /// <inheritdoc cref="DescribeAsync()"/>
+    /// <param name="topic">The only topic whose partitions are counted and listed; null for all.</param>
+    internal async Task<ClusterStatus> DescribeAsync(string? topic)
     {
         MetadataImage image = Image;
         Task<BalancerAnswer?> balancer = AskBalancerAsync(BalancerCommand.Describe);
@@ -52,7 +56,8 @@ public sealed class ClusterOperator
         BalancerAnswer? balance = await balancer.ConfigureAwait(false);
 
         LostMajorities lost = new(image, _setup, facts);
-        Census census = new(image, _locator, _setup, lost);
+        Census census = new(image, image.Topics.Values, _locator, _setup, lost);
+        Census shown = topic is null ? census : new(image, image.Topics.Values.Where(one => one.Name == topic), _locator, _setup, lost);
         ILookup<NodeId, StuckReplica> stuck = image.Brokers.Values.Any(broker => broker.IsDraining)
             ? Balancer.Plan(image, LocalInput()).Stuck.ToLookup(replica => replica.Broker)
             : Array.Empty<StuckReplica>().ToLookup(replica => replica.Broker);
@@ -70,8 +75,8 @@ public sealed class ClusterOperator
                 .. image.Brokers.Values.OrderBy(broker => broker.Id.Value).Select(
                     broker => Describe(broker, image, facts[broker.Id], census, stuck[broker.Id].Count())),
             ],
-            Partitions = census.Counts,
-            UnderReplicated = [.. census.Troubles.Select(Explain)],
+            Partitions = shown.Counts,
+            UnderReplicated = [.. shown.Troubles.Select(Explain)],
             Moves = balance?.Moves ?? census.Moves,
             Balancer = balance?.Status,
             Transfers = [.. facts.Values.Where(known => known is not null).SelectMany(known => known!.Transfers)],
@@ -289,12 +294,14 @@ public sealed class ClusterOperator
         private readonly List<PartitionTrouble> _troubles = [];
         private readonly List<MoveStatus> _moves = [];
 
-        public Census(MetadataImage image, PartitionLocator locator, ControllerSetup setup, LostMajorities lost)
+        public Census(
+            MetadataImage image, IEnumerable<TopicImage> topics, PartitionLocator locator, ControllerSetup setup, LostMajorities lost)
         {
+            List<TopicImage> sorted = [.. topics.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
             int all = 0;
             int underReplicated = 0;
             int leaderless = 0;
-            foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+            foreach (TopicImage topic in sorted)
             {
                 for (int i = 0; i < topic.Partitions.Length; i++)
                 {
@@ -319,7 +326,7 @@ public sealed class ClusterOperator
                 }
             }
 
-            Counts = new PartitionCounts(image.Topics.Count, all, underReplicated, leaderless, _moves.Count);
+            Counts = new PartitionCounts(sorted.Count, all, underReplicated, leaderless, _moves.Count);
         }
 
         public PartitionCounts Counts { get; }

@@ -29,8 +29,10 @@ internal sealed class ClusterClient : IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <param name="left">A shorter time limit than the usual one.</param>
-    public Task<ClusterStatus> StatusAsync(CancellationToken stop, TimeSpan? left = null) => SendAsync(
-        HttpMethod.Get, "/cluster/status", ClusterJson.Default.ClusterStatus, stop, left < RequestTimeout ? left : null);
+    /// <param name="topic">The only topic whose partitions are counted; null for all.</param>
+    public Task<ClusterStatus> StatusAsync(CancellationToken stop, TimeSpan? left = null, string? topic = null) => SendAsync(
+        HttpMethod.Get, topic is null ? "/cluster/status" : $"/cluster/status?topic={Uri.EscapeDataString(topic)}",
+        ClusterJson.Default.ClusterStatus, stop, left < RequestTimeout ? left : null);
 
     /// <summary>An incomplete report if the node refuses, as one of an older version does.</summary>
     public async Task<FailureReport> FailuresAsync(CancellationToken stop)

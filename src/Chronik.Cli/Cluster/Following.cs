@@ -92,16 +92,22 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     });
 
     /// <summary>Follows until every partition of one topic has a leader.</summary>
-    public Task<int> RestoreAsync(string topic) => FollowAsync(status =>
+    public Task<int> RestoreAsync(string topic)
     {
-        List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
-        List<PartitionTrouble> leaderless = [.. status.UnderReplicated.Where(one => !one.Leader.IsSome)];
-        if (restores.Count > 0 || leaderless.Exists(one => one.Topic == topic)) return Restoring($"restoring {topic}", restores);
-        // The status lists only the first partitions that are in trouble.
-        return status.Partitions.Leaderless > leaderless.Count
-            ? new(null, $"{status.Partitions.Leaderless} partitions have no leader, and some may belong to {topic}")
-            : new(ExitCodes.Done, $"{topic} is restored and serves clients");
-    });
+        bool wasMissing = false; // Behind a load balancer, the first node that answers may not know the new topic yet.
+        return FollowAsync(Step, topic: topic);
+
+        Step Step(ClusterStatus status)
+        {
+            bool isGone = wasMissing && status.Partitions.All == 0;
+            wasMissing = status.Partitions.All == 0;
+            if (isGone) return new(ExitCodes.NotDone, $"it was cancelled: {topic} is deleted");
+            List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
+            return wasMissing || restores.Count > 0 || status.Partitions.Leaderless > 0
+                ? Restoring($"restoring {topic}", restores)
+                : new(ExitCodes.Done, $"{topic} is restored and serves clients");
+        }
+    }
 
     private static Step Restoring(string text, IReadOnlyList<RestoreStatus> restores) =>
         new(null, text + BackupText.Left(restores), IsSaidOnce: restores.Any(restore => restore.Problem is not null));
@@ -141,7 +147,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     private static string Reason(ClusterStatus status) =>
         status.Balancer is { State: "paused" or "waiting" or "stopped", Reason: { } reason } ? $"; {reason}" : string.Empty;
 
-    private async Task<int> FollowAsync(Func<ClusterStatus, Step> step, Func<ClusterStatus, Step?>? silent = null)
+    private async Task<int> FollowAsync(Func<ClusterStatus, Step> step, Func<ClusterStatus, Step?>? silent = null, string? topic = null)
     {
         if (!run.Waits) return ExitCodes.Done;
         long began = TimeProvider.System.GetTimestamp();
@@ -156,7 +162,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 try
                 {
                     TimeSpan? left = run.Timeout - TimeProvider.System.GetElapsedTime(began);
-                    last = await client.StatusAsync(stop, left < Interval ? Interval : left);
+                    last = await client.StatusAsync(stop, left < Interval ? Interval : left, topic);
                     answered = TimeProvider.System.GetTimestamp();
                     now = step(last);
                 }

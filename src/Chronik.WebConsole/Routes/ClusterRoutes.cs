@@ -143,7 +143,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     private async Task StatusAsync(HttpContext context)
     {
-        ClusterStatus status = await Node.Operator.DescribeAsync().ConfigureAwait(false);
+        ClusterStatus status = await Node.Operator.DescribeAsync(context.Request.Query["topic"]).ConfigureAwait(false);
         await WriteAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
     }
 

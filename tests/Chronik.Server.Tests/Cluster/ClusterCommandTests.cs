@@ -53,7 +53,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         """;
 
     private readonly ConcurrentQueue<string> _requests = [];
-    private string _status = Status;
+    private string _statusOfTopic = Status;
     private WebApplication? _node;
 
     private string Address => new Uri(_node!.Urls.Single()).Authority;
@@ -72,7 +72,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             if (isRefused) context.Response.StatusCode = StatusCodes.Status409Conflict;
             await context.Response.WriteAsync(asked switch
             {
-                "GET /cluster/status" => _status,
+                "GET /cluster/status" => Status,
+                "GET /cluster/status?topic=t" => _statusOfTopic,
                 "POST /cluster/balance?dry-run=true" => Plan,
                 _ when asked.Contains("/restore", StringComparison.Ordinal) => Restore,
                 _ => $$"""{"ok":{{(isRefused ? "false" : "true")}},"error":null,"message":"Told."}""",
@@ -152,13 +153,15 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(0, 0, "t is restored and serves clients")]
-    [InlineData(200, 3, "200 partitions have no leader, and some may belong to t")]
-    public async Task A_topic_is_restored_only_if_the_status_lists_all_leaderless_partitions(int unlisted, int code, string said)
+    [InlineData(3, 0, "60", 0, "t is restored and serves clients")]
+    [InlineData(3, 1, "0.1", 3, "restoring t")]
+    [InlineData(0, 0, "60", 3, "it was cancelled: t is deleted")]
+    public async Task A_topic_is_restored_when_it_exists_and_has_leaders(int all, int leaderless, string timeout, int code, string said)
     {
-        _status = Status.Replace("\"leaderless\":0", $"\"leaderless\":{unlisted}", StringComparison.Ordinal);
+        _statusOfTopic = Status.Replace("\"all\":3", $"\"all\":{all}", StringComparison.Ordinal)
+            .Replace("\"leaderless\":0", $"\"leaderless\":{leaderless}", StringComparison.Ordinal);
         (int exit, string output, _) =
-            await ClusterShell.RunAsync("topic", ["restore", "old", "--as", "t", "--timeout", "0.1", "--http", Address], default);
+            await ClusterShell.RunAsync("topic", ["restore", "old", "--as", "t", "--timeout", timeout, "--http", Address], default);
         Assert.Equal(code, exit);
         Assert.Contains(said, output, StringComparison.Ordinal);
     }
