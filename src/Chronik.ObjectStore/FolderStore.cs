@@ -57,8 +57,8 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
             .Where(file => !Path.GetFileName(file).StartsWith(Unfinished, StringComparison.Ordinal))
             .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
             .Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Select(Describe)
-            .OrderBy(found => found.Key, StringComparer.Ordinal).ToList();
+            .Order(StringComparer.Ordinal)
+            .Select(Describe).ToList();
 
         StoredObject Describe(string key)
         {
