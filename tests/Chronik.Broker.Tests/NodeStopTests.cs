@@ -9,7 +9,7 @@ using static Chronik.Broker.Tests.BackupSteps;
 
 namespace Chronik.Broker.Tests;
 
-/// <summary>A node that has stopped no longer uses its disk or its object store.</summary>
+/// <summary>A node that has stopped no longer writes to its disk or its object store.</summary>
 public sealed class NodeStopTests
 {
     private static readonly TimeSpan SlowRequest = TimeSpan.FromMilliseconds(300);

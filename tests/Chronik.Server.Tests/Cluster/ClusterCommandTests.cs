@@ -134,14 +134,14 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [Fact]
     public async Task A_command_follows_an_operation_for_as_long_as_it_may()
     {
-        (int code, string output, _) = await RunAsync("drain 2 --timeout 0.1");
+        (int code, string output, _) = await FollowAsync("cluster", "drain 2 --timeout 0.1");
         Assert.Equal(3, code);
         Assert.StartsWith(
             "Told.\nbroker 2: 2 replicas and 1 leaders left, 0 of 2 moved, 1 under way (t-1 25 %), about 60 s\n", output,
             StringComparison.Ordinal);
         Assert.EndsWith(
             "\nnot done in 0.1 s; it continues; chronik cluster drain 2 --cancel cancels it\n", output, StringComparison.Ordinal);
-        (code, output, _) = await RunAsync("balance --timeout 0.1 --json");
+        (code, output, _) = await FollowAsync("cluster", "balance --timeout 0.1 --json");
         Assert.Equal(3, code);
         Assert.Contains(
             "{\"ended\":false,\"exitCode\":null,\"message\":\"moving: 1 partitions left, 1 under way (t-1 25 %), about 60 s\"}\n",
@@ -149,7 +149,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.EndsWith(
             ",\"exitCode\":3,\"message\":\"not done in 0.1 s; it continues; chronik cluster balance --cancel cancels it\"}\n", output,
             StringComparison.Ordinal);
-        Assert.Contains("waiting for broker 5", (await RunAsync("add 5 --wait --timeout 0.1")).Output, StringComparison.Ordinal);
+        (_, output, _) = await FollowAsync("cluster", "add 5 --wait --timeout 0.1");
+        Assert.Contains("waiting for broker 5", output, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -160,8 +161,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     {
         _statusOfTopic = Status.Replace("\"all\":3", $"\"all\":{all}", StringComparison.Ordinal)
             .Replace("\"leaderless\":0", $"\"leaderless\":{leaderless}", StringComparison.Ordinal);
-        (int exit, string output, _) =
-            await ClusterShell.RunAsync("topic", ["restore", "old", "--as", "t", "--timeout", timeout, "--http", Address], default);
+        (int exit, string output, _) = await FollowAsync("topic", $"restore old --as t --timeout {timeout}");
         Assert.Equal(code, exit);
         Assert.Contains(said, output, StringComparison.Ordinal);
     }
@@ -189,4 +189,9 @@ public sealed class ClusterCommandTests : IAsyncLifetime
 
     private Task<(int Code, string Output, string Errors)> RunAsync(string command) =>
         ClusterShell.RunAsync([.. command.Split(' '), "--http", Address]);
+
+    /// <summary>With a short timeout, the node has only 1 s for its status. If it needs longer, the command is repeated.</summary>
+    private Task<(int Code, string Output, string Errors)> FollowAsync(string command, string arguments) => Eventually.GetAsync(
+        () => ClusterShell.RunAsync(command, [.. arguments.Split(' '), "--http", Address], default),
+        result => !result.Output.Contains("does not answer", StringComparison.Ordinal));
 }
