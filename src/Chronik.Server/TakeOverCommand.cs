@@ -65,7 +65,8 @@ internal static class TakeOverCommand
 
             standby.TakeOver();
             output.WriteLine(
-                $"The folder belongs to cluster {standby.Identity.ClusterId} now. Start the node, with its own address as its --seed.");
+                $"The folder belongs to cluster {standby.Identity.ClusterId} now. Start the node, with its own address as its --seed, "
+                + "and with --bootstrap-expect 1.");
             return 0;
         }
         catch (StorageException e)
@@ -86,7 +87,7 @@ internal static class TakeOverCommand
         string missing = copy is { HeardAt: { } heard, MissingRecords: > 0 }
             ? $" At {Text(heard.UtcDateTime)} it lacked {copy.MissingRecords} records." : "";
         return $"Everything that was accepted before {Text(complete.UtcDateTime)} is here.{missing} Later records that had not arrived are "
-            + $"lost; the last write was at {Text(lastWrite)}.";
+            + $"lost. This node last wrote to its disk at {Text(lastWrite)}.";
     }
 
     private static void Describe(TakeOverPlan plan, TextWriter output)
