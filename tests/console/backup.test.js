@@ -4,20 +4,27 @@ import { test } from 'node:test';
 import { backupFindings, backupSummary } from '../../src/Chronik.WebConsole/Web/backup.js';
 
 const whole = { store: 's3://b', secondsBehind: 0, pendingBytes: 0, lostObjects: 0, uncopiedCount: 0, uncopied: [] };
+const healthy = { partitions: { leaderless: 0 }, nodes: [{ leads: 3, report: {} }, { leads: 0 }] };
 
 test('a complete backup is up to date, and raises no alarm', () => {
-  assert.equal(backupSummary(whole), 'The backup in s3://b is up to date.');
+  assert.equal(backupSummary(whole, healthy), 'The backup in s3://b is up to date.');
   assert.deepEqual([backupFindings(whole), backupFindings(undefined)], [[], []]);
 });
 
 test('a backup with a fault is not called up to date', () => {
   for (const [fault, kind] of [[{ problem: 'no answer' }, 'warn'], [{ lostObjects: 2 }, 'bad']]) {
-    assert.equal(backupSummary({ ...whole, ...fault }), 'The backup in s3://b has a problem.');
+    assert.equal(backupSummary({ ...whole, ...fault }, healthy), 'The backup in s3://b has a problem.');
     assert.equal(backupFindings({ ...whole, ...fault })[0].kind, kind);
   }
 });
 
+test('a backup is not called up to date while a leader is missing or silent', () => {
+  for (const outage of [{ partitions: { leaderless: 1 } }, { nodes: [{ leads: 1 }] }]) {
+    assert.match(backupSummary(whole, { ...healthy, ...outage }), /may be behind/);
+  }
+});
+
 test('the first topics without a copy are named', () => {
-  const summary = backupSummary({ ...whole, uncopiedCount: 7, uncopied: [...'abcdefg'] });
+  const summary = backupSummary({ ...whole, uncopiedCount: 7, uncopied: [...'abcdefg'] }, healthy);
   assert.ok(summary.endsWith('It lacks 7 topics: a, b, c, d, e and 2 more.'), summary);
 });

@@ -13,14 +13,14 @@ internal static class BackupText
     {
         if (status.Restores is { Count: > 0 } restores) yield return $"restoring {Words.Count(restores.Count, "topic")}{Left(restores)}";
         if (status.Backup is not { } backup) yield break;
+        bool isPartial = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
         string age = backup switch
         {
             { PendingBytes: > 0, LostObjects: 0 } => $"is {Math.Ceiling(backup.SecondsBehind)} s behind",
             { Problem: not null } or { LostObjects: > 0 } => "has a problem",
-            _ => "is up to date",
+            _ => isPartial ? "may be behind" : "is up to date",
         };
-        bool isPartial = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
-        yield return $"backup: {backup.Store} {age}{(isPartial ? ", for the partitions whose leaders answer" : "")}";
+        yield return $"backup: {backup.Store} {age}{(isPartial ? "; some partitions have no leader that answers" : "")}";
         if (backup.Problem is { } problem) yield return $"backup: {problem}";
         if (backup.LostObjects > 0)
             yield return $"backup: it lacks {Words.Count(backup.LostObjects, "intact object")}; run chronik cluster verify";

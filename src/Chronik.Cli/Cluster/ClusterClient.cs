@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Chronik.Clients;
@@ -5,8 +6,11 @@ using Chronik.Metadata;
 
 namespace Chronik.Cli;
 
+/// <summary>A node cannot serve a request now, for example because it is starting.</summary>
+internal class NodeUnavailableException(string message) : CommandException(message);
+
 /// <summary>A node does not answer.</summary>
-internal sealed class NodeSilentException(string message) : CommandException(message);
+internal sealed class NodeSilentException(string message) : NodeUnavailableException(message);
 
 /// <summary>Sends requests to a node's /cluster endpoints.</summary>
 internal sealed class ClusterClient : IDisposable
@@ -104,11 +108,13 @@ internal sealed class ClusterClient : IDisposable
         limit.CancelAfter(most);
         string body;
         bool isGranted;
+        bool isUnavailable;
         try
         {
             using HttpRequestMessage request = new(method, path);
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             isGranted = response.IsSuccessStatusCode;
+            isUnavailable = response.StatusCode == HttpStatusCode.ServiceUnavailable;
             bool hasLines = eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
             body = hasLines ? await ReadLinesAsync(response) : await response.Content.ReadAsStringAsync(limit.Token);
         }
@@ -131,9 +137,9 @@ internal sealed class ClusterClient : IDisposable
 
         try
         {
-            return isGranted
-                ? JsonSerializer.Deserialize(body, type)!
-                : throw new CommandException(JsonSerializer.Deserialize(body, ClusterJson.Default.OperationAnswer)!.Message);
+            if (isGranted) return JsonSerializer.Deserialize(body, type)!;
+            string refusal = JsonSerializer.Deserialize(body, ClusterJson.Default.OperationAnswer)!.Message;
+            throw isUnavailable ? new NodeUnavailableException(refusal) : new CommandException(refusal);
         }
         catch (JsonException)
         {

@@ -166,7 +166,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                     answered = TimeProvider.System.GetTimestamp();
                     now = step(last);
                 }
-                catch (NodeSilentException e) when (TimeProvider.System.GetElapsedTime(answered) < SilenceTimeout)
+                catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(answered) < SilenceTimeout)
                 {
                     now = (last is null ? null : silent?.Invoke(last)) ?? new(null, e.Message);
                 }

@@ -8,9 +8,13 @@ import { count, duration, plural } from './format.js';
 
 const namesMax = 5;
 
-/** @type {(backup: Backup) => string} */
-export function backupSummary({ store, secondsBehind, pendingBytes, lostObjects, problem, uncopiedCount, uncopied }) {
-  const state = problem || lostObjects > 0 ? 'has a problem' : 'is up to date';
+/** @type {(cluster: import('./outage.js').Cluster) => boolean} Only a partition's leader knows how far its copy is. */
+const allLeadersAnswer = ({ partitions, nodes }) => partitions.leaderless === 0 && nodes.every(node => node.report || node.leads === 0);
+
+/** @type {(backup: Backup, cluster: import('./outage.js').Cluster) => string} */
+export function backupSummary({ store, secondsBehind, pendingBytes, lostObjects, problem, uncopiedCount, uncopied }, cluster) {
+  const faultless = allLeadersAnswer(cluster) ? 'is up to date' : 'may be behind: some partitions have no leader that answers';
+  const state = problem || lostObjects > 0 ? 'has a problem' : faultless;
   const age = pendingBytes > 0 ? `is ${duration(Math.ceil(secondsBehind))} behind` : state;
   const more = uncopiedCount > namesMax ? ` and ${count(uncopiedCount - namesMax)} more` : '';
   const lacks = uncopiedCount > 0 ? ` It lacks ${plural(uncopiedCount, 'topic')}: ${uncopied.slice(0, namesMax).join(', ')}${more}.` : '';

@@ -74,7 +74,7 @@ export function Overview({ session, cluster, groups, failures, groupFindings }) 
         },
       ]} />
       ${picture}
-      ${isPresent && report.backup && html`<${Section} title="Backup"><p class="notice">${backupSummary(report.backup)}</p><//>`}
+      ${isPresent && report.backup && html`<${Section} title="Backup"><p class="notice">${backupSummary(report.backup, report)}</p><//>`}
       <div class="pair">
         <${Section} title="Largest topics">
           ${session.refusal

@@ -53,7 +53,9 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         """;
 
     private readonly ConcurrentQueue<string> _requests = [];
+    private string _status = Status;
     private string _statusOfTopic = Status;
+    private int _requestDuringStart; // Counted from 1.
     private WebApplication? _node;
 
     private string Address => new Uri(_node!.Urls.Single()).Authority;
@@ -70,9 +72,12 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             _requests.Enqueue(asked);
             bool isRefused = asked.Contains("/nodes/7/", StringComparison.Ordinal);
             if (isRefused) context.Response.StatusCode = StatusCodes.Status409Conflict;
+            bool isStarting = _requests.Count == _requestDuringStart;
+            if (isStarting) context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
             await context.Response.WriteAsync(asked switch
             {
-                "GET /cluster/status" => Status,
+                _ when isStarting => """{"ok":false,"error":null,"message":"the node is starting"}""",
+                "GET /cluster/status" => _status,
                 "GET /cluster/status?topic=t" => _statusOfTopic,
                 "POST /cluster/balance?dry-run=true" => Plan,
                 _ when asked.Contains("/restore", StringComparison.Ordinal) => Restore,
@@ -164,6 +169,27 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         (int exit, string output, _) = await FollowAsync("topic", $"restore old --as t --timeout {timeout}");
         Assert.Equal(code, exit);
         Assert.Contains(said, output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_command_keeps_following_while_its_node_starts_again()
+    {
+        _requestDuringStart = 2;
+        (int code, string output, string errors) = await RunAsync("restore");
+        Assert.Equal((0, ""), (code, errors));
+        Assert.EndsWith("the node is starting\nall partitions are restored and serve clients\n", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, "\"0.4.0\"", "is up to date")]
+    [InlineData(1, "\"0.4.0\"", "may be behind; some partitions have no leader that answers")]
+    [InlineData(0, "null", "may be behind; some partitions have no leader that answers")]
+    public async Task A_backup_is_up_to_date_only_if_all_leaders_say_so(int leaderless, string versionOfLeader, string state)
+    {
+        _status = Status.Insert(1, """ "backup":{"store":"/b","secondsBehind":0,"pendingBytes":0,"lostObjects":0,"problem":null},""")
+            .Replace("\"leaderless\":0", $"\"leaderless\":{leaderless}", StringComparison.Ordinal)
+            .Replace("\"version\":null", $"\"version\":{versionOfLeader}", StringComparison.Ordinal);
+        Assert.Contains($"backup: /b {state}\n", (await RunAsync("status")).Output, StringComparison.Ordinal);
     }
 
     [Fact]
