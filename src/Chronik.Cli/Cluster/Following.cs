@@ -162,7 +162,10 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 try
                 {
                     TimeSpan? left = run.Timeout - TimeProvider.System.GetElapsedTime(began);
-                    last = await client.StatusAsync(stop, left < Interval ? Interval : left, topic);
+                    ClusterStatus status = await client.StatusAsync(stop, left < Interval ? Interval : left, topic);
+                    // Until a node has read the metadata, it shows no brokers and no partitions, which would look like finished work.
+                    if (status.Nodes.Count == 0) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
+                    last = status;
                     answered = TimeProvider.System.GetTimestamp();
                     now = step(last);
                 }

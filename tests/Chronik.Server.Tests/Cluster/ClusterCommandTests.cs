@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -190,6 +191,20 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             .Replace("\"leaderless\":0", $"\"leaderless\":{leaderless}", StringComparison.Ordinal)
             .Replace("\"version\":null", $"\"version\":{versionOfLeader}", StringComparison.Ordinal);
         Assert.Contains($"backup: /b {state}\n", (await RunAsync("status")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("drain 2")]
+    [InlineData("remove 2")]
+    [InlineData("restore")]
+    public async Task The_empty_status_of_a_starting_node_does_not_mean_done(string command)
+    {
+        JsonNode empty = JsonNode.Parse(Status)!;
+        empty["nodes"] = new JsonArray();
+        _status = empty.ToJsonString();
+        (int code, string output, _) = await FollowAsync("cluster", $"{command} --timeout 0.1");
+        Assert.Equal(3, code);
+        Assert.Contains("the node is starting", output, StringComparison.Ordinal);
     }
 
     [Fact]
