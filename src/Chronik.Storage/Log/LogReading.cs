@@ -1,4 +1,5 @@
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Storage;
 
@@ -40,7 +41,8 @@ public static class LogReading
 
     /// <summary>
     /// Like <see cref="Read"/> with at least one batch, but copies the batches into a pooled buffer that the caller releases. Empty if they
-    /// were deleted or do not exist yet. Checks no checksums: the caller does that with a <see cref="BatchWalk"/>.
+    /// were deleted or do not exist yet. The caller checks them with a <see cref="BatchWalk"/>. A hole never begins before
+    /// <paramref name="from"/>, so a read continues the previous one, even after a compaction.
     /// </summary>
     /// <exception cref="StorageException">A batch on the way to the first one is damaged.</exception>
     public static BufferSlice ReadBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes)
@@ -51,6 +53,7 @@ public static class LogReading
         try
         {
             records.CopyTo(buffer.Span);
+            TrimHole(buffer.Span[..records.Length], from);
             return buffer.Slice(0, records.Length);
         }
         catch
@@ -155,6 +158,15 @@ public static class LogReading
             if (segments[at].TryAcquire()) return segments[at];
             if (log.IsClosed || offset < log.LogStartOffset.Value) return null;
         }
+    }
+
+    /// <summary>Compaction joins holes, so the first batch may cover offsets that the caller has read already.</summary>
+    private static void TrimHole(Span<byte> batches, KafkaOffset from)
+    {
+        RecordBatchView first = new(batches);
+        if (!first.IsHole || first.BaseOffset >= from) return;
+        if (!first.IsIntact) return; // A new checksum would hide the damage.
+        EmptyBatch.WriteHole(batches, from, first.LastOffset, first.LeaderEpoch);
     }
 
     private static FileRecords? ReadUnchecked(

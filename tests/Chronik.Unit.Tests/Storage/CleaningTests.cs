@@ -1,5 +1,6 @@
 using System.Text;
 using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Storage.Tests;
 
@@ -43,6 +44,33 @@ public class CleaningTests
             log.CleanAll();
             return log.Operations;
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_walk_gets_each_offset_once_when_a_compaction_overtakes_it(int seed)
+    {
+        using CompactedLog log = new(seed) { Actions = [] };
+        for (int i = 0; i < 3; i++)
+        {
+            log.Append($"kept {i}", "value");
+            log.FillSegment();
+        }
+
+        List<string> keys = [];
+        KafkaOffset next = KafkaOffset.Zero;
+        log.Log.Walk(next, log.Log.NextOffset, maxBytes: seed * 30, (in batch) =>
+        {
+            Assert.Equal(next, batch.BaseOffset);
+            Assert.True(batch.IsIntact);
+            next = batch.NextOffset;
+            foreach (RecordView record in batch.Records()) keys.Add(Encoding.UTF8.GetString(record.Key));
+            if (next.Value == seed * 5) log.CleanAll();
+        });
+
+        Assert.True(log.RecordsRemoved > 0);
+        Assert.Equal(log.Log.NextOffset, next);
+        Assert.Equal(["kept 0", "kept 1", "kept 2"], keys.Where(key => key.StartsWith("kept", StringComparison.Ordinal)));
     }
 
     [Fact]

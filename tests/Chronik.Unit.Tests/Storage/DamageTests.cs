@@ -48,6 +48,28 @@ public sealed class DamageTests : IDisposable
         Assert.Equal(_log.NextOffset, Walk(KafkaOffset.Zero, 25));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(500)]
+    public void A_walk_that_begins_inside_a_hole_finds_damage_in_it(int maxBytes)
+    {
+        byte[] first = Make.Batch(0, 6);
+        byte[] hole = new byte[EmptyBatch.Bytes];
+        EmptyBatch.WriteHole(hole, new KafkaOffset(6), new KafkaOffset(19), new LeaderEpoch(0));
+        foreach (byte[] batch in (byte[][])[first, hole, Make.Batch(20, 2)]) Make.AppendTo(_log, _pool, batch);
+        KafkaOffset WalkOn() => _log.Walk(new KafkaOffset(10), _log.NextOffset, maxBytes, (in _) => { });
+
+        for (int bit = 0; bit < hole.Length * 8; bit++)
+        {
+            if (bit / 8 is >= 12 and < 16) continue; // No checksum covers the epoch.
+            _disk.FlipBit(SegmentAt(0), first.Length + (bit / 8), bit % 8);
+            Assert.True(Record.Exception(() => WalkOn()) is StorageException { IsDamage: true }, $"bit {bit}");
+            _disk.FlipBit(SegmentAt(0), first.Length + (bit / 8), bit % 8);
+        }
+
+        Assert.Equal(_log.NextOffset, WalkOn());
+    }
+
     [Fact]
     public void A_walk_ends_when_the_log_is_truncated_during_it()
     {

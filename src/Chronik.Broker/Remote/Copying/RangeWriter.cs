@@ -75,7 +75,7 @@ internal sealed class RangeWriter(NodeContext node, ObjectStoreOptions options, 
                     if (walk.Current.RecordCount > 0) maxTimestamp = Math.Max(maxTimestamp, walk.Current.MaxTimestamp);
                 if (walk.Damage is { } damage)
                     throw new StorageException($"the log of {partition.Name} is damaged, {damage}") { IsDamage = true };
-                Add(batches.Span[..walk.Bytes], next);
+                Add(batches.Span[..walk.Bytes]);
                 next = walk.Next;
             }
             finally
@@ -89,14 +89,10 @@ internal sealed class RangeWriter(NodeContext node, ObjectStoreOptions options, 
         return new RemoteRange(first, next, view.Epoch, view.LogStartOffset, _length, maxTimestamp >= 0 ? maxTimestamp : node.NowMs);
     }
 
-    /// <summary>Compaction joins holes, so the first one may begin in the part that is copied already. It is cut off there.</summary>
-    private void Add(ReadOnlySpan<byte> batches, KafkaOffset from)
+    private void Add(ReadOnlySpan<byte> batches)
     {
         Reserve(_length + batches.Length);
         batches.CopyTo(_content.AsSpan(_length));
-        RecordBatchView first = new(batches);
-        if (first.IsHole && first.BaseOffset < from)
-            EmptyBatch.WriteHole(_content.AsSpan(_length), from, first.LastOffset, first.LeaderEpoch);
         _length += batches.Length;
     }
 
