@@ -41,8 +41,7 @@ public static class LogReading
 
     /// <summary>
     /// Like <see cref="Read"/> with at least one batch, but copies the batches into a pooled buffer that the caller releases. Empty if they
-    /// were deleted or do not exist yet. The caller checks them with a <see cref="BatchWalk"/>. A hole never begins before
-    /// <paramref name="from"/>, so a read continues the previous one, even after a compaction.
+    /// were deleted or do not exist yet. Checks no checksums: the caller does that with a <see cref="BatchWalk"/>.
     /// </summary>
     /// <exception cref="StorageException">A batch on the way to the first one is damaged.</exception>
     public static BufferSlice ReadBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes)
@@ -53,7 +52,6 @@ public static class LogReading
         try
         {
             records.CopyTo(buffer.Span);
-            TrimHole(buffer.Span[..records.Length], from);
             return buffer.Slice(0, records.Length);
         }
         catch
@@ -61,6 +59,22 @@ public static class LogReading
             buffer.Release();
             throw;
         }
+    }
+
+    /// <summary>
+    /// Like <see cref="ReadBatches"/>, but a hole never begins before <paramref name="from"/>. Compaction joins holes, so the first one may
+    /// cover offsets that the caller has read already.
+    /// </summary>
+    /// <remarks>Not for snapshots: a replica's log must begin where a batch begins on the other replicas, too.</remarks>
+    internal static BufferSlice ReadNextBatches(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes)
+    {
+        BufferSlice batches = log.ReadBatches(from, limit, maxBytes);
+        if (batches.Length == 0) return batches;
+        RecordBatchView first = new(batches.Span);
+        if (!first.IsHole || first.BaseOffset >= from) return batches;
+        if (!first.IsIntact) return batches; // A new checksum would hide the damage.
+        EmptyBatch.WriteHole(batches.Span, from, first.LastOffset, first.LeaderEpoch);
+        return batches;
     }
 
     /// <summary>Passes each batch to a reader, after checking its checksum and that it follows the batch before it.</summary>
@@ -81,7 +95,7 @@ public static class LogReading
         KafkaOffset next = from;
         for (bool isFirst = true; next < limit && wantsMore(); isFirst = false)
         {
-            BufferSlice batches = log.ReadBatches(next, limit, maxBytes);
+            BufferSlice batches = log.ReadNextBatches(next, limit, maxBytes);
             if (batches.Length == 0) break;
             try
             {
@@ -158,15 +172,6 @@ public static class LogReading
             if (segments[at].TryAcquire()) return segments[at];
             if (log.IsClosed || offset < log.LogStartOffset.Value) return null;
         }
-    }
-
-    /// <summary>Compaction joins holes, so the first batch may cover offsets that the caller has read already.</summary>
-    private static void TrimHole(Span<byte> batches, KafkaOffset from)
-    {
-        RecordBatchView first = new(batches);
-        if (!first.IsHole || first.BaseOffset >= from) return;
-        if (!first.IsIntact) return; // A new checksum would hide the damage.
-        EmptyBatch.WriteHole(batches, from, first.LastOffset, first.LeaderEpoch);
     }
 
     private static FileRecords? ReadUnchecked(

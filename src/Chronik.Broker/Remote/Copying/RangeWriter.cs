@@ -66,7 +66,7 @@ internal sealed class RangeWriter(NodeContext node, ObjectStoreOptions options, 
         _length = 0;
         while (next < until && _length < maxBytes)
         {
-            BufferSlice batches = view.Log.ReadBatches(next, view.LastStableOffset, Math.Min(ReadBytes, maxBytes - _length));
+            BufferSlice batches = view.Log.ReadNextBatches(next, view.LastStableOffset, Math.Min(ReadBytes, maxBytes - _length));
             if (batches.Length == 0) break;
             try
             {
