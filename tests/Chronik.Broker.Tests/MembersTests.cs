@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Tests.Cluster;
 using Chronik.Metadata;
@@ -188,6 +189,32 @@ public sealed class MembersTests
         await cluster.JoinAsync(3); // Its former metadata names only one of the running nodes, the fourth.
         foreach (ChronikNode node in cluster.Nodes)
             await Eventually.TrueAsync(() => cluster.Nodes.All(other => node.IsReachable(other.Id)));
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_status_from_old_metadata_says_that_the_node_is_starting()
+    {
+        await using NodeCluster cluster = await NodeCluster.FoundAsync(3);
+        Partition metadata = cluster[3].Find(PartitionId.Metadata.Topic, PartitionId.Metadata.Partition)!;
+        KafkaOffset known = metadata.View.HighWatermark;
+        await Eventually.TrueAsync(() =>
+        {
+            metadata.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender); // Without a leader, a node reads only up to a checkpoint.
+            return metadata.View.Log.DurableTo >= known.Value;
+        });
+        await cluster.KillAsync(3);
+        await cluster.JoinAsync(4);
+        foreach (int id in new[] { 1, 2, 4 }) await cluster.KillAsync(id);
+
+        cluster.Begin(3);
+        ClusterStatus old = await Eventually.GetAsync(cluster[3].Operator.DescribeAsync, status => status.Nodes.Count > 0);
+        Assert.DoesNotContain(old.Nodes, node => node.Id.Value == 4);
+        Assert.True(old.IsStarting);
+
+        await cluster.JoinTogetherAsync(1, 2, 4);
+        ClusterStatus loaded = await Eventually.GetAsync(cluster[3].Operator.DescribeAsync, status => !status.IsStarting);
+        Assert.Equal(4, loaded.Nodes.Count);
     }
 
     [Fact]

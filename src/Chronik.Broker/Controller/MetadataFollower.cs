@@ -108,7 +108,7 @@ internal sealed class MetadataFollower(
         long now = setup.Node.Time.GetTimestamp();
         if (_waitsSince == 0) _waitsSince = now;
         if (setup.Node.Time.GetElapsedTime(_waitsSince, now) < setup.FenceAfter) return;
-        setup.Published.Set(Image, Next);
+        setup.Published.Set(Image, Next, isLoaded: false);
         local.ConfigureAll(Image);
     }
 

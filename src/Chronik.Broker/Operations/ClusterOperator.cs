@@ -47,6 +47,7 @@ public sealed class ClusterOperator
     /// <param name="topic">The only topic whose partitions are counted and listed; null for all.</param>
     internal async Task<ClusterStatus> DescribeAsync(string? topic)
     {
+        bool isStarting = !_setup.Published.IsLoaded; // Read first, so that an old image never counts as loaded.
         MetadataImage image = Image;
         Task<BalancerAnswer?> balancer = AskBalancerAsync(BalancerCommand.Describe);
         Task<QuorumStatus?> quorum = DescribeQuorumAsync();
@@ -82,6 +83,7 @@ public sealed class ClusterOperator
             Transfers = [.. facts.Values.Where(known => known is not null).SelectMany(known => known!.Transfers)],
             Backup = BackupStatus.Of(facts.Values.Select(known => known?.Backup), RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
             Restores = restores,
+            IsStarting = isStarting,
         };
 
         PartitionTrouble Explain(PartitionTrouble trouble) =>

@@ -9,6 +9,7 @@ internal sealed class PublishedMetadata
     private readonly Lock _lock = new();
     private readonly List<(KafkaOffset End, TaskCompletionSource Reached)> _waiting = [];
     private volatile MetadataImage _image = MetadataImage.Empty;
+    private volatile bool _isLoaded;
     private KafkaOffset _end;
     private (MetadataImage Image, KafkaOffset End) _read = (MetadataImage.Empty, KafkaOffset.Zero);
 
@@ -16,6 +17,11 @@ internal sealed class PublishedMetadata
     public event Action<MetadataImage>? Changed;
 
     public MetadataImage Image => _image;
+
+    /// <summary>
+    /// True once <see cref="Image"/> has all that was committed before this process started. Until then it is empty, or may be old.
+    /// </summary>
+    public bool IsLoaded => _isLoaded;
 
     /// <summary>The latest image and the end of the log that it was built from.</summary>
     public (MetadataImage Image, KafkaOffset End) Latest
@@ -43,13 +49,14 @@ internal sealed class PublishedMetadata
         }
     }
 
-    public void Set(MetadataImage image, KafkaOffset end)
+    public void Set(MetadataImage image, KafkaOffset end, bool isLoaded = true)
     {
         List<TaskCompletionSource> reached = [];
         lock (_lock)
         {
             _image = image;
             _end = end;
+            _isLoaded = isLoaded;
             for (int i = _waiting.Count - 1; i >= 0; i--)
             {
                 if (_waiting[i].End > end) continue;

@@ -163,10 +163,11 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 {
                     TimeSpan? left = run.Timeout - TimeProvider.System.GetElapsedTime(began);
                     ClusterStatus status = await client.StatusAsync(stop, left < Interval ? Interval : left, topic);
-                    // Until a node has read the metadata, it shows no brokers and no partitions, which would look like finished work.
-                    if (status.Nodes.Count == 0) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
-                    last = status;
                     answered = TimeProvider.System.GetTimestamp();
+                    // A starting node's status lacks brokers and partitions, which would look like finished work.
+                    bool isStarting = status.IsStarting || status.Nodes.Count == 0;
+                    if (isStarting) throw new NodeUnavailableException(status.Problem ?? "the node is starting");
+                    last = status;
                     now = step(last);
                 }
                 catch (NodeUnavailableException e) when (TimeProvider.System.GetElapsedTime(answered) < SilenceTimeout)

@@ -74,9 +74,12 @@ internal sealed class NodeCluster : IAsyncDisposable
     /// <summary>Starts several nodes on their former disks at the same time.</summary>
     public async Task JoinTogetherAsync(params int[] ids)
     {
-        foreach (int id in ids) Boot(id, 1, seeds: 4);
+        foreach (int id in ids) Begin(id);
         foreach (int id in ids) await StartedAsync(id);
     }
+
+    /// <summary>Starts a node on its former disk, without waiting for it.</summary>
+    public void Begin(int id) => Boot(id, 1, seeds: 4);
 
     private async Task StartedAsync(int id)
     {

@@ -194,14 +194,17 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("drain 2")]
-    [InlineData("remove 2")]
-    [InlineData("restore")]
-    public async Task The_empty_status_of_a_starting_node_does_not_mean_done(string command)
+    [InlineData("drain 2", false)]
+    [InlineData("remove 2", false)]
+    [InlineData("restore", false)]
+    [InlineData("remove 2", true)]
+    public async Task The_status_of_a_starting_node_does_not_mean_done(string command, bool isOlderVersion)
     {
-        JsonNode empty = JsonNode.Parse(Status)!;
-        empty["nodes"] = new JsonArray();
-        _status = empty.ToJsonString();
+        JsonNode status = JsonNode.Parse(Status)!;
+        status["nodes"]!.AsArray().RemoveAt(1);
+        if (isOlderVersion) status["nodes"] = new JsonArray();
+        else status["isStarting"] = true;
+        _status = status.ToJsonString();
         (int code, string output, _) = await FollowAsync("cluster", $"{command} --timeout 0.1");
         Assert.Equal(3, code);
         Assert.Contains("the node is starting", output, StringComparison.Ordinal);
