@@ -20,6 +20,7 @@ internal static class ClusterText
             CultureInfo.InvariantCulture,
             $"{count.Topics} topics, {count.All} partitions: {count.UnderReplicated} under-replicated, "
             + $"{count.Leaderless} without a leader, {count.Moving} being moved");
+        if (status.IsStarting) text.AppendLine($"node {status.AnsweredBy} is starting, and may not know all brokers and topics yet");
         if (status.Quorum is { } quorum)
         {
             IEnumerable<string> members = quorum.Members.Select(member =>

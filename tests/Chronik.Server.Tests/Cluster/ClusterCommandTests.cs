@@ -211,6 +211,13 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_status_of_a_starting_node_says_that_it_may_be_incomplete()
+    {
+        _status = Status.Insert(1, "\"isStarting\":true,");
+        Assert.Contains("node 1 is starting, and may not know all", (await RunAsync("status")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_refusal_is_an_error()
     {
         Assert.Equal((1, "", "chronik: Told.\n"), await RunAsync("drain 7"));
