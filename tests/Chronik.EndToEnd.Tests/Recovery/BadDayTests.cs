@@ -124,7 +124,10 @@ public sealed class BadDayTests : IDisposable
         _rows.Remove(row);
         foreach (Match command in Regex.Matches(row, "`chronik ([^`]+)`"))
         {
-            string[] words = command.Groups[1].Value.Replace("OPTIONS", $"--node-id {node.Id} --data {node.Data}").Split(' ');
+            string[] words = command.Groups[1].Value
+                .Replace("PORT", $"{node.Kafka.Port}")
+                .Replace("OPTIONS", $"--node-id {node.Id} --data {node.Data}")
+                .Split(' ');
             await Shell.RunAsync("env", ["-C", _folder, $"CHRONIK_BROKERS={node.Kafka.Host}:{node.Kafka.Port}", Shell.Chronik, .. words]);
         }
     }
