@@ -22,6 +22,20 @@ public interface IObjectStore : IDisposable
     /// <exception cref="ObjectStoreException">The store failed.</exception>
     byte[]? Read(string key, CancellationToken cancellation);
 
+    /// <summary>
+    /// Reads a part of an object. Returns the number of bytes, which is smaller than the buffer only at the object's end; null if the
+    /// object does not exist.
+    /// </summary>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
+    {
+        if (Read(key, cancellation) is not { } content) return null;
+        ReadOnlySpan<byte> rest = content.AsSpan((int)Math.Min(position, content.Length));
+        int count = Math.Min(rest.Length, buffer.Length);
+        rest[..count].CopyTo(buffer.Span);
+        return count;
+    }
+
     /// <summary>Whether an object exists now. A list may still show an object that was just deleted.</summary>
     /// <exception cref="ObjectStoreException">The store failed.</exception>
     bool Exists(string key, CancellationToken cancellation);
@@ -33,6 +47,13 @@ public interface IObjectStore : IDisposable
     /// <summary>Deletes objects. A missing object is no error.</summary>
     /// <exception cref="ObjectStoreException">The store failed, or did not delete all of them.</exception>
     void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation);
+
+    /// <summary>Deletes the unlisted remains of interrupted writes below a prefix. A write that still runs there may fail.</summary>
+    /// <exception cref="ObjectStoreException">The store failed.</exception>
+    void DeleteUnfinished(string prefix, CancellationToken cancellation)
+    {
+        // A bucket keeps nothing of an interrupted request.
+    }
 }
 
 /// <summary>An object in a list.</summary>

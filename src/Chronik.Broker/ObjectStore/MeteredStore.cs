@@ -11,6 +11,9 @@ internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status)
 
     public byte[]? Read(string key, CancellationToken cancellation) => Count("read", () => store.Read(key, cancellation));
 
+    public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation) =>
+        Count("read", () => store.ReadPart(key, position, buffer, cancellation));
+
     public bool Exists(string key, CancellationToken cancellation) => Count("read", () => store.Exists(key, cancellation));
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
@@ -21,6 +24,8 @@ internal sealed class MeteredStore(IObjectStore store, ObjectStoreStatus status)
         store.Delete(keys, cancellation);
         return true;
     });
+
+    public void DeleteUnfinished(string prefix, CancellationToken cancellation) => store.DeleteUnfinished(prefix, cancellation);
 
     public void Dispose()
     {
