@@ -123,7 +123,7 @@ spec:
                     app.kubernetes.io/instance: chronik
       containers:
         - name: chronik
-          image: "chronik:0.4.0"
+          image: "chronik:0.5.0"
           imagePullPolicy: IfNotPresent
           args:
             - --node-id=$(POD_INDEX)
