@@ -44,7 +44,13 @@ public static class FeatureLevel
     /// </summary>
     public const int Recoverable = 6;
 
-    public const int Newest = Recoverable;
+    /// <summary>
+    /// Level 7: all objects in the store have checksums. The cluster copies on request, and knows when its backup is complete. An erasure
+    /// uploads only the objects that it changed.
+    /// </summary>
+    public const int Verifiable = 7;
+
+    public const int Newest = Verifiable;
 
     /// <summary>The lowest level whose programs know an entry of this kind, and the state that such entries leave.</summary>
     public static int Of(EntryKind kind) => kind switch
