@@ -28,6 +28,9 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
         }
     }
 
+    /// <summary>True for the key of a note that lists ranges.</summary>
+    public static bool ListsRanges(string key) => StoreKeys.NameOf(key).StartsWith($"{Unused}-", StringComparison.Ordinal);
+
     public static void WriteStart(
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, KafkaOffset logStart, CancellationToken cancellation) =>
         store.TryCreate(KeyOf(partition, Start, epoch, logStart.Value), ReadOnlyMemory<byte>.Empty, cancellation);
@@ -36,12 +39,16 @@ internal sealed record DeletionNote(StoredObject Object, LeaderEpoch Epoch, Kafk
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, IEnumerable<RemoteRange> ranges, CancellationToken cancellation)
     {
         byte[] lines = StoreKeys.ToLines(ranges);
-        store.TryCreate(KeyOf(partition, Unused, epoch, Crc32C.Compute(lines)), lines, cancellation);
+        string key = KeyOf(partition, Unused, epoch, Crc32C.Compute(lines));
+        if (store.TryCreate(key, lines, cancellation)) return;
+        // The name has the checksum, so other bytes there are damaged. The new note's later timestamp only delays the deletion.
+        store.Delete([key], cancellation);
+        store.TryCreate(key, lines, cancellation);
     }
 
-    /// <summary>The ranges that the note lists; none if it is gone.</summary>
+    /// <summary>The ranges that the note lists; none if it is gone or damaged.</summary>
     public IEnumerable<RemoteRange> ReadUnused(IObjectStore store, CancellationToken cancellation) =>
-        LogStart is null && store.Read(Object.Key, cancellation) is { } lines
+        LogStart is null && store.Read(Object.Key, cancellation) is { } lines && StoredChecksum.MatchesKey(Object.Key, lines)
             ? StoreKeys.ParseLines(lines).OfType<RemoteRange>()
             : [];
 

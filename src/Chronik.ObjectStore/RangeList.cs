@@ -21,6 +21,8 @@ internal sealed record RangeList(StoredObject Object, int Epoch)
             .Select(found => new RangeList(found, (int)StoreKeys.Number(found.Key[prefix.Length..].Split('-')[0])));
     }
 
+    public static bool IsKey(string key) => StoreKeys.NameOf(key).StartsWith($"{Kind}-", StringComparison.Ordinal);
+
     /// <param name="count">Above that of the leader's earlier lists.</param>
     public static void Write(
         IObjectStore store, PartitionId partition, LeaderEpoch epoch, long count, IEnumerable<RemoteRange> ranges,
@@ -33,7 +35,7 @@ internal sealed record RangeList(StoredObject Object, int Epoch)
 
     /// <summary>Null if the object is gone or damaged, and without a key.</summary>
     public static List<RemoteRange>? TryRead(IObjectStore store, string? key, CancellationToken cancellation) =>
-        key is not null && store.Read(key, cancellation) is { } lines && key.EndsWith(ChecksumOf(lines), StringComparison.Ordinal)
+        key is not null && store.Read(key, cancellation) is { } lines && StoredChecksum.MatchesKey(key, lines)
             ? [.. StoreKeys.ParseLines(lines).OfType<RemoteRange>()]
             : null;
 

@@ -12,6 +12,7 @@ namespace Chronik.ObjectStore;
 public static class StoreKeys
 {
     internal const string Clusters = "cluster/";
+    internal const string Topics = "topics/";
     private const string Owners = "owner/";
 
     /// <summary>The object with a <see cref="StoredOwner"/>.</summary>
@@ -34,7 +35,7 @@ public static class StoreKeys
     internal static string Sign(int owner, LeaderEpoch epoch, long count) => $"{SignsOf(owner)}{Format(epoch.Value)}-{Format(count)}";
 
     /// <summary>The prefix of all objects of a topic.</summary>
-    public static string Topic(TopicId topic) => $"topics/{topic}/";
+    public static string Topic(TopicId topic) => $"{Topics}{topic}/";
 
     /// <summary>The prefix of all objects of a partition.</summary>
     public static string Partition(PartitionId partition) => $"{Topic(partition.Topic)}{Format(partition.Partition)}/";
@@ -76,6 +77,9 @@ public static class StoreKeys
 
     /// <summary>A key up to its last slash.</summary>
     internal static string FolderOf(string key) => key[..(key.LastIndexOf('/') + 1)];
+
+    /// <summary>A key after its last slash.</summary>
+    internal static string NameOf(string key) => key[(key.LastIndexOf('/') + 1)..];
 
     /// <summary>The content of an object that lists ranges.</summary>
     internal static byte[] ToLines(IEnumerable<RemoteRange> ranges) => Encoding.ASCII.GetBytes(string.Join('\n', ranges.Select(Text)));

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Chronik.Model;
 
 namespace Chronik.ObjectStore;
 
@@ -93,34 +95,63 @@ public static class StoredJson
     /// <summary>Since level 6. Older programs must refuse such a store: they would restore objects that wait for their deletion.</summary>
     internal const int FormatWithSettings = 2;
 
-    internal static int FormatOf(StoredSettings? settings) => settings is null ? Format : FormatWithSettings;
+    /// <summary>Since level 7. The last field is a checksum.</summary>
+    internal const int FormatWithChecksum = 3;
 
-    public static byte[] ToBytes(StoredCluster cluster) =>
-        JsonSerializer.SerializeToUtf8Bytes(cluster, StoredJsonContext.Default.StoredCluster);
+    private const string Guide = "See docs/troubleshooting.md#an-object-is-damaged";
 
-    public static byte[] ToBytes(StoredOwner owner) => JsonSerializer.SerializeToUtf8Bytes(owner, StoredJsonContext.Default.StoredOwner);
+    private const string NewerAdvice = "Use a newer version.";
+
+    private const string ClusterAdvice = "Move it out of the store. If its cluster runs, 'chronik cluster verify' then makes the "
+        + "controller write the current description again. A restore uses the newest one that is left.";
+
+    private const string OwnerAdvice = "Put an intact copy there. Or, while its cluster runs, move it out of the store: 'chronik cluster "
+        + "verify' then makes the brokers write it again.";
+
+    /// <summary>The format that a cluster writes at a level.</summary>
+    internal static int FormatAt(int level) => level switch
+    {
+        >= FeatureLevel.Verifiable => FormatWithChecksum,
+        FeatureLevel.Recoverable => FormatWithSettings,
+        _ => Format,
+    };
+
+    public static byte[] ToBytes(StoredCluster cluster) => Write(cluster, StoredJsonContext.Default.StoredCluster, cluster.Format);
+
+    public static byte[] ToBytes(StoredOwner owner) => Write(owner, StoredJsonContext.Default.StoredOwner, owner.Format);
 
     /// <exception cref="ObjectStoreException">The object is damaged, or has another version.</exception>
     public static StoredCluster ReadCluster(string key, byte[] bytes) =>
-        Read(key, () => JsonSerializer.Deserialize(bytes, StoredJsonContext.Default.StoredCluster), cluster => cluster.Format);
+        Read(key, bytes, StoredJsonContext.Default.StoredCluster, cluster => cluster.Format, ClusterAdvice);
 
     /// <exception cref="ObjectStoreException">The object is damaged, or has another version.</exception>
     public static StoredOwner ReadOwner(string key, byte[] bytes) =>
-        Read(key, () => JsonSerializer.Deserialize(bytes, StoredJsonContext.Default.StoredOwner), owner => owner.Format);
+        Read(key, bytes, StoredJsonContext.Default.StoredOwner, owner => owner.Format, OwnerAdvice);
 
-    private static T Read<T>(string key, Func<T?> read, Func<T, int> formatOf)
+    private static byte[] Write<T>(T value, JsonTypeInfo<T> type, int format)
+    {
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        return format >= FormatWithChecksum ? StoredChecksum.AddField(json) : json;
+    }
+
+    private static T Read<T>(string key, byte[] bytes, JsonTypeInfo<T> type, Func<T, int> formatOf, string advice)
         where T : class
     {
         try
         {
-            T value = read() ?? throw new JsonException("it is empty");
-            return formatOf(value) is Format or FormatWithSettings
-                ? value
-                : throw new ObjectStoreException($"{key} has format {formatOf(value)}, this version reads up to {FormatWithSettings}");
+            // The checksum comes first, because the damage may be in the format's number.
+            bool hasChecksum = StoredChecksum.HasField(bytes);
+            if (hasChecksum && !StoredChecksum.MatchesField(bytes)) throw new JsonException("its checksum is wrong");
+            T value = JsonSerializer.Deserialize(bytes, type) ?? throw new JsonException("it is empty");
+            int format = formatOf(value);
+            if (format > FormatWithChecksum)
+                throw new ObjectStoreException($"{key} has format {format}, this version reads up to {FormatWithChecksum}. {NewerAdvice}");
+            if (format < Format) throw new JsonException($"there is no format {format}");
+            return hasChecksum || format < FormatWithChecksum ? value : throw new JsonException("it does not end with its checksum");
         }
         catch (JsonException damage)
         {
-            throw new ObjectStoreException($"{key} cannot be read: {damage.Message}", damage);
+            throw new ObjectStoreException($"{key} is damaged: {damage.Message.TrimEnd('.')}. {advice} {Guide}", damage);
         }
     }
 }

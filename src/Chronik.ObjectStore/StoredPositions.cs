@@ -52,11 +52,11 @@ internal sealed record StoredPositions
 
     /// <summary>Null if the object is gone or damaged.</summary>
     public static StoredPositions? TryRead(IObjectStore store, string key, CancellationToken cancellation) =>
-        store.Read(key, cancellation) is { } bytes && Crc32C.Compute(bytes) == ChecksumIn(key)
+        store.Read(key, cancellation) is { } bytes && StoredChecksum.MatchesKey(key, bytes)
             ? JsonSerializer.Deserialize(bytes, StoredJsonContext.Default.StoredPositions)
             : null;
 
-    public static long ChecksumIn(string key) => StoreKeys.Number(key[(key.LastIndexOf('-') + 1)..]);
+    public static long ChecksumIn(string key) => StoredChecksum.InKey(key);
 
     public long Checksum() => Crc32C.Compute(ToBytes());
 

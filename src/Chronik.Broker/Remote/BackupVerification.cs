@@ -88,11 +88,7 @@ internal sealed class BackupVerification(
         }
 
         _faults.AddRange(faults);
-        foreach (string key in StoredPositions.List(_store, StoredPositions.Prefix(owner), cancellation).Select(keys => keys.Last()))
-        {
-            bool isDamaged = StoredPositions.TryRead(_store, key, cancellation) is null && _store.Exists(key, cancellation);
-            if (isDamaged) _faults.Add($"{key} is damaged. Delete it, and its leader writes it again.");
-        }
+        _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
     }
 
     /// <summary>

@@ -53,7 +53,7 @@ internal sealed class ObjectStoreRounds : IDisposable
         _random = random;
         _status = status ?? new ObjectStoreStatus(node.Storage.Meters);
         MeteredStore store = _store = new(options.Store, _status);
-        _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId);
+        _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId, () => node.Level);
         _succession = new StoreSuccession(node, store, options);
         _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
         _signs = new SignsOfLife(store, _ownership, node.Time, options.SignInterval);

@@ -8,7 +8,7 @@ namespace Chronik.Broker.Remote;
 /// Makes sure that only one cluster uses a store. Each owner has a number and an object with its cluster id, which is written once. The
 /// highest number is the current owner. A cluster that finds a higher number has been replaced: it stops writing and deleting.
 /// </summary>
-internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
+internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId, Func<int> level)
 {
     private StoredOwner? _owner;
 
@@ -40,7 +40,8 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
         if (Number == 0)
         {
             int latest = StoreKeys.LatestOwner(store, cancellation);
-            if (latest == 0) new StoredOwner { ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
+            int format = level() >= FeatureLevel.Verifiable ? StoredJson.FormatWithChecksum : StoredJson.Format;
+            if (latest == 0) new StoredOwner { Format = format, ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
             TryReadOwner(Math.Max(1, latest), cancellation);
         }
 
@@ -64,7 +65,7 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId)
     /// <summary>Makes all nodes of this cluster leave the store as it is. A restore or a take-over can still take it.</summary>
     public void Close(string cause, CancellationToken cancellation)
     {
-        new StoredOwner { Format = StoredJson.FormatWithSettings, ClusterId = "", Closed = cause }
+        new StoredOwner { Format = StoredJson.FormatAt(level()), ClusterId = "", Closed = cause }
             .TryWrite(store, Number + 1, cancellation);
         Confirm(cancellation);
     }

@@ -97,7 +97,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
         };
         return new StoredCluster
         {
-            Format = StoredJson.FormatOf(settings),
+            Format = StoredJson.FormatAt(image.Level),
             ClusterId = image.ClusterId,
             NextProducerId = ((image.NextProducerId / ProducerIdsApart) + 2) * ProducerIdsApart,
             Topics =

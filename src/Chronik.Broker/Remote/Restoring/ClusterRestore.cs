@@ -158,7 +158,7 @@ public sealed class ClusterRestore
     {
         NodeBackup.RequireLevel(_metadata.Image, "To copy after a take-over");
         await RequireStoppedAsync(request, last).ConfigureAwait(false);
-        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, Stopping);
+        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _metadata.Image.Level, Stopping);
         return TakenOver(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }
 

@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Remote;
@@ -20,13 +19,13 @@ internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Own
     /// <exception cref="ObjectStoreException">Another cluster was faster.</exception>
     public void Replace(string clusterId, int level, RestorePlan? plan, CancellationToken cancellation)
     {
-        int format = level >= FeatureLevel.Recoverable ? StoredJson.FormatWithSettings : StoredJson.Format;
+        int format = StoredJson.FormatAt(level);
         if (new StoredOwner { Format = format, ClusterId = clusterId, Restores = plan }.TryWrite(Store, Next, cancellation)) return;
         // After a take-over, a node and the operator may both do this.
         if (plan is { IsTakeOver: true } && StoredOwner.Read(Store, Next, cancellation)?.ClusterId == clusterId) return;
         throw new ObjectStoreException($"another cluster has just taken {Store.Name}; nothing was done");
     }
 
-    public void ReplaceAfterTakeOver(string clusterId, CancellationToken cancellation) =>
-        Replace(clusterId, FeatureLevel.Recoverable, new RestorePlanner(Store, Number, cancellation).PlanTakeOver(), cancellation);
+    public void ReplaceAfterTakeOver(string clusterId, int level, CancellationToken cancellation) =>
+        Replace(clusterId, level, new RestorePlanner(Store, Number, cancellation).PlanTakeOver(), cancellation);
 }

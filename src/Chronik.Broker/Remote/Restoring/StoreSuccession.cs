@@ -31,7 +31,7 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
             || store.Exists(StoreKeys.Owner(last.Next), cancellation);
         _watched = watched;
         if (_hasGivenUp || node.Time.GetElapsedTime(since) < SignsOfLife.WatchedIntervals * options.SignInterval) return false;
-        last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, cancellation);
+        last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, node.Level, cancellation);
         return true;
     }
 }
