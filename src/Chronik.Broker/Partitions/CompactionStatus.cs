@@ -43,8 +43,12 @@ internal sealed class CompactionStatus : IDisposable
     /// <summary>The replicas of topics with key.erase.ms.</summary>
     public Partition[] Erasing { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
 
+    /// <summary>The partitions whose files in the folder set-aside may have erased records.</summary>
+    public PartitionId[] OverdueAside { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
     /// <summary>Counted at each call, because a long pass may keep the compactor's thread busy.</summary>
-    public int OverdueErasures => Erasing.Count(partition => partition.Erasure.IsOverdue(_time, partition.Published));
+    public int OverdueErasures =>
+        Erasing.Where(one => one.Erasure.IsOverdue(_time, one.Published)).Select(one => one.Id).Union(OverdueAside).Count();
 
     public CompactionReport Report => _report;
 

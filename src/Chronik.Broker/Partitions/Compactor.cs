@@ -32,6 +32,7 @@ internal sealed class Compactor : IDisposable
     private readonly ILoggingAdapter _logger;
     private readonly TokenBucket _rate;
     private readonly WalPurges _purges;
+    private readonly SetAsideErasures _setAside;
     private readonly CancellationTokenSource _stop;
     private readonly Dictionary<PartitionId, long> _failedAt = [];
     private readonly HashSet<PartitionId> _tried = []; // Since the current round began.
@@ -46,6 +47,7 @@ internal sealed class Compactor : IDisposable
         _logger = Logging.GetLogger(system, typeof(Compactor));
         _rate = new TokenBucket(node.Limits.CompactionRate, node.Time);
         _purges = new WalPurges(node.Storage, node.Time);
+        _setAside = new SetAsideErasures(node, partitions, _logger);
         _stop = CancellationTokenSource.CreateLinkedTokenSource(node.Workers.Stopping);
         node.Workers.Start("chronik-compactor", Run);
     }
@@ -112,6 +114,7 @@ internal sealed class Compactor : IDisposable
         foreach (Partition partition in overdue.Except(_overdue))
             _logger.Warning("{0} has not erased its deleted records within key.erase.ms", partition.Name);
         _overdue = overdue;
+        _node.Compaction.OverdueAside = _setAside.FindOverdue();
     }
 
     private void Erase(Partition partition)

@@ -30,14 +30,15 @@ internal static class DataDirectory
     public static IEnumerable<PartitionId> Logs(IDisk disk, string directory)
     {
         foreach (DiskEntry entry in disk.List(Path.Combine(directory, LogsName)))
-        {
-            if (entry.Name.Split('-', 2) is [var topic, var number] && Guid.TryParseExact(topic, "N", out Guid id)
-                && int.TryParse(number, CultureInfo.InvariantCulture, out int partition))
-            {
-                yield return new PartitionId(new TopicId(id), partition);
-            }
-        }
+            if (PartitionNamed(entry.Name) is { } partition) yield return partition;
     }
+
+    /// <summary>Null if the name is not that of a partition's folder.</summary>
+    public static PartitionId? PartitionNamed(string name) =>
+        name.Split('-', 2) is [var topic, var number] && Guid.TryParseExact(topic, "N", out Guid id)
+        && int.TryParse(number, CultureInfo.InvariantCulture, out int partition)
+            ? new PartitionId(new TopicId(id), partition)
+            : null;
 
     public static void RefuseForeign(IDisk disk, string directory)
     {

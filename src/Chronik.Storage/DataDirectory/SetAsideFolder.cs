@@ -28,6 +28,16 @@ internal sealed class SetAsideFolder(IDisk disk, string directory, Wal wal, Fail
     private IEnumerable<string> MetadataToReview => Folders.Where(
         folder => Path.GetFileNameWithoutExtension(folder) == $"{PartitionId.Metadata}" && !Has(folder, Reviewed));
 
+    /// <summary>The folders of the wanted partitions that still have records.</summary>
+    public IEnumerable<(PartitionId Id, string Folder)> FoldersWithRecords(Func<PartitionId, bool> isWanted)
+    {
+        foreach (string folder in Folders)
+        {
+            if (DataDirectory.PartitionNamed(Path.GetFileNameWithoutExtension(folder)) is not { } id || !isWanted(id)) continue;
+            if (List(folder).Any(file => file.Length > 0)) yield return (id, folder);
+        }
+    }
+
     public void EndReview()
     {
         try

@@ -1,0 +1,42 @@
+using Akka.Event;
+using Chronik.Metadata;
+using Chronik.Model;
+
+namespace Chronik.Broker.Partitions;
+
+/// <summary>
+/// Finds the partitions whose files in the folder set-aside may have erased records. The broker does not change these files, because they
+/// may be the only copy of other records. So the erasure is overdue until an operator deletes them. The compactor's thread calls this.
+/// </summary>
+internal sealed class SetAsideErasures(NodeContext node, LocalPartitions partitions, ILoggingAdapter logger)
+{
+    private HashSet<string> _loggedFolders = [];
+
+    /// <summary>Also logs each folder, once.</summary>
+    public PartitionId[] FindOverdue()
+    {
+        MetadataImage image = node.Metadata.Image;
+        List<(PartitionId Id, string Folder)> found = [.. node.Storage.SetAside.FoldersWithRecords(id => MayHaveErased(image, id))];
+        foreach ((PartitionId id, string folder) in found.Where(one => !_loggedFolders.Contains(one.Folder)))
+        {
+            logger.Warning(
+                "{0} may have erased records in {1}. Delete that folder to finish the erasure.",
+                new TopicPartition(image.TopicsById[id.Topic].Name, id.Partition), folder);
+        }
+
+        _loggedFolders = [.. found.Select(one => one.Folder)];
+        return [.. found.Select(one => one.Id).Distinct()];
+    }
+
+    /// <summary>A node that no longer has the partition cannot know what was erased, so it assumes an erasure.</summary>
+    private bool MayHaveErased(MetadataImage image, PartitionId id)
+    {
+        if (!image.TopicsById.TryGetValue(id.Topic, out TopicImage? topic)) return false;
+        if (KeyIndexConfigs.EraseMsOf(topic.Configs) is null) return false;
+        if (partitions.Find(id) is not { } replica) return !IsAssigned(topic, id);
+        return replica.Erasure.CleanedTo > KafkaOffset.Zero || replica.Published.Log.Cleaning.CleanedTo > KafkaOffset.Zero;
+    }
+
+    private bool IsAssigned(TopicImage topic, PartitionId id) =>
+        id.Partition < topic.Partitions.Length && topic.Partitions[id.Partition].Replicas.Contains(node.Self);
+}
