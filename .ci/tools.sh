@@ -34,9 +34,9 @@ if grep -q '^python ' <<<"$(.ci/lint --list)" && ! { command -v ruff && command 
   micromamba create -y -q -p "$work/python" -c conda-forge ruff mypy >"$work/python.log" 2>&1 || tail -3 "$work/python.log"
   export PATH="$PATH:$work/python/bin"
 fi
-if ! command -v moto_server >/dev/null && command -v micromamba >/dev/null; then
-  micromamba create -y -q -p "$work/moto" -c conda-forge moto >"$work/moto.log" 2>&1 || tail -3 "$work/moto.log"
-  export PATH="$PATH:$work/moto/bin"
+if ! command -v minio >/dev/null && command -v micromamba >/dev/null; then
+  micromamba create -y -q -p "$work/minio" -c conda-forge minio-server >"$work/minio.log" 2>&1 || tail -3 "$work/minio.log"
+  export PATH="$PATH:$work/minio/bin"
 fi
 if command -v npm >/dev/null; then
   npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.1 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"

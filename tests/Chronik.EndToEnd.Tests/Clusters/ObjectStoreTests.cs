@@ -32,12 +32,12 @@ public sealed class ObjectStoreTests(ITestOutputHelper output)
         }
     }
 
-    [MotoFact]
+    [MinioFact]
     [Trait("Tier", "3")]
     public async Task A_cluster_that_lost_its_disks_is_restored_from_its_bucket()
     {
-        using MotoServer server = await MotoServer.StartAsync();
-        await LoseAndRestoreAsync($"{server.Address}{MotoServer.Bucket}/one");
+        using MinioServer server = await MinioServer.StartAsync();
+        await LoseAndRestoreAsync($"{server.Address}{MinioServer.Bucket}/one");
     }
 
     private async Task LoseAndRestoreAsync(string store)

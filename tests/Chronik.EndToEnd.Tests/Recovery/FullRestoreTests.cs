@@ -39,12 +39,12 @@ public sealed class FullRestoreTests : IDisposable
     public Task Everything_comes_back_from_a_folder() =>
         LoseAndRestoreAsync(Directory.CreateDirectory(Path.Combine(_folder, "s")).FullName);
 
-    [MotoFact]
+    [MinioFact]
     [Trait("Tier", "3")]
     public async Task Everything_comes_back_from_a_bucket()
     {
-        using MotoServer server = await MotoServer.StartAsync();
-        await LoseAndRestoreAsync($"{server.Address}{MotoServer.Bucket}/all");
+        using MinioServer server = await MinioServer.StartAsync();
+        await LoseAndRestoreAsync($"{server.Address}{MinioServer.Bucket}/all");
     }
 
     private async Task LoseAndRestoreAsync(string store)

@@ -25,12 +25,12 @@ public sealed class StoreTests : IDisposable
         Assert.False(File.GetUnixFileMode(Path.Combine(_folder, "a")).HasFlag(UnixFileMode.OtherRead));
     }
 
-    [MotoFact]
+    [MinioFact]
     [Trait("Tier", "2")]
     public async Task A_bucket_keeps_what_was_written_first()
     {
-        using MotoServer server = await MotoServer.StartAsync();
-        Check(StoreLocation.Open($"{server.Address}{MotoServer.Bucket}/some/prefix"));
+        using MinioServer server = await MinioServer.StartAsync();
+        Check(StoreLocation.Open($"{server.Address}{MinioServer.Bucket}/some/prefix"));
         using IObjectStore missing = StoreLocation.Open($"{server.Address}none/prefix");
         ObjectStoreException refused = Assert.Throws<ObjectStoreException>(() => missing.TryCreate("a", new byte[1], default));
         Assert.Contains("there is no bucket none. Create it", refused.Message);
@@ -92,7 +92,7 @@ public sealed class StoreTests : IDisposable
     [InlineData(true)]
     public async Task A_server_that_stops_in_the_middle_of_an_answer_times_out(bool lists)
     {
-        MotoServer.UseCredentials();
+        MinioServer.UseCredentials();
         using TcpListener server = new(IPAddress.Loopback, 0);
         server.Start();
         _ = AnswerInPartAsync(server);
@@ -214,7 +214,7 @@ public sealed class StoreTests : IDisposable
 
         public FakeS3(Func<HttpListenerRequest, (int Status, string Body)> answer)
         {
-            MotoServer.UseCredentials();
+            MinioServer.UseCredentials();
             Address = new Uri($"http://localhost:{FreePort.Next()}/"); // Windows lets every user listen under this name.
             _listener.Prefixes.Add(Address.ToString());
             _listener.Start();
