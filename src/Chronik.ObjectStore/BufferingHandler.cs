@@ -13,6 +13,16 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
         HttpResponseMessage answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         try
         {
+            // The SDK's own requests, such as for a session or a region, have a query or another method.
+            bool isObject = answer.IsSuccessStatusCode && request.Method == HttpMethod.Get && request.RequestUri?.Query is "";
+            if (isObject && Download.Current is { } download)
+            {
+                await download.ReceiveAsync(answer, cancellationToken).ConfigureAwait(false);
+                answer.Content.Dispose();
+                answer.Content = new ByteArrayContent([]);
+                answer.Headers.Remove("ETag"); // The SDK would compare it with the hash of this empty body.
+            }
+
             await answer.Content.LoadIntoBufferAsync(cancellationToken).ConfigureAwait(false);
         }
         catch
@@ -28,7 +38,11 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
     /// <param name="timeout">For one request and its complete response.</param>
     internal sealed class Factory(TimeSpan timeout) : HttpClientFactory
     {
-        public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
-            new(new BufferingHandler(new SocketsHttpHandler { AllowAutoRedirect = false })) { Timeout = timeout };
+        public override HttpClient CreateHttpClient(IClientConfig clientConfig)
+        {
+            SocketsHttpHandler sockets = new() { AllowAutoRedirect = false };
+            sockets.SslOptions.RemoteCertificateValidationCallback = StoreCertificate.Check;
+            return new HttpClient(new BufferingHandler(new EagerUploadHandler(sockets))) { Timeout = timeout };
+        }
     }
 }

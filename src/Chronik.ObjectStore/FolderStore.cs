@@ -1,4 +1,5 @@
 using Chronik.Storage;
+using Microsoft.Win32.SafeHandles;
 
 namespace Chronik.ObjectStore;
 
@@ -47,18 +48,28 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         }
     }, cancellation);
 
+    public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation) => Call<int?>(() =>
+    {
+        string path = PathOf(key);
+        try
+        {
+            using SafeFileHandle file = FileRetry.Default.Run("read", path, () => File.OpenHandle(path));
+            int count = 0;
+            while (count < buffer.Length && RandomAccess.Read(file, buffer.Span[count..], position + count) is > 0 and var read)
+                count += read;
+            return count;
+        }
+        catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }, cancellation);
+
     public bool Exists(string key, CancellationToken cancellation) => Call(() => File.Exists(PathOf(key)), cancellation);
 
     public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => Call<IEnumerable<StoredObject>>(() =>
     {
-        string parent = Path.Combine(folder, prefix[..(prefix.LastIndexOf('/') + 1)]);
-        if (!Directory.Exists(parent)) return [];
-        return Directory.EnumerateFiles(parent, "*", SearchOption.AllDirectories)
-            .Where(file => !Path.GetFileName(file).StartsWith(Unfinished, StringComparison.Ordinal))
-            .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
-            .Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Order(StringComparer.Ordinal)
-            .Select(Describe).ToList();
+        return FilesBelow(prefix).Where(key => !IsUnfinished(key)).Order(StringComparer.Ordinal).Select(Describe).ToList();
 
         StoredObject Describe(string key)
         {
@@ -78,8 +89,33 @@ internal sealed class FolderStore(string folder, IDisk disk) : IObjectStore
         return true;
     }, cancellation);
 
+    /// <remarks>A writer that loses its file cannot give it the final name, and so fails.</remarks>
+    public void DeleteUnfinished(string prefix, CancellationToken cancellation) => Call(() =>
+    {
+        foreach (string path in FilesBelow(prefix).Where(IsUnfinished).Select(PathOf).ToList())
+        {
+            cancellation.ThrowIfCancellationRequested();
+            disk.Delete(path);
+            disk.SyncDirectory(Path.GetDirectoryName(path)!); // The file may hold erased values, which must not return.
+        }
+
+        return true;
+    }, cancellation);
+
     public void Dispose()
     {
+    }
+
+    private static bool IsUnfinished(string key) => Path.GetFileName(key).StartsWith(Unfinished, StringComparison.Ordinal);
+
+    /// <summary>The names of all files with a prefix, written as keys.</summary>
+    private IEnumerable<string> FilesBelow(string prefix)
+    {
+        string parent = Path.Combine(folder, prefix[..(prefix.LastIndexOf('/') + 1)]);
+        if (!Directory.Exists(parent)) return [];
+        return Directory.EnumerateFiles(parent, "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(folder, file).Replace(Path.DirectorySeparatorChar, '/'))
+            .Where(key => key.StartsWith(prefix, StringComparison.Ordinal));
     }
 
     /// <summary>

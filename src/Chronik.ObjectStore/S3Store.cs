@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -12,6 +13,7 @@ internal sealed class S3Store : IObjectStore
 {
     private const string ChecksumName = "chronik-crc32c";
     private const int MostDeletedAtOnce = 1000;
+    private const int SentAtOnce = 64 << 10; // With the SDK's 8 KiB, an upload spends its time in system calls.
 
     /// <summary>For one request and its response, without retries. An object has 16 MiB, or more if its batches are larger.</summary>
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(60);
@@ -20,6 +22,7 @@ internal sealed class S3Store : IObjectStore
     private readonly string _prefix;
     private readonly TimeSpan _timeout;
     private readonly AmazonS3Client _client;
+    private readonly bool _isEncrypted;
 
     public S3Store(string bucket, string prefix, Uri? endpoint, TimeSpan? timeout = null)
     {
@@ -31,6 +34,7 @@ internal sealed class S3Store : IObjectStore
         {
             Timeout = _timeout,
             HttpClientFactory = new BufferingHandler.Factory(_timeout),
+            BufferSize = SentAtOnce,
             MaxErrorRetry = 2,
             RetryMode = RequestRetryMode.Standard,
             // Servers other than Amazon's may only know the checksum of the request itself.
@@ -49,30 +53,39 @@ internal sealed class S3Store : IObjectStore
         }
 
         _client = new AmazonS3Client(config);
+        // The environment may name the server, too. Amazon's own addresses all have TLS.
+        _isEncrypted = config.ServiceURL?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) ?? true;
     }
 
     public string Name { get; }
 
-    public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation)
+    public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        TryCreate(key, content, out _, cancellation);
+
+    /// <inheritdoc cref="IObjectStore.TryCreate"/>
+    /// <param name="hasVersion">True if the bucket keeps versions of the object.</param>
+    public bool TryCreate(string key, ReadOnlyMemory<byte> content, out bool hasVersion, CancellationToken cancellation)
     {
         string checksum = Crc32C.Compute(content.Span).ToString("x8", CultureInfo.InvariantCulture);
+        using MemoryStream body = ReadOnlyMemoryStream.Of(content);
+        PutObjectRequest request = new()
+        {
+            BucketName = _bucket,
+            Key = _prefix + key,
+            InputStream = body,
+            AutoCloseStream = false,
+            IfNoneMatch = "*",
+            UseChunkEncoding = false,
+#pragma warning disable CA5351 // A bucket with Object Lock demands a checksum, and this is the one that all servers know.
+            MD5Digest = Convert.ToBase64String(MD5.HashData(content.Span)),
+#pragma warning restore CA5351
+            DisableDefaultChecksumValidation = true, // The server compares the MD5, so the SDK need not compute it again.
+            DisablePayloadSigning = _isEncrypted, // TLS protects the body, which saves its SHA-256.
+        };
+        request.Metadata[ChecksumName] = checksum;
         try
         {
-            Call(() =>
-            {
-                using MemoryStream body = ReadOnlyMemoryStream.Of(content);
-                PutObjectRequest request = new()
-                {
-                    BucketName = _bucket,
-                    Key = _prefix + key,
-                    InputStream = body,
-                    AutoCloseStream = false,
-                    IfNoneMatch = "*",
-                    UseChunkEncoding = false,
-                };
-                request.Metadata[ChecksumName] = checksum;
-                return _client.PutObjectAsync(request, cancellation).GetAwaiter().GetResult();
-            });
+            hasVersion = IsVersion(Call(() => _client.PutObjectAsync(request, cancellation).GetAwaiter().GetResult()).VersionId);
             return true;
         }
         catch (ObjectStoreException refused) when (StatusOf(refused) == HttpStatusCode.PreconditionFailed)
@@ -80,25 +93,28 @@ internal sealed class S3Store : IObjectStore
             // The object exists. Maybe this call wrote it, and the response was lost.
             GetObjectMetadataResponse there =
                 Call(() => _client.GetObjectMetadataAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult());
+            hasVersion = IsVersion(there.VersionId);
             return there.ContentLength == content.Length && there.Metadata[ChecksumName] == checksum;
         }
     }
 
     public byte[]? Read(string key, CancellationToken cancellation)
     {
+        Download download = new();
+        return TryGet(key, null, download, cancellation) ? download.Content : null;
+    }
+
+    public int? ReadPart(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
+    {
+        if (buffer.IsEmpty) return Exists(key, cancellation) ? 0 : null; // HTTP has no empty range.
+        Download download = new(position, buffer);
         try
         {
-            return Call(() =>
-            {
-                using GetObjectResponse response = _client.GetObjectAsync(_bucket, _prefix + key, cancellation).GetAwaiter().GetResult();
-                byte[] content = new byte[response.ContentLength];
-                response.ResponseStream.ReadExactly(content);
-                return content;
-            });
+            return TryGet(key, new ByteRange(position, position + buffer.Length - 1), download, cancellation) ? download.Count : null;
         }
-        catch (ObjectStoreException missing) when (missing.InnerException is AmazonS3Exception { ErrorCode: "NoSuchKey" })
+        catch (ObjectStoreException refused) when (StatusOf(refused) == HttpStatusCode.RequestedRangeNotSatisfiable)
         {
-            return null;
+            return 0; // The object ends before the position.
         }
     }
 
@@ -153,6 +169,21 @@ internal sealed class S3Store : IObjectStore
 
     public void Dispose() => _client.Dispose();
 
+    /// <summary>False if the object does not exist.</summary>
+    private bool TryGet(string key, ByteRange? range, Download download, CancellationToken cancellation)
+    {
+        GetObjectRequest request = new() { BucketName = _bucket, Key = _prefix + key, ByteRange = range };
+        try
+        {
+            Call(() => download.RunAsync(() => _client.GetObjectAsync(request, cancellation)).GetAwaiter().GetResult()).Dispose();
+            return true;
+        }
+        catch (ObjectStoreException missing) when (missing.InnerException is AmazonS3Exception { ErrorCode: "NoSuchKey" })
+        {
+            return false;
+        }
+    }
+
     private T Call<T>(Func<T> call)
     {
         try
@@ -179,11 +210,25 @@ internal sealed class S3Store : IObjectStore
                 + "the machine's role.",
                 failure);
         }
+        catch (HttpRequestException failure) when (failure.GetBaseException() is StoreCertificate.RefusedException refused)
+        {
+            throw new ObjectStoreException($"{Name} cannot be used with TLS. {refused.Message}", failure);
+        }
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            throw new ObjectStoreException(
+                $"{Name}: the TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}. If the server has no TLS on this "
+                + "port, begin its address with http://.",
+                failure);
+        }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
             throw new ObjectStoreException($"{Name} cannot be reached: {failure.Message}", failure) { IsTransient = true };
         }
     }
+
+    /// <summary>A bucket whose versioning is suspended calls each new version "null", and replaces it.</summary>
+    private static bool IsVersion(string? id) => id is not (null or "" or "null");
 
     private static HttpStatusCode? StatusOf(ObjectStoreException refused) => (refused.InnerException as AmazonS3Exception)?.StatusCode;
 

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
+using System.Security.Cryptography;
+using Amazon.S3;
+using Amazon.S3.Model;
 using Chronik.Storage;
 using Chronik.Storage.Tests;
 
@@ -36,6 +38,93 @@ public sealed class StoreTests : IDisposable
         Assert.Contains("there is no bucket none. Create it", refused.Message);
         Assert.Contains("there is no bucket none", Assert.Throws<ObjectStoreException>(() => missing.Read("a", default)).Message);
         Assert.Contains("there is no bucket none", Assert.Throws<ObjectStoreException>(() => missing.List("a", default).ToList()).Message);
+    }
+
+    [MinioFact]
+    [Trait("Tier", "2")]
+    public async Task A_bucket_with_object_lock_works_like_others()
+    {
+        using MinioServer server = await MinioServer.StartAsync();
+        await server.Client.PutBucketAsync(new PutBucketRequest { BucketName = "locked", ObjectLockEnabledForBucket = true });
+        ObjectLockRule rule = new() { DefaultRetention = new() { Mode = ObjectLockRetentionMode.Compliance, Days = 1 } };
+        await server.Client.PutObjectLockConfigurationAsync(new PutObjectLockConfigurationRequest
+        {
+            BucketName = "locked",
+            ObjectLockConfiguration = new() { ObjectLockEnabled = ObjectLockEnabled.Enabled, Rule = rule },
+        });
+        Check(StoreLocation.Open($"{server.Address}locked/prefix"));
+    }
+
+    [Theory]
+    [InlineData(1 << 20, null)]
+    [InlineData(3 << 20, "100-continue")]
+    public void An_upload_has_a_checksum_and_only_a_large_one_asks_first(int bytes, string? expects)
+    {
+        List<(string? Checksum, string? Expects)> uploads = [];
+        using FakeS3 server = new(request =>
+        {
+            uploads.Add((request.Headers["Content-MD5"], request.Headers["Expect"]));
+            return (200, "");
+        });
+        using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
+        byte[] content = RandomNumberGenerator.GetBytes(bytes + 1);
+        Assert.True(store.TryCreate("a", content.AsMemory(1), default));
+        string checksum = Convert.ToBase64String(CryptographicOperations.HashData(HashAlgorithmName.MD5, content.AsSpan(1)));
+        Assert.Equal([(checksum, expects)], uploads);
+    }
+
+    [Fact]
+    public void A_part_is_cut_out_where_a_server_ignores_the_range()
+    {
+        List<string?> ranges = [];
+        using FakeS3 server = new(request =>
+        {
+            ranges.Add(request.Headers["Range"]);
+            return (200, "0123456789");
+        });
+        using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
+        byte[] part = new byte[3];
+        Assert.Equal(3, store.ReadPart("a", 4, part, default));
+        Assert.Equal("456"u8, part);
+        Assert.Equal(1, store.ReadPart("a", 9, part, default));
+        Assert.Equal(0, store.ReadPart("a", 20, part, default));
+        Assert.Equal(["bytes=4-6", "bytes=9-11", "bytes=20-22"], ranges);
+    }
+
+    [Fact]
+    public void A_part_that_does_not_say_where_it_lies_is_refused()
+    {
+        using FakeS3 server = new(_ => (206, "012"));
+        using IObjectStore store = StoreLocation.Open($"{server.Address}bucket/prefix");
+        ObjectStoreException refused = Assert.Throws<ObjectStoreException>(() => store.ReadPart("a", 4, new byte[3], default));
+        Assert.Contains("did not send the bytes from 4 on", refused.Message);
+    }
+
+    [Fact]
+    public void The_remains_of_interrupted_writes_are_deleted_below_a_prefix()
+    {
+        using IObjectStore store = StoreLocation.Open(_folder);
+        foreach (string partition in (string[])["t/1/", "t/10/"])
+        {
+            store.TryCreate(partition + "a", new byte[1], default);
+            File.WriteAllText(Path.Combine(_folder, partition, ".unfinished-1"), "erased");
+        }
+
+        store.DeleteUnfinished("none/", default);
+        store.DeleteUnfinished("t/1/", default);
+        Assert.Equal(["t/1/a", "t/10/.unfinished-1", "t/10/a"], Files());
+        store.DeleteUnfinished("t/", default);
+        Assert.Equal(["t/1/a", "t/10/a"], Files());
+    }
+
+    [LinuxFact]
+    public void A_writer_that_loses_its_file_fails()
+    {
+        HookedDisk disk = new(new FileDisk());
+        using FolderStore store = new(_folder, disk);
+        disk.Synced = _ => store.DeleteUnfinished("t/", default);
+        Assert.True(Assert.Throws<ObjectStoreException>(() => store.TryCreate("t/1/a", new byte[1], default)).IsTransient);
+        Assert.Empty(Files());
     }
 
     [Theory]
@@ -168,9 +257,14 @@ public sealed class StoreTests : IDisposable
             Assert.True(store.TryCreate("a/1", large, default));
             Assert.True(store.TryCreate("a/1", large, default));
             Assert.False(store.TryCreate("a/1", "other"u8.ToArray(), default));
+            Assert.False(store.TryCreate("a/1", large.AsMemory(0, 2 << 20), default)); // It is refused while it is being sent.
             Assert.True(store.TryCreate("a/b/2", "two"u8.ToArray(), default));
             Assert.True(store.TryCreate("ab", Array.Empty<byte>(), default));
             Assert.Equal(large, store.Read("a/1", default));
+            Assert.Equal([], store.Read("ab", default)!);
+            CheckParts(store, "a/1", large);
+            CheckParts(store, "ab", []);
+            Assert.Null(store.ReadPart("c/d/e", 0, new byte[1], default));
             Assert.Null(store.Read("a/2", default));
             Assert.Null(store.Read("c/d/e", default));
             Assert.Equal(["a/1", "a/b/2"], store.List("a/", default).Select(found => found.Key));
@@ -186,6 +280,22 @@ public sealed class StoreTests : IDisposable
             Assert.Equal(["a/b/2", "ab"], store.List("a", default).Select(found => found.Key));
         }
     }
+
+    private static void CheckParts(IObjectStore store, string key, byte[] content)
+    {
+        foreach (int position in (int[])[0, 1, content.Length / 2, Math.Max(0, content.Length - 1), content.Length, content.Length + 9])
+        {
+            foreach (int length in (int[])[0, 1, 100_000])
+            {
+                byte[] part = new byte[length];
+                int? count = store.ReadPart(key, position, part, default);
+                Assert.Equal(content.Skip(position).Take(length), part[..count!.Value]);
+            }
+        }
+    }
+
+    private IEnumerable<string> Files() => Directory.GetFiles(_folder, "*", SearchOption.AllDirectories)
+        .Select(file => Path.GetRelativePath(_folder, file).WithSlashes()).Order(StringComparer.Ordinal);
 
     /// <summary>Promises 16 bytes to each request, and sends 8.</summary>
     private static async Task AnswerInPartAsync(TcpListener server)
@@ -204,56 +314,6 @@ public sealed class StoreTests : IDisposable
         catch (Exception e) when (e is SocketException or ObjectDisposedException or IOException)
         {
             held.ForEach(client => client.Dispose());
-        }
-    }
-
-    /// <summary>A server with prepared answers.</summary>
-    private sealed class FakeS3 : IDisposable
-    {
-        private readonly HttpListener _listener = new();
-
-        public FakeS3(Func<HttpListenerRequest, (int Status, string Body)> answer)
-        {
-            MinioServer.UseCredentials();
-            Address = new Uri($"http://localhost:{FreePort.Next()}/"); // Windows lets every user listen under this name.
-            _listener.Prefixes.Add(Address.ToString());
-            _listener.Start();
-            _ = RunAsync(answer);
-        }
-
-        public Uri Address { get; }
-
-        public void Dispose() => _listener.Close();
-
-        private async Task RunAsync(Func<HttpListenerRequest, (int Status, string Body)> answer)
-        {
-            while (_listener.IsListening)
-            {
-                HttpListenerContext context;
-                try
-                {
-                    context = await _listener.GetContextAsync();
-                }
-                catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
-                {
-                    return;
-                }
-
-                await context.Request.InputStream.CopyToAsync(Stream.Null);
-                (int status, string body) = answer(context.Request);
-                context.Response.StatusCode = status;
-                if (context.Request.HttpMethod == "HEAD")
-                {
-                    context.Response.Headers["x-amz-meta-chronik-crc32c"] = body;
-                    context.Response.ContentLength64 = 8;
-                }
-                else
-                {
-                    await context.Response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes(body));
-                }
-
-                context.Response.Close();
-            }
         }
     }
 }

@@ -1,0 +1,83 @@
+using System.Net;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>Receives the body of a response straight into its final memory. The SDK would buffer it, hash it and copy it.</summary>
+internal sealed class Download
+{
+    private const int SkippedAtOnce = 64 << 10;
+
+    private static readonly AsyncLocal<Download?> Running = new();
+
+    private readonly long _position;
+    private readonly Memory<byte>? _part;
+
+    /// <summary>For a whole object.</summary>
+    public Download()
+    {
+    }
+
+    /// <summary>For a part of an object.</summary>
+    public Download(long position, Memory<byte> part)
+    {
+        _position = position;
+        _part = part;
+    }
+
+    /// <summary>The download to which the current request belongs. The SDK passes nothing of its caller on to an HTTP handler.</summary>
+    public static Download? Current => Running.Value;
+
+    /// <summary>The whole object.</summary>
+    public byte[] Content { get; private set; } = [];
+
+    /// <summary>How many bytes of the part have arrived.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>Makes a request whose response goes to this download.</summary>
+    public async Task<T> RunAsync<T>(Func<Task<T>> request)
+    {
+        Running.Value = this; // Ends with this method, because the method is async.
+        return await request().ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the body of a successful response. A repeated request calls this again.</summary>
+    public async Task ReceiveAsync(HttpResponseMessage answer, CancellationToken cancellation)
+    {
+        if (_part is not { } part)
+        {
+            Content = await ReadAllAsync(answer.Content, cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        // A server that ignores Range sends the whole object.
+        long? first = answer.StatusCode == HttpStatusCode.PartialContent ? answer.Content.Headers.ContentRange?.From : 0;
+        if (first is null || first > _position) throw new IOException($"it did not send the bytes from {_position} on, but others");
+        Stream body = await answer.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
+        await SkipAsync(body, _position - first.Value, cancellation).ConfigureAwait(false);
+        Count = await body.ReadAtLeastAsync(part, part.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
+        bool endsEarly = Count < part.Length && _position + Count < answer.Content.Headers.ContentRange?.Length;
+        if (endsEarly) throw new IOException($"it sent {Count} of {part.Length} bytes, although the object has more");
+    }
+
+    private static async Task<byte[]> ReadAllAsync(HttpContent content, CancellationToken cancellation)
+    {
+        if (content.Headers.ContentLength is not { } length) return await content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
+        if (length > Array.MaxLength) throw new IOException($"it sends {length} bytes, which is more than any object has");
+        byte[] bytes = GC.AllocateUninitializedArray<byte>((int)length);
+        Stream body = await content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
+        await body.ReadExactlyAsync(bytes, cancellation).ConfigureAwait(false);
+        return bytes;
+    }
+
+    private static async Task SkipAsync(Stream body, long count, CancellationToken cancellation)
+    {
+        if (count == 0) return;
+        byte[] skipped = new byte[SkippedAtOnce];
+        while (count > 0)
+        {
+            int read = await body.ReadAsync(skipped.AsMemory(0, (int)Math.Min(count, skipped.Length)), cancellation).ConfigureAwait(false);
+            if (read == 0) return;
+            count -= read;
+        }
+    }
+}
