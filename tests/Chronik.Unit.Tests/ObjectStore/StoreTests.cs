@@ -53,6 +53,8 @@ public sealed class StoreTests : IDisposable
             ObjectLockConfiguration = new() { ObjectLockEnabled = ObjectLockEnabled.Enabled, Rule = rule },
         });
         Check(StoreLocation.Open($"{server.Address}locked/prefix"));
+        using IObjectStore store = StoreLocation.Open($"{server.Address}locked/prefix");
+        Assert.Equal(new StoreTraits(HonoursConditionalWrites: true, KeepsVersions: true), StoreProbe.Run(store, "a", default));
     }
 
     [Theory]
