@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Chronik.Model;
 using Chronik.Protocol.RecordBatches;
 
@@ -28,6 +29,9 @@ public sealed class RangeContent
 
     /// <summary>The aborted transactions that have records in the range.</summary>
     public IReadOnlyList<StoredAbort> Aborts { get; }
+
+    /// <summary>The size of the array that holds the batches.</summary>
+    internal int HeldBytes => MemoryMarshal.TryGetArray(Batches, out ArraySegment<byte> held) ? held.Array!.Length : Batches.Length;
 
     /// <summary>Where the first batch begins that has records from an offset on; the end of the batches if there is none.</summary>
     public int PositionOf(KafkaOffset offset)

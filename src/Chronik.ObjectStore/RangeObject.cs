@@ -61,12 +61,38 @@ public static class RangeObject
     /// <exception cref="InvalidDataException">The object is damaged, holds another range, or has a newer version.</exception>
     public static RangeContent Open(ReadOnlyMemory<byte> content, PartitionId partition, RemoteRange range)
     {
-        ReadOnlySpan<byte> bytes = content.Span;
+        StoredAbort[] aborts = Check(content.Span, 0, partition, range, out int end);
+        return new RangeContent(content[..end], aborts);
+    }
+
+    /// <summary>Checks an object by the bytes behind its batches, and returns its aborted transactions.</summary>
+    /// <param name="crc">The CRC-32C of the batches.</param>
+    /// <exception cref="InvalidDataException">The object is damaged, holds another range, or has a newer version.</exception>
+    internal static StoredAbort[] OpenFooter(ReadOnlySpan<byte> footer, uint crc, PartitionId partition, RemoteRange range)
+    {
+        StoredAbort[] aborts = Check(footer, crc, partition, range, out int end);
+        return end == 0 ? aborts : throw new InvalidDataException($"it has {end} bytes between its batches and its footer");
+    }
+
+    /// <summary>True if these are the last bytes of an object of that name without aborted transactions, whatever its checksum.</summary>
+    internal static bool IsPlainFooter(ReadOnlySpan<byte> footer, PartitionId partition, RemoteRange range)
+    {
+        Span<byte> plain = stackalloc byte[FooterBytes(0)];
+        Seal(plain, partition, range, []);
+        return footer.Length == plain.Length && footer.StartsWith(plain[..^sizeof(uint)]);
+    }
+
+    /// <param name="bytes">The last bytes of the object.</param>
+    /// <param name="crcBefore">The CRC-32C of the bytes before them.</param>
+    /// <param name="end">Where the footer begins.</param>
+    private static StoredAbort[] Check(ReadOnlySpan<byte> bytes, uint crcBefore, PartitionId partition, RemoteRange range, out int end)
+    {
         if (bytes.Length < FooterBytes(0)) throw new InvalidDataException($"it has {bytes.Length} bytes, which is too few");
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]);
-        if (Crc32C.Compute(bytes[..^sizeof(uint)]) != crc) throw new InvalidDataException("its checksum is wrong: it was damaged");
+        if (Crc32C.Append(crcBefore, bytes[..^sizeof(uint)]) != crc)
+            throw new InvalidDataException("its checksum is wrong: it was damaged");
         int length = BinaryPrimitives.ReadInt32LittleEndian(bytes[^TailBytes..]);
-        int end = bytes.Length - TailBytes - length;
+        end = bytes.Length - TailBytes - length;
         if (length < FooterBytes(0) - TailBytes || end < 0) throw new InvalidDataException($"its footer of {length} bytes does not fit");
         Fields fields = new(bytes[end..].ToArray());
         int version = fields.ReadInt32();
@@ -80,7 +106,7 @@ public static class RangeObject
         StoredAbort[] aborts = new StoredAbort[fields.ReadInt32()];
         for (int i = 0; i < aborts.Length; i++)
             aborts[i] = new StoredAbort(fields.ReadInt64(), new KafkaOffset(fields.ReadInt64()), new KafkaOffset(fields.ReadInt64()));
-        return new RangeContent(content[..end], aborts);
+        return aborts;
     }
 
     private ref struct Fields(Span<byte> bytes)

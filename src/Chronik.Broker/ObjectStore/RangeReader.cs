@@ -6,7 +6,7 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.ObjectStore;
 
-/// <summary>Reads one whole object with records from the store, and logs why that fails. Thread-safe.</summary>
+/// <summary>Reads an object with records from the store, within a time limit, and logs why that fails. Thread-safe.</summary>
 internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store, TimeProvider time, ILoggingAdapter logger) : IDisposable
 {
     private const int MostReported = 100;
@@ -18,17 +18,23 @@ internal sealed class RangeReader(ObjectStoreOptions options, IObjectStore store
     private readonly Lock _lock = new();
     private readonly Dictionary<string, long> _reported = []; // Logged problems, with the time.
 
-    /// <summary>Blocks. Never fails.</summary>
+    /// <summary>Reads the whole object. Blocks. Never fails.</summary>
     /// <param name="name">The partition, for the log.</param>
     /// <param name="isDeleted">True if the records were deleted meanwhile, so that a missing object is no problem.</param>
-    public RangeRead Read(string name, PartitionId partitionId, RemoteRange range, Func<bool> isDeleted)
+    public RangeRead Read(string name, PartitionId partitionId, RemoteRange range, Func<bool> isDeleted) =>
+        Read(name, partitionId, range, isDeleted, token =>
+            store.Read(StoreKeys.Range(partitionId, range), token) is { } bytes ? RangeObject.Open(bytes, partitionId, range) : null);
+
+    /// <summary>Reads in the caller's way, which returns null if the object does not exist. Blocks. Never fails.</summary>
+    public RangeRead Read(
+        string name, PartitionId partitionId, RemoteRange range, Func<bool> isDeleted, Func<CancellationToken, RangeContent?> read)
     {
         string key = StoreKeys.Range(partitionId, range);
         using CancellationTokenSource deadline = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         deadline.CancelAfter(options.ReadDeadline);
         try
         {
-            if (store.Read(key, deadline.Token) is { } bytes) return new RangeRead(RangeObject.Open(bytes, partitionId, range), null, 0);
+            if (read(deadline.Token) is { } content) return new RangeRead(content, null, 0);
             return isDeleted()
                 ? new RangeRead(null, null, time.GetTimestamp())
                 : Fail($"{name} lacks the records {range.First} to {range.Next}: {key} is not in {store.Name}. Put it back.");

@@ -3,118 +3,175 @@ using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
+using Chronik.Replication;
 
 namespace Chronik.Broker.Remote;
 
 /// <summary>
-/// Reads records that this node's replicas no longer keep from the object store, for clients, on threads of its own.
-/// Recently read objects stay in memory. Thread-safe.
+/// Reads records that this node's replicas no longer keep from the object store, for clients, on threads of its own. It downloads parts
+/// of objects, and keeps them in a <see cref="PartCache"/>. Thread-safe.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RemoteReader : IDisposable
 {
-    private const int ClientThreads = 4;
+    private const int MostThreads = 32;
 
-    // After a failure the same object is not requested again for this time.
+    // A client that waits gets a small part, because it may want only one record. Reading ahead grows to whole objects.
+    private const int MostAwaitedBytes = 4 << 20;
+    private const int MostAheadBytes = 16 << 20;
+    private const int Growth = 4;
+
+    // After a failure the same part is not requested again for this time.
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(1);
+    private static readonly RangeRead Stopping = new(null, "the node is stopping", 0);
 
-    private readonly ObjectStoreOptions _options;
+    private readonly IObjectStore _store;
     private readonly ObjectStoreStatus _status;
     private readonly TimeProvider _time;
     private readonly RangeReader _ranges;
-    private readonly ObjectStoreThreads _clients = new("chronik-remote-read", ClientThreads);
+    private readonly ObjectStoreThreads _threads = new("chronik-remote-read", MostThreads);
     private readonly Lock _lock = new();
-    private readonly Dictionary<(PartitionId, RemoteRange), LinkedListNode<Reading>> _readings = [];
-    private readonly LinkedList<Reading> _byUse = []; // The most recently used is last.
-    private long _bytes;
+    private readonly PartCache _cache;
+    private readonly RangeIndexes _indexes = new();
 
     internal RemoteReader(
         ObjectStoreOptions options, IObjectStore store, ObjectStoreStatus status, TimeProvider time, ILoggingAdapter logger)
     {
-        _options = options;
+        _store = store;
         _status = status;
         _time = time;
         _ranges = new RangeReader(options, store, time, logger);
+        _cache = new PartCache(options.CacheBytes, time);
     }
 
-    /// <summary>
-    /// Reads an object for a client, from memory if it is there. Never fails. Concurrent requests for one object share the answer.
-    /// </summary>
+    /// <summary>The memory of the parts that are kept or being read.</summary>
+    internal long CachedBytes
+    {
+        get
+        {
+            lock (_lock) return _cache.Bytes;
+        }
+    }
+
+    /// <summary>Reads a whole object, without keeping it in memory. Never fails.</summary>
     public Task<RangeRead> ReadAsync(Partition partition, RemoteRange range)
     {
-        Reading reading;
-        lock (_lock)
+        TaskCompletionSource<RangeRead> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        bool runs = _threads.TryRun(() =>
         {
-            if (_readings.TryGetValue((partition.Id, range), out LinkedListNode<Reading>? known))
-            {
-                _byUse.Remove(known);
-                if (!IsOver(known.Value))
-                {
-                    _byUse.AddLast(known);
-                    return known.Value.Result.Task;
-                }
-            }
-
-            reading = new Reading(partition.Id, range);
-            _readings[(partition.Id, range)] = _byUse.AddLast(reading);
-        }
-
-        bool runs = _clients.TryRun(() =>
-        {
-            RangeRead read =
-                _ranges.Read($"{partition.Name}", partition.Id, range, () => partition.Published.LogStartOffset >= range.Next);
-            reading.Result.SetResult(read);
+            RangeRead read = _ranges.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range));
             _status.ReadForClients(read.Bytes);
-            MakeRoom(read.Bytes);
+            result.SetResult(read);
         });
-        if (!runs) reading.Result.SetResult(new RangeRead(null, "the node is stopping", 0));
-        return reading.Result.Task;
+        return runs ? result.Task : Task.FromResult(Stopping);
     }
 
-    /// <summary>Reads the next object ahead when a client has passed the middle of this one and memory allows it.</summary>
+    /// <summary>Notes how far a client has come. From the middle of its part on, reads the next one if memory allows it.</summary>
+    /// <param name="reached">The offset after the batches that the client got from this range.</param>
     public void ReadAhead(Partition partition, RemoteRange range, KafkaOffset reached)
     {
-        if (reached.Value - range.First.Value < (range.Next.Value - range.First.Value) / 2 || _options.CacheBytes < 4 * range.Bytes) return;
-        if (partition.Published.Remote.FindFrom(range.Next) is { } next && next.First < partition.Published.Log.LogStartOffset)
-            _ = ReadAsync(partition, next);
+        PartitionView view = partition.Published;
+        KafkaOffset local = view.Log.LogStartOffset;
+        lock (_lock)
+        {
+            if (_cache.Find(partition.Id, range, new KafkaOffset(reached.Value - 1)) is not { } part) return;
+            if (reached >= part.Next || reached >= local) _cache.Release(part);
+            bool isBeforeMiddle = reached - part.First < (part.Next - part.First) / 2;
+            if (isBeforeMiddle || view.Remote.FindFrom(part.Next) is not { } following) return;
+            KafkaOffset from = Within(following, part.Next);
+            if (from >= local || Use(partition, following, from) is not null) return;
+            int mostBytes = (int)Math.Min(Growth * part.Bytes, MostAheadBytes);
+            if (_cache.SizeFor(following, mostBytes, isEarly: true) is { } bytes) Start(partition, following, from, bytes);
+        }
     }
 
     public void Dispose()
     {
         _ranges.Dispose();
-        _clients.Dispose();
+        _threads.Dispose();
     }
 
-    private bool IsOver(Reading reading) =>
-        reading.Result.Task is { IsCompletedSuccessfully: true, Result: { Content: null, At: var failed } }
-        && _time.GetElapsedTime(failed) >= FailurePause;
-
-    /// <summary>Drops the least recently used objects when the cache exceeds its limit.</summary>
-    private void MakeRoom(long bytes)
+    /// <summary>
+    /// Reads the part of an object that holds an offset, from memory if it is there. Never fails. Concurrent requests for one offset share
+    /// the answer. If memory is short, parts that other clients have not read yet make room.
+    /// </summary>
+    internal Task<RangeRead> ReadPartAsync(Partition partition, RemoteRange range, KafkaOffset from)
     {
+        lock (_lock) return TryReadPart(partition, range, from) ?? Start(partition, range, Within(range, from), PartCache.LeastPartBytes);
+    }
+
+    /// <summary>As <see cref="ReadPartAsync"/>, but null if memory is short.</summary>
+    internal Task<RangeRead>? TryReadPart(Partition partition, RemoteRange range, KafkaOffset from)
+    {
+        from = Within(range, from);
         lock (_lock)
         {
-            _bytes += bytes;
-            for (LinkedListNode<Reading>? node = _byUse.First; node is not null && _bytes > _options.CacheBytes;)
-            {
-                LinkedListNode<Reading> reading = node;
-                node = node.Next;
-                if (reading.Value.Result.Task is not { IsCompletedSuccessfully: true } read) continue;
-                _bytes -= read.Result.Bytes;
-                _byUse.Remove(reading);
-                _readings.Remove((reading.Value.Group, reading.Value.Range));
-            }
-
-            _status.Cached(_bytes);
+            if (Use(partition, range, from) is { } known) return known.Result.Task;
+            return _cache.SizeFor(range, MostAwaitedBytes, isEarly: false) is { } bytes ? Start(partition, range, from, bytes) : null;
         }
     }
 
-    private sealed class Reading(PartitionId partitionId, RemoteRange range)
+    /// <summary>Notes that a client no longer needs the part with an offset.</summary>
+    internal void Release(Partition partition, RemoteRange range, KafkaOffset offset)
     {
-        public PartitionId Group => partitionId;
+        lock (_lock)
+        {
+            if (_cache.Find(partition.Id, range, Within(range, offset)) is { } part) _cache.Release(part);
+        }
+    }
 
-        public RemoteRange Range => range;
+    private static KafkaOffset Within(RemoteRange range, KafkaOffset offset) => offset > range.First ? offset : range.First;
 
-        public TaskCompletionSource<RangeRead> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static bool IsDeleted(Partition partition, RemoteRange range) => partition.Published.LogStartOffset >= range.Next;
+
+    /// <summary>The part with an offset; null if it must be read.</summary>
+    private CachedPart? Use(Partition partition, RemoteRange range, KafkaOffset offset)
+    {
+        if (_cache.Find(partition.Id, range, offset) is not { } part) return null;
+        if (part.Result.Task is not { IsCompleted: true, Result: { Content: null, At: var failed } })
+        {
+            _cache.Use(part);
+            return part;
+        }
+
+        if (_time.GetElapsedTime(failed) < FailurePause) return part;
+        _cache.Remove(part);
+        return Use(partition, range, offset);
+    }
+
+    private Task<RangeRead> Start(Partition partition, RemoteRange range, KafkaOffset from, int bytes)
+    {
+        CachedPart part = new(partition.Id, range, from, bytes);
+        if (!_threads.TryRun(() => Load(partition, part))) return Task.FromResult(Stopping);
+        _cache.Add(part); // In time, because Load begins with the lock.
+        _status.Cached(_cache.Bytes);
+        return part.Result.Task;
+    }
+
+    private void Load(Partition partition, CachedPart part)
+    {
+        RemoteRange range = part.Key.Range;
+        RangeIndex before;
+        lock (_lock) before = _indexes.Of(partition.Id, range);
+        RangePartReader reader = new(_store, partition.Id, range, before, partition.Published.Epochs.EpochAt, Reserve);
+        RangePart? found = null;
+        RangeRead read = _ranges.Read($"{partition.Name}", partition.Id, range, () => IsDeleted(partition, range), cancellation =>
+        {
+            found = reader.Read(part.First, part.WantedBytes, cancellation);
+            return found?.Content;
+        });
+        _status.ReadForClients(reader.DownloadedBytes);
+        lock (_lock)
+        {
+            _indexes.Keep(partition.Id, range, before, reader.Index);
+            _cache.Finish(part, found);
+            _status.Cached(_cache.Bytes);
+            part.Result.SetResult(read with { Next = part.Next });
+        }
+
+        void Reserve(long bytes)
+        {
+            lock (_lock) _cache.Reserve(part, bytes);
+        }
     }
 }

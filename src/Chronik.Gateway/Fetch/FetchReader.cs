@@ -62,6 +62,7 @@ internal sealed class FetchReader(FetchOperation operation)
         MustAnswer = Items.Count == 0;
         _forwarded?.Begin();
         for (int i = 0; i < Items.Count; i++) results.Add(ReadOrRefuse(i, Items[i]));
+        _remote?.Finish();
         _forwarded?.Send();
     }
 

@@ -23,7 +23,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
             foreach (RemoteRange range in RemoteOnly(view, local))
             {
                 if (range.MaxTimestamp < timestampMs) continue;
-                if (Pick(await ReadAsync(range).ConfigureAwait(false), timestampMs, view.LogStartOffset) is { } stored) return stored;
+                if (await SearchAsync(range, timestampMs, view.LogStartOffset).ConfigureAwait(false) is { } stored) return stored;
             }
 
             TimestampedOffset? found = view.Log.FindByTimestamp(timestampMs, limit);
@@ -44,7 +44,7 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
             foreach (RemoteRange range in RemoteOnly(view, local).OrderByDescending(range => range.MaxTimestamp))
             {
                 if (range.MaxTimestamp < best?.TimestampMs) break;
-                TimestampedOffset? found = Pick(await ReadAsync(range).ConfigureAwait(false), null, view.LogStartOffset);
+                TimestampedOffset? found = await SearchAsync(range, null, view.LogStartOffset).ConfigureAwait(false);
                 bool isBetter = found?.TimestampMs > (best?.TimestampMs ?? -1)
                     || (found?.TimestampMs == best?.TimestampMs && found?.Offset < best?.Offset);
                 if (isBetter) best = found;
@@ -57,11 +57,24 @@ internal sealed class TimestampLookup(Partition partition, RemoteReader? store, 
     private static IEnumerable<RemoteRange> RemoteOnly(PartitionView view, KafkaOffset local) =>
         view.Remote.Ranges.TakeWhile(range => range.First < local);
 
-    private async Task<RangeContent> ReadAsync(RemoteRange range)
+    /// <summary>Searches a range part by part, from the log's start on. Without a timestamp, it finds the largest.</summary>
+    private async Task<TimestampedOffset?> SearchAsync(RemoteRange range, long? atLeast, KafkaOffset start)
     {
         if (store is null) throw new ObjectStoreException("this node has no object store");
-        RangeRead read = await store.ReadAsync(partition, range).ConfigureAwait(false);
-        return read.Content ?? throw new ObjectStoreException(read.Trouble ?? "the records have just been deleted") { IsTransient = true };
+        TimestampedOffset? best = null;
+        for (KafkaOffset from = start; from < range.Next;)
+        {
+            RangeRead read = await store.ReadPartAsync(partition, range, from).ConfigureAwait(false);
+            if (read.Content is not { } content)
+                throw new ObjectStoreException(read.Trouble ?? "the records have just been deleted") { IsTransient = true };
+            store.Release(partition, range, from);
+            TimestampedOffset? found = Pick(content, atLeast, start);
+            if (found is not null && atLeast is not null) return found;
+            if (found?.TimestampMs > (best?.TimestampMs ?? -1)) best = found;
+            from = read.Next;
+        }
+
+        return best;
     }
 
     private TimestampedOffset? Pick(RangeContent content, long? atLeast, KafkaOffset start)

@@ -51,12 +51,13 @@ internal sealed class FoundBatches
 
         RangeRead read = store is null
             ? throw new StorageException($"old records of {partition.Name} are in an object store, and this node has none")
-            : await store.ReadAsync(partition, range).ConfigureAwait(false);
+            : await store.ReadPartAsync(partition, range, from).ConfigureAwait(false);
         if (read.Content is not { } content) throw new StorageException(read.Trouble ?? "the records were deleted");
         ReadOnlyMemory<byte> stored = content.Read(from, maxBytes, atLeastOneBatch: true, out _);
         records._bytes = stored[..records.AddBatches(
             partition, stored.Span, from, maxRecords,
             (producer, offset) => readsCommitted && content.AbortedBetween(offset, offset + 1).Any(one => one.ProducerId == producer))];
+        if (records._batches is [.., var last]) store.ReadAhead(partition, range, last.Batch.Next);
         return records;
     }
 

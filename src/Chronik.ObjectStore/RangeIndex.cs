@@ -1,0 +1,30 @@
+using System.Collections.Immutable;
+using Chronik.Model;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>A border between two batches of an object.</summary>
+/// <param name="Offset">The first offset after the border.</param>
+/// <param name="Crc">The CRC-32C of all bytes before the border.</param>
+internal readonly record struct RangeBorder(KafkaOffset Offset, int Position, uint Crc);
+
+/// <summary>What reading an object has shown so far. Objects have no index of their own. Immutable.</summary>
+/// <param name="Borders">The first is the object's start. The last is where reading has stopped.</param>
+internal sealed record RangeIndex(ImmutableArray<RangeBorder> Borders)
+{
+    /// <summary>Not null once the checksum of the whole object was found correct.</summary>
+    public IReadOnlyList<StoredAbort>? Aborts { get; init; }
+
+    /// <summary>True if the footer is known to fit the object's name, and to list no aborted transactions.</summary>
+    public bool HasPlainFooter { get; init; }
+
+    /// <summary>True if the object has something for which only its own checksum can vouch.</summary>
+    public bool NeedsChecksum { get; init; }
+
+    public RangeBorder End => Borders[^1];
+
+    /// <summary>About the memory that it takes.</summary>
+    public long Bytes => 300 + (16L * Borders.Length) + (24L * (Aborts?.Count ?? 0));
+
+    public static RangeIndex Unread(RemoteRange range) => new([new RangeBorder(range.First, 0, 0)]);
+}
