@@ -41,6 +41,22 @@ public sealed class ReleasedFeaturesTests : IAsyncLifetime
         await AssertUsersAndGroupsAsync();
     }
 
+    [Fact]
+    public async Task Level_6_keeps_its_copied_topics_and_erasures()
+    {
+        await ReleasedFolder.StartAsync(_broker, "0.4-killed-with-store");
+        Assert.Equal("a\nb\nc\n", await ChronikAsync("consume orders -p 0"));
+        Assert.Equal("new\n", await ChronikAsync("consume emptied"));
+        Assert.Matches("^anna:3-30\ncarl:3-30\n(bert:\n)?dora:4\n$", await ChronikAsync("consume keyed -K :"));
+        Assert.Equal("moved\n", await ChronikAsync("get people anna --history"));
+        Assert.Equal("{\"goods\": \"tea\"}\n", await ChronikAsync("consume typed --value-format json"));
+        Assert.Matches(@"^2090-01-01\S+\t0\t1\tid1\t-\n$", await ChronikAsync("schedule list later"));
+        Assert.Matches("orders\t0\t2\t", await ChronikAsync("group describe readers"));
+        Assert.Matches("jobs\t0\t2\t", await ChronikAsync("group describe workers"));
+        Assert.Matches("anna.*producer_byte_rate", await ChronikAsync("quota list"));
+        Assert.Matches("anna.*Write.*orders", await ChronikAsync("acl list"));
+    }
+
     /// <summary>The first 16 digits that `LC_ALL=C sort | sha256sum` prints.</summary>
     private static string Digest(IEnumerable<string> lines) => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal)) + "\n")))[..16];

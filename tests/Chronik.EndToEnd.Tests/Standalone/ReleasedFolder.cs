@@ -6,7 +6,16 @@ namespace Chronik.EndToEnd.Tests.Standalone;
 /// <summary>The data folders in Released, which the programs of earlier releases wrote.</summary>
 internal static class ReleasedFolder
 {
+    /// <summary>The object store that some archives have beside the data folder.</summary>
+    public static string StoreOf(BrokerProcess broker) => Path.Combine(Path.GetDirectoryName(broker.Data)!, "store");
+
     public static async Task StartAsync(BrokerProcess broker, string name)
+    {
+        await UnpackAsync(broker, name);
+        await broker.StartAsync();
+    }
+
+    public static async Task UnpackAsync(BrokerProcess broker, string name)
     {
         await using FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", $"{name}.tar.zst"));
         await using DecompressionStream archive = new(file);
@@ -14,6 +23,6 @@ internal static class ReleasedFolder
 
         // The groups' offsets are as old as the release, and must not expire.
         broker.Arguments.AddRange(["--set", "chronik.groups.offsets-retention=3650d"]);
-        await broker.StartAsync();
+        if (Directory.Exists(StoreOf(broker))) broker.Arguments.AddRange(["--set", $"chronik.remote.store={StoreOf(broker)}"]);
     }
 }
