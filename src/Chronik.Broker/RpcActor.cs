@@ -39,7 +39,7 @@ internal sealed class RpcActor : ReceiveActor
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
         TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, ScheduleIds? schedules,
-        PartitionCopies? copies)
+        PartitionBackups? copies)
     {
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);

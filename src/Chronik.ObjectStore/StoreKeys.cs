@@ -29,10 +29,10 @@ public static class StoreKeys
     public static string Cluster(int owner, KafkaOffset metadata) => ClustersOf(owner) + Format(metadata.Value);
 
     /// <summary>The prefix of an owner's signs of life.</summary>
-    internal static string SignsOf(int owner) => $"alive/{Format(owner)}/";
+    internal static string HeartbeatsOf(int owner) => $"alive/{Format(owner)}/";
 
     /// <summary>The empty object with which the controller of an epoch shows that its cluster runs.</summary>
-    internal static string Sign(int owner, LeaderEpoch epoch, long count) => $"{SignsOf(owner)}{Format(epoch.Value)}-{Format(count)}";
+    internal static string Heartbeat(int owner, LeaderEpoch epoch, long count) => $"{HeartbeatsOf(owner)}{Format(epoch.Value)}-{Format(count)}";
 
     /// <summary>The prefix of all objects of a topic.</summary>
     public static string Topic(TopicId topic) => $"{Topics}{topic}/";

@@ -60,7 +60,7 @@ public sealed class NodeStopTests
     {
         await using (NodeFixture old = await StartWithAsync(Quick(_store))) await FillAsync(old, records: 1);
         Task restore;
-        await using (NodeFixture fresh = await StartWithAsync(Quick(_store) with { SignInterval = TimeSpan.FromHours(1) }))
+        await using (NodeFixture fresh = await StartWithAsync(Quick(_store) with { HeartbeatInterval = TimeSpan.FromHours(1) }))
             restore = fresh.Node.Restore.RestoreAsync(new RestoreRequest()); // It watches for signs of the old cluster.
 
         Assert.True(restore.IsCanceled);

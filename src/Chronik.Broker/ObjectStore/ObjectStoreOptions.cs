@@ -17,7 +17,7 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     public TimeSpan KeepDeleted { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>How often the controller shows in the store that its cluster runs.</summary>
-    internal TimeSpan SignInterval { get; init; } = TimeSpan.FromSeconds(10);
+    internal TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The time limit for reading one object for clients.</summary>
     internal TimeSpan ReadDeadline { get; init; } = TimeSpan.FromSeconds(30);

@@ -133,7 +133,7 @@ internal sealed class BackupVerification(
     {
         cancellation.ThrowIfCancellationRequested();
         PartitionId id = new(topic.Id, partition);
-        if (CopyCheck.FindDamage(_store, id, range, cancellation) is not { } damage) return;
+        if (Reconciler.FindDamage(_store, id, range, cancellation) is not { } damage) return;
         string key = StoreKeys.Range(id, range);
         bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
         string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";

@@ -17,14 +17,14 @@ internal sealed class NodeBackup
     {
         _node = node;
         _restore = restore;
-        Copies = new PartitionCopies(node, partitions);
+        Copies = new PartitionBackups(node, partitions);
         Replicas = new ReplicaCalls(node, Copies, others);
         // A topic that says "false" itself is left out on purpose.
         node.ObjectStore?.Status.CountUncopied = () => Uncopied.Count(
             topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
     }
 
-    public PartitionCopies Copies { get; }
+    public PartitionBackups Copies { get; }
 
     public IReplicaCalls Replicas { get; }
 

@@ -22,13 +22,13 @@ internal sealed class ObjectStoreWorker : IDisposable
     private readonly CancellationTokenSource _stop;
 
     public ObjectStoreWorker(
-        NodeContext node, LocalPartitions partitions, PartitionCopies copies, IReplicaCalls replicas, ActorSystem system)
+        NodeContext node, LocalPartitions partitions, PartitionBackups copies, IReplicaCalls replicas, ActorSystem system)
     {
         _threads = node.Workers;
         _stop = CancellationTokenSource.CreateLinkedTokenSource(_threads.Stopping);
         node.Metadata.Changed += StartTrial;
         if (node.ObjectStore is not { } store) return;
-        ObjectStoreRounds rounds = new(node, partitions, copies, store.Options, replicas, Logger(), Random.Shared, store.Status);
+        BackupScheduler rounds = new(node, partitions, copies, store.Options, replicas, Logger(), Random.Shared, store.Status);
         Start("chronik-object-store", store.Options.CheckInterval, rounds.Run);
 
         ILoggingAdapter Logger() => Logging.GetLogger(system, typeof(ObjectStoreWorker));
@@ -37,7 +37,7 @@ internal sealed class ObjectStoreWorker : IDisposable
         {
             if (!image.HasRestoreSources) return;
             node.Metadata.Changed -= StartTrial;
-            Start("chronik-trial-restore", TimeSpan.Zero, new TrialRounds(node, partitions, replicas, Logger()).Run);
+            Start("chronik-trial-restore", TimeSpan.Zero, new TrialScheduler(node, partitions, replicas, Logger()).Run);
         }
     }
 

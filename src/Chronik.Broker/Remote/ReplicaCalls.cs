@@ -27,7 +27,7 @@ internal interface IReplicaCalls
     void ReportDamage(Partition partition, string reason);
 }
 
-internal sealed class ReplicaCalls(NodeContext node, PartitionCopies copies, NodeRpcClient others) : IReplicaCalls
+internal sealed class ReplicaCalls(NodeContext node, PartitionBackups copies, NodeRpcClient others) : IReplicaCalls
 {
     private const int PollMs = 1;
 

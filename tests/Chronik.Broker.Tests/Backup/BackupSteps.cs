@@ -22,7 +22,7 @@ internal static class BackupSteps
     {
         UploadInterval = TimeSpan.FromMilliseconds(50),
         CheckInterval = TimeSpan.FromMilliseconds(10),
-        SignInterval = TimeSpan.FromMilliseconds(20),
+        HeartbeatInterval = TimeSpan.FromMilliseconds(20),
         PauseAfterFailure = TimeSpan.FromMilliseconds(100),
         CleaningDelay = TimeSpan.Zero,
         RangeBytes = 5_000,

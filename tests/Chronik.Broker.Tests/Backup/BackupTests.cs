@@ -92,7 +92,7 @@ public sealed class BackupTests : IDisposable
         await FillAsync(running, records: 3);
         await DescribedAsync(cluster => cluster.Topics.Count == 1);
         await using NodeFixture other = await NodeFixture.StartAsync(
-            objectStore: Options(_store) with { SignInterval = TimeSpan.FromSeconds(5) }); // It waits long enough on a busy machine.
+            objectStore: Options(_store) with { HeartbeatInterval = TimeSpan.FromSeconds(5) }); // It waits long enough on a busy machine.
 
         ObjectStoreException refused =
             await Assert.ThrowsAsync<ObjectStoreException>(() => other.Node.Restore.RestoreAsync(validateOnly: false));

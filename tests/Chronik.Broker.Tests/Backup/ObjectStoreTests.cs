@@ -448,7 +448,7 @@ public sealed class ObjectStoreTests
         LateRequests = TimeSpan.FromMilliseconds(500),
         RangeBytes = 10_000,
         KeepDeleted = TimeSpan.Zero,
-        SignInterval = TimeSpan.FromMilliseconds(50),
+        HeartbeatInterval = TimeSpan.FromMilliseconds(50),
     };
 
     private static Task<Partition> CreateAsync(NodeFixture node, string localRetentionMs) =>

@@ -89,7 +89,7 @@ internal sealed class StoreWorker : IReplicaCalls
     }
 
     /// <summary>Skips rounds without work, so that the thread need not wake.</summary>
-    private void AwaitWork(ObjectStoreRounds rounds, ObjectStoreStatus status, TimeSpan pause)
+    private void AwaitWork(BackupScheduler rounds, ObjectStoreStatus status, TimeSpan pause)
     {
         _thread.Await(goOn => Look(pause, goOn));
 
@@ -111,7 +111,7 @@ internal sealed class StoreWorker : IReplicaCalls
         {
             UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
             KeepDeleted = TimeSpan.FromMicroseconds(_sim.Plant.Shell == ShellFault.DeleteEarly ? 0 : p.KeepMicros),
-            SignInterval = TimeSpan.FromMicroseconds(p.SignMicros),
+            HeartbeatInterval = TimeSpan.FromMicroseconds(p.SignMicros),
             PlantedFault = _sim.Plant.Store,
             RangeBytes = p.RangeBytes,
             PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
@@ -119,7 +119,7 @@ internal sealed class StoreWorker : IReplicaCalls
         };
 
         ObjectStoreStatus status = new(services.Context.Storage.Meters);
-        using ObjectStoreRounds rounds = new(
+        using BackupScheduler rounds = new(
             services.Context, services.Partitions, services.Copies, options, this, NoLogger.Instance,
             new Random(_random.Next(int.MaxValue)), status);
         for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, status, pause);

@@ -25,7 +25,7 @@ internal sealed class ClusterDescription(NodeContext node, IObjectStore store, D
     public bool IsCleaningDue => _cleaning is { } next && node.Time.GetElapsedTime(next.Since) >= next.Wait;
 
     /// <summary>Makes the next <see cref="Write"/> write, because the store may have lost the description, or have another one.</summary>
-    public void Doubt() => (_written, _describedImage) = (null, null);
+    public void Invalidate() => (_written, _describedImage) = (null, null);
 
     /// <summary>Writes the description if it has changed.</summary>
     /// <param name="owner">This cluster's number among the store's owners.</param>

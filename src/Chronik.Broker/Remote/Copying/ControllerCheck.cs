@@ -5,7 +5,7 @@ using Chronik.Replication;
 namespace Chronik.Broker.Remote;
 
 /// <summary>
-/// Notices a cluster that was started from an old copy of its folders, by the controller's objects. <see cref="CopyCheck"/> cannot see
+/// Notices a cluster that was started from an old copy of its folders, by the controller's objects. <see cref="Reconciler"/> cannot see
 /// the topics that such a cluster has forgotten.
 /// </summary>
 internal static class ControllerCheck
@@ -14,7 +14,7 @@ internal static class ControllerCheck
     /// <param name="view">Of the metadata's log, in that epoch.</param>
     public static bool IsOutdated(IObjectStore store, int owner, Partition metadata, PartitionView view, CancellationToken cancellation)
     {
-        long epoch = HighestNumber(StoreKeys.SignsOf(owner));
+        long epoch = HighestNumber(StoreKeys.HeartbeatsOf(owner));
         long offset = HighestNumber(StoreKeys.ClustersOf(owner));
         // With other voters, a successor may have written them.
         bool isAlone = metadata.View is { IsLeader: true, Replicas.Count: 1 } now && now.Epoch == view.Epoch;

@@ -32,7 +32,7 @@ internal sealed class PendingPositions
     public List<RecordMove> Moves { get; set; } = [];
 
     /// <summary>For the copies of these targets; null until the moves have arrived.</summary>
-    public List<CopyBarrier>? Barriers { get; set; }
+    public List<BackupBarrier>? Barriers { get; set; }
 }
 
 internal readonly record struct PositionSources(ShareStates Shares, bool IsCopied, ScheduleCursor? Cursor, long? End, int? Epoch);

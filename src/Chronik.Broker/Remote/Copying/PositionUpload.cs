@@ -21,7 +21,7 @@ internal sealed class PositionUpload(
     private long _count;
 
     /// <summary>Notes a change of the partition's positions. True if <see cref="Continue"/> has work for it.</summary>
-    public bool Observe(PartitionCopy copy, PartitionView view)
+    public bool Observe(PartitionBackup copy, PartitionView view)
     {
         if (node.Level < FeatureLevel.Recoverable) return false;
         PendingPositions positions = copy.Positions;
@@ -46,12 +46,12 @@ internal sealed class PositionUpload(
     }
 
     /// <summary>Does the next step for each partition. They share their requests. True if one has advanced.</summary>
-    public bool Continue(List<PartitionCopy> due, Action keepAlive, CancellationToken cancellation)
+    public bool Continue(List<PartitionBackup> due, Action keepAlive, CancellationToken cancellation)
     {
-        List<PartitionCopy> unlisted = due.FindAll(copy => copy.Positions.StoredChecksum is null);
-        List<PartitionCopy> ready = FindReady([.. due.Except(unlisted)], cancellation);
+        List<PartitionBackup> unlisted = due.FindAll(copy => copy.Positions.StoredChecksum is null);
+        List<PartitionBackup> ready = FindReady([.. due.Except(unlisted)], cancellation);
         List<string> replaced = unlisted.Count > 0 ? List(unlisted, cancellation) : [];
-        foreach (PartitionCopy copy in ready)
+        foreach (PartitionBackup copy in ready)
         {
             keepAlive();
             string? before = copy.Positions.StoredKey;
@@ -113,21 +113,21 @@ internal sealed class PositionUpload(
         return view.Moves.Cursor ?? (id.Partition < view.Config.RestoredPartitions ? null : ScheduleCursor.Start);
     }
 
-    private List<PartitionCopy> FindReady(List<PartitionCopy> waiting, CancellationToken cancellation)
+    private List<PartitionBackup> FindReady(List<PartitionBackup> waiting, CancellationToken cancellation)
     {
-        Dictionary<TopicId, CopyBarrier> made = [];
+        Dictionary<TopicId, BackupBarrier> made = [];
         MetadataImage image = node.Metadata.Image;
         Lazy<TopicImage[]> letters = new(() => [.. image.Topics.Values.Where(one => one.Configs.ContainsKey(DeadLetterConfigs.Consent))]);
-        foreach (PartitionCopy copy in waiting)
+        foreach (PartitionBackup copy in waiting)
             copy.Positions.Barriers ??= [.. TargetsOf(copy).OrderBy(one => one.Id.Value).Select(Barrier)];
-        HashSet<CopyBarrier> reached =
+        HashSet<BackupBarrier> reached =
             [.. waiting.SelectMany(copy => copy.Positions.Barriers!).Distinct().Where(barrier => barrier.IsReached(cancellation))];
         return waiting.FindAll(copy => reached.IsSupersetOf(copy.Positions.Barriers!));
 
-        CopyBarrier Barrier(TopicImage topic) => made.GetValueOrDefault(topic.Id) ?? (made[topic.Id] = new(node, replicas, topic.Id));
+        BackupBarrier Barrier(TopicImage topic) => made.GetValueOrDefault(topic.Id) ?? (made[topic.Id] = new(node, replicas, topic.Id));
 
         // A group may have had another topic for its letters a moment ago, so all such topics count.
-        IEnumerable<TopicImage> TargetsOf(PartitionCopy copy)
+        IEnumerable<TopicImage> TargetsOf(PartitionBackup copy)
         {
             IEnumerable<TopicImage> targets = copy.Positions.Next!.ShareStarts is null ? [] : letters.Value;
             string? name = copy.Partition.Published.Config.Schedule?.Target;
@@ -135,7 +135,7 @@ internal sealed class PositionUpload(
         }
     }
 
-    private void Write(PartitionCopy copy, CancellationToken cancellation)
+    private void Write(PartitionBackup copy, CancellationToken cancellation)
     {
         PendingPositions positions = copy.Positions;
         StoredPositions next = positions.Next!;
@@ -145,10 +145,10 @@ internal sealed class PositionUpload(
     }
 
     /// <summary>Notes what the store has of these partitions. Returns the keys of all partitions that newer ones have replaced.</summary>
-    private List<string> List(List<PartitionCopy> copies, CancellationToken cancellation)
+    private List<string> List(List<PartitionBackup> copies, CancellationToken cancellation)
     {
         ILookup<string, string> stored = StoredPositions.List(store, StoredPositions.Prefix(ownership.Number), cancellation);
-        foreach (PartitionCopy copy in copies)
+        foreach (PartitionBackup copy in copies)
         {
             string? key = stored[StoredPositions.Prefix(ownership.Number, copy.Partition.Id)].LastOrDefault();
             StoredPositions planned = ownership.Plan?.Find(copy.Partition.Id).Positions ?? StoredPositions.None;

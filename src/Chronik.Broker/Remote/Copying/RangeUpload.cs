@@ -16,9 +16,9 @@ internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, Obje
     public static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The size of the records that are not copied yet. Call it regularly, to measure how long they have waited.</summary>
-    public long MeasureWaiting(PartitionCopy copy, PartitionView view)
+    public long MeasureWaiting(PartitionBackup copy, PartitionView view)
     {
-        KafkaOffset from = view.Remote.IsForgotten(view.LogStartOffset) ? view.LocalStartOffset : PartitionCopy.EndOf(view);
+        KafkaOffset from = view.Remote.IsForgotten(view.LogStartOffset) ? view.LocalStartOffset : PartitionBackup.EndOf(view);
         if (!view.Config.IsCopied || from >= view.HighWatermark)
         {
             copy.Waiting = null;
@@ -30,9 +30,9 @@ internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, Obje
     }
 
     /// <summary>True when enough bytes wait, or for long enough. Schemas never wait, because records refer to them.</summary>
-    public bool IsDue(PartitionCopy copy, PartitionView view, long bytes)
+    public bool IsDue(PartitionBackup copy, PartitionView view, long bytes)
     {
-        KafkaOffset from = PartitionCopy.EndOf(view);
+        KafkaOffset from = PartitionBackup.EndOf(view);
         if (copy.Waiting is not { } waiting || from >= view.LastStableOffset) return false;
         if (from < copy.WantedTo || copy.Partition.Name.Topic == TopicNames.Schemas) return true;
         TimeSpan waited = node.Time.GetElapsedTime(waiting.Since);
@@ -42,9 +42,9 @@ internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, Obje
 
     /// <exception cref="ObjectStoreException">The store did not take it.</exception>
     /// <exception cref="StorageException">The log is damaged.</exception>
-    public void Upload(PartitionCopy copy, PartitionView view, CancellationToken cancellation)
+    public void Upload(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
     {
-        (KafkaOffset expected, KafkaOffset from) = (view.Remote.End, PartitionCopy.EndOf(view));
+        (KafkaOffset expected, KafkaOffset from) = (view.Remote.End, PartitionBackup.EndOf(view));
         // An object that is written but not in the log is proposed again, so that a leader writes only one object for each start offset.
         if (copy.Unconfirmed is not { } range || range.First < expected || range.Next <= from)
         {
@@ -61,12 +61,12 @@ internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, Obje
     }
 
     /// <summary>Writes the next missing object under its old name. False if compaction has changed its records.</summary>
-    public bool TryCopyAgain(PartitionCopy copy, PartitionView view, CancellationToken cancellation)
+    public bool TryCopyAgain(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
     {
         RemoteRange range = copy.Missing.Peek();
         if (view.Remote.Lists(range))
         {
-            if (range.IsRewritten || !PartitionCopy.IsLocal(range, view) || !writer.TryReadAgain(copy.Partition, view, range)) return false;
+            if (range.IsRewritten || !PartitionBackup.IsLocal(range, view) || !writer.TryReadAgain(copy.Partition, view, range)) return false;
             if (view.Log.Cleaning.ChangedTo > range.First && options.PlantedFault != CopyFault.CopyCompactedAgain) return false;
             writer.Write(copy, view, range, cancellation);
         }

@@ -41,7 +41,7 @@ internal sealed class RangeWriter(NodeContext node, ObjectStoreOptions options, 
 
     /// <summary>Writes the batches that were read last.</summary>
     /// <exception cref="ObjectStoreException">The store did not take them.</exception>
-    public void Write(PartitionCopy copy, PartitionView view, RemoteRange range, CancellationToken cancellation)
+    public void Write(PartitionBackup copy, PartitionView view, RemoteRange range, CancellationToken cancellation)
     {
         List<StoredAbort> aborts =
         [

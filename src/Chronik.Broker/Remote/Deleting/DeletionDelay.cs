@@ -6,7 +6,7 @@ using Chronik.ObjectStore;
 namespace Chronik.Broker.Remote;
 
 /// <summary>Measures chronik.remote.keep-deleted with the store's own timestamps.</summary>
-internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, SignsOfLife signs, ObjectStoreOptions options)
+internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, StoreHeartbeat signs, ObjectStoreOptions options)
 {
     private readonly HashSet<TopicId> _restored = [];
     private (MetadataImage Image, ILookup<TopicId, TopicImage> BySource)? _restores;
@@ -40,16 +40,16 @@ internal sealed class DeletionDelay(NodeContext node, IReplicaCalls replicas, Si
     public TimeSpan LeftAfter(StoredObject written, TopicConfig config, CancellationToken cancellation)
     {
         // The store's time is late by up to one sign, and the wait adds another.
-        TimeSpan most = PartitionErasure.QuarterOf(config) - (2 * options.SignInterval);
+        TimeSpan most = PartitionErasure.QuarterOf(config) - (2 * options.HeartbeatInterval);
         return LeftAfter(written, most < options.KeepDeleted ? most : options.KeepDeleted, cancellation);
     }
 
     private TimeSpan LeftAfter(StoredObject written, TimeSpan keep, CancellationToken cancellation)
     {
         if (!Applies || keep <= TimeSpan.Zero) return TimeSpan.Zero;
-        if (signs.ReadStoreTime(cancellation) is not { } now) return options.SignInterval;
+        if (signs.ReadStoreTime(cancellation) is not { } now) return options.HeartbeatInterval;
         TimeSpan left = keep - (now - written.Written);
         // The store's time advances only with the next sign.
-        return left <= TimeSpan.Zero ? TimeSpan.Zero : left + options.SignInterval;
+        return left <= TimeSpan.Zero ? TimeSpan.Zero : left + options.HeartbeatInterval;
     }
 }

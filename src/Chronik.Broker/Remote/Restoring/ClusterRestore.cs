@@ -174,7 +174,7 @@ public sealed class ClusterRestore
     private async Task RequireStoppedAsync(RestoreRequest request, LastOwner last)
     {
         if (request.IsDry || request.IsForced) return;
-        Task<bool> runs = SignsOfLife.AppearAsync(last.Store, last.Number, TimeProvider.System, _options!.SignInterval, Stopping);
+        Task<bool> runs = StoreHeartbeat.IsOwnerAliveAsync(last.Store, last.Number, TimeProvider.System, _options!.HeartbeatInterval, Stopping);
         if (!await runs.ConfigureAwait(false)) return;
         throw new ObjectStoreException(
             $"cluster {last.Owner.ClusterId} still runs, and uses {last.Store.Name}; nothing was done. To try its backup, run 'chronik "

@@ -24,13 +24,13 @@ internal sealed class StoreSuccession(NodeContext node, IObjectStore store, Obje
         (LastOwner Last, HashSet<string> Signs, long Since)? watched = _watched;
         _watched = null;
         LastOwner last = watched?.Last ?? LastOwner.Of(store, cancellation);
-        HashSet<string> signs = [.. store.List(StoreKeys.SignsOf(last.Number), cancellation).Select(found => found.Key)];
+        HashSet<string> signs = [.. store.List(StoreKeys.HeartbeatsOf(last.Number), cancellation).Select(found => found.Key)];
         (_, HashSet<string> known, long since) = watched ??= (last, signs, node.Time.GetTimestamp());
         // Below level 6, a running cluster writes no signs.
         _hasGivenUp = last.Owner.ClusterId != node.Storage.Identity.Predecessor || known.Count == 0 || !known.IsSupersetOf(signs)
             || store.Exists(StoreKeys.Owner(last.Next), cancellation);
         _watched = watched;
-        if (_hasGivenUp || node.Time.GetElapsedTime(since) < SignsOfLife.WatchedIntervals * options.SignInterval) return false;
+        if (_hasGivenUp || node.Time.GetElapsedTime(since) < StoreHeartbeat.WatchedIntervals * options.HeartbeatInterval) return false;
         last.ReplaceAfterTakeOver(node.Storage.Identity.ClusterId, node.Level, cancellation);
         return true;
     }

@@ -98,7 +98,7 @@ internal sealed class TopicRestore(
     private bool AwaitUpload(string name)
     {
         if (!node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return true;
-        CopyBarrier barrier = new(node, replicas, topic.Id);
+        BackupBarrier barrier = new(node, replicas, topic.Id);
         for (long began = node.Time.GetTimestamp(); !barrier.IsReached(cancellation);)
         {
             if (node.Time.GetElapsedTime(began) > UploadTimeout) return false;

@@ -9,7 +9,7 @@ using Chronik.Storage;
 namespace Chronik.Broker.Remote;
 
 /// <summary>Copies, deletes and restores objects for the partitions that this node leads, one at a time.</summary>
-internal sealed class ObjectStoreRounds : IDisposable
+internal sealed class BackupScheduler : IDisposable
 {
     private const int ChoresInRound = 50; // Cleanings and repeated checks. Thousands of them must not hold up the next uploads.
 
@@ -26,10 +26,10 @@ internal sealed class ObjectStoreRounds : IDisposable
     private readonly Random _random;
     private readonly MeteredStore _store;
     private readonly StoreOwnership _ownership;
-    private readonly SignsOfLife _signs;
+    private readonly StoreHeartbeat _signs;
     private readonly StoreSuccession _succession;
-    private readonly PartitionCopies _copies;
-    private readonly CopySteps _steps;
+    private readonly PartitionBackups _copies;
+    private readonly PartitionSteps _steps;
     private readonly PositionUpload _positions;
     private readonly ClusterDescription _description;
     private readonly StoreDeletions _deletions;
@@ -40,8 +40,8 @@ internal sealed class ObjectStoreRounds : IDisposable
     private LeaderEpoch? _controlledIn; // The last epoch in which this node has begun to write as the controller.
     private int _failures; // In a row.
 
-    public ObjectStoreRounds(
-        NodeContext node, LocalPartitions partitions, PartitionCopies copies, ObjectStoreOptions options, IReplicaCalls replicas,
+    public BackupScheduler(
+        NodeContext node, LocalPartitions partitions, PartitionBackups copies, ObjectStoreOptions options, IReplicaCalls replicas,
         ILoggingAdapter logger, Random random, ObjectStoreStatus? status = null)
     {
         _node = node;
@@ -56,10 +56,10 @@ internal sealed class ObjectStoreRounds : IDisposable
         _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId, () => node.Level);
         _succession = new StoreSuccession(node, store, options);
         _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
-        _signs = new SignsOfLife(store, _ownership, node.Time, options.SignInterval);
+        _signs = new StoreHeartbeat(store, _ownership, node.Time, options.HeartbeatInterval);
         DeletionDelay delay = new(node, replicas, _signs, options);
         RangeCleaner cleaner = new(replicas, store, _ownership, _deletions, delay, node.Time, options);
-        _steps = new CopySteps(node, replicas, store, options, _status, _ownership, cleaner, logger);
+        _steps = new PartitionSteps(node, replicas, store, options, _status, _ownership, cleaner, logger);
         _positions = new PositionUpload(node, replicas, store, _ownership, _deletions, options);
         _description = new ClusterDescription(node, store, delay, options.CleaningDelay);
         _restores = new RestoreJobs(node, replicas, _status, logger) { OwnStore = store };
@@ -127,7 +127,7 @@ internal sealed class ObjectStoreRounds : IDisposable
         bool didSomething = false;
         foreach (Partition partition in work.Restores)
             didSomething |= TryDo(partition, () => _restores.TryContinue(partition, _ownership.Plan, cancellation), cancellation);
-        foreach ((PartitionCopy copy, PartitionView view, CopyStep step) in work.Steps.OrderBy(one => one.Step))
+        foreach ((PartitionBackup copy, PartitionView view, BackupStep step) in work.Steps.OrderBy(one => one.Step))
             didSomething |= TryDo(copy.Partition, () => _steps.TryDo(step, copy, view, cancellation), cancellation);
         if (!_ownership.IsOwner) return true; // The next round says why.
         didSomething |= _positions.Continue(work.Positions, () => ShowLife(cancellation), cancellation);
@@ -158,9 +158,9 @@ internal sealed class ObjectStoreRounds : IDisposable
     {
         long now = _node.Time.GetTimestamp();
         _ownership.Check(cancellation);
-        _description.Doubt();
+        _description.Invalidate();
         _steps.Described.Forget();
-        foreach (PartitionCopy copy in work.Led) copy.Positions.StoredChecksum = null;
+        foreach (PartitionBackup copy in work.Led) copy.Positions.StoredChecksum = null;
         _copies.Prune();
         (_checkedAt, _foreignSince) = (now, null);
     }
@@ -182,7 +182,7 @@ internal sealed class ObjectStoreRounds : IDisposable
                 return;
             }
 
-            _description.Doubt(); // Another controller may have written one meanwhile.
+            _description.Invalidate(); // Another controller may have written one meanwhile.
             _controlledIn = view.Epoch;
         }
 
@@ -201,11 +201,11 @@ internal sealed class ObjectStoreRounds : IDisposable
         {
             bool rests = _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < _options.PauseAfterFailure;
             PartitionView view = partition.View;
-            if (view.IsRestoring && !rests && !TrialRounds.Restores(_node, partition)) work.Restores.Add(partition);
+            if (view.IsRestoring && !rests && !TrialScheduler.Restores(_node, partition)) work.Restores.Add(partition);
             if (!view.IsLeader || view.Failure is not null || partition.Id == PartitionId.Metadata) continue;
-            PartitionCopy copy = _copies.Of(partition, view);
-            (CopyStep? step, long pending) = _steps.Observe(copy, view, _checkedAt);
-            bool waits = rests || (step >= CopyStep.Clean && ++chores > ChoresInRound);
+            PartitionBackup copy = _copies.Of(partition, view);
+            (BackupStep? step, long pending) = _steps.Observe(copy, view, _checkedAt);
+            bool waits = rests || (step >= BackupStep.Clean && ++chores > ChoresInRound);
             if (step is not null && !waits) work.Steps.Add((copy, view, step.Value));
             if (_positions.Observe(copy, view)) work.Positions.Add(copy);
             copy.Publish();
@@ -251,13 +251,13 @@ internal sealed class ObjectStoreRounds : IDisposable
 
     private sealed class Work
     {
-        public List<PartitionCopy> Led { get; } = [];
+        public List<PartitionBackup> Led { get; } = [];
 
         public List<Partition> Restores { get; } = [];
 
-        public List<(PartitionCopy Copy, PartitionView View, CopyStep Step)> Steps { get; } = [];
+        public List<(PartitionBackup Copy, PartitionView View, BackupStep Step)> Steps { get; } = [];
 
-        public List<PartitionCopy> Positions { get; } = [];
+        public List<PartitionBackup> Positions { get; } = [];
 
         public bool IsEmpty => Restores.Count == 0 && Steps.Count == 0 && Positions.Count == 0;
     }

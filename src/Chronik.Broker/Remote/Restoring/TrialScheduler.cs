@@ -5,7 +5,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Remote;
 
 /// <summary>Restores the partitions that this node leads from the store of another cluster, which it only reads.</summary>
-internal sealed class TrialRounds(NodeContext node, LocalPartitions partitions, IReplicaCalls replicas, ILoggingAdapter logger)
+internal sealed class TrialScheduler(NodeContext node, LocalPartitions partitions, IReplicaCalls replicas, ILoggingAdapter logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);

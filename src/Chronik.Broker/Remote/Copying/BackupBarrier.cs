@@ -5,7 +5,7 @@ using Chronik.Model;
 namespace Chronik.Broker.Remote;
 
 /// <summary>Finds out when the store has all records that a topic had when this object was made. It asks their leaders to hurry.</summary>
-internal sealed class CopyBarrier(NodeContext node, IReplicaCalls replicas, TopicId topicId)
+internal sealed class BackupBarrier(NodeContext node, IReplicaCalls replicas, TopicId topicId)
 {
     private readonly Dictionary<int, long> _ends = [];
     private readonly HashSet<int> _reached = [];

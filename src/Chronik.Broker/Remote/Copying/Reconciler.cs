@@ -10,7 +10,7 @@ namespace Chronik.Broker.Remote;
 /// Compares a partition's objects with its log: when a leader begins, after a rewrite, and at intervals. It finds missing objects, writes
 /// the <see cref="RangeList"/>, and notices a cluster that was started from an old copy of its folders.
 /// </summary>
-internal sealed class CopyCheck(
+internal sealed class Reconciler(
     NodeContext node, IObjectStore store, StoreOwnership ownership, ObjectStoreOptions options, ILoggingAdapter logger)
 {
     private const int UnlistedMax = 20; // A listing may lack a few new objects. A new store lacks too many to ask for each.
@@ -37,7 +37,7 @@ internal sealed class CopyCheck(
     }
 
     /// <summary>False if the check cannot end yet.</summary>
-    public bool TryCheck(PartitionCopy copy, PartitionView view, CancellationToken cancellation)
+    public bool TryCheck(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
     {
         PartitionId id = copy.Partition.Id;
         long began = node.Time.GetTimestamp();
@@ -59,7 +59,7 @@ internal sealed class CopyCheck(
     }
 
     /// <summary>A recovery also loses records, but it skips many epochs. Relaxed durability allows such a loss.</summary>
-    private static bool IsForgotten(RemoteRange range, PartitionCopy copy, PartitionView view)
+    private static bool IsForgotten(RemoteRange range, PartitionBackup copy, PartitionView view)
     {
         if (range.Epoch == view.Epoch) return !copy.HasWritten;
         int next = view.Epochs.Starts.Select(start => start.Epoch.Value).FirstOrDefault(one => one > range.Epoch.Value, view.Epoch.Value);
@@ -68,16 +68,16 @@ internal sealed class CopyCheck(
     }
 
     /// <summary>Closes the store if this cluster has written objects that it no longer knows of.</summary>
-    private bool MayBeOutdated(PartitionCopy copy, PartitionView view, HashSet<RemoteRange> there, CancellationToken cancellation)
+    private bool MayBeOutdated(PartitionBackup copy, PartitionView view, HashSet<RemoteRange> there, CancellationToken cancellation)
     {
-        if (TrialRounds.Restores(node, copy.Partition)) return false; // A repeated trial gives a topic the same id and epochs.
+        if (TrialScheduler.Restores(node, copy.Partition)) return false; // A repeated trial gives a topic the same id and epochs.
         int formerEpoch = ownership.FormerEpochOf(copy.Partition.Id, view);
         List<RemoteRange> unknown = [.. there.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
         if (!unknown.Exists(range => IsForgotten(range, copy, view)))
         {
             if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return false;
             // Usually another replica has just become the leader. Then this one does not lead for long.
-            copy.Doubt();
+            copy.Invalidate();
             copy.SawLaterEpochAt ??= node.Time.GetTimestamp();
             bool isSure = view.Replicas.Count == 1 || node.Time.GetElapsedTime(copy.SawLaterEpochAt.Value) > options.LateRequests;
             if (!isSure || copy.Partition.View is not { IsLeader: true } now || now.Epoch != view.Epoch) return true;
@@ -98,13 +98,13 @@ internal sealed class CopyCheck(
         bool IsWanted(List<RemoteRange>? listed) => listed?.Where(range => range.Next > view.LogStartOffset).SequenceEqual(wanted) == true;
     }
 
-    private void Note(PartitionCopy copy, PartitionView view, List<RemoteRange> missing)
+    private void Note(PartitionBackup copy, PartitionView view, List<RemoteRange> missing)
     {
         copy.Missing.Clear();
         copy.Lost.Clear();
         foreach (RemoteRange range in missing)
         {
-            if (view.Config.IsCopied && PartitionCopy.IsLocal(range, view)) copy.Missing.Enqueue(range);
+            if (view.Config.IsCopied && PartitionBackup.IsLocal(range, view)) copy.Missing.Enqueue(range);
             else copy.Lost.Add(range);
         }
 

@@ -29,29 +29,29 @@ internal sealed record CopyDescribed(
     Guid Topic, int Partition, long LogStart, long LocalStart, long CopiedTo, long End, long Gaps, bool IsWhole, double SecondsBehind);
 
 /// <summary>The copies of the partitions that this node leads. Thread-safe.</summary>
-internal sealed class PartitionCopies(NodeContext node, LocalPartitions partitions)
+internal sealed class PartitionBackups(NodeContext node, LocalPartitions partitions)
 {
-    private readonly ConcurrentDictionary<PartitionId, PartitionCopy> _copies = new();
+    private readonly ConcurrentDictionary<PartitionId, PartitionBackup> _copies = new();
     private long _checkWantedAt = long.MinValue;
 
     /// <summary>Checks before this timestamp are out of date.</summary>
     public long CheckWantedAt => Volatile.Read(ref _checkWantedAt);
 
     /// <summary>Only the store's thread calls this.</summary>
-    public PartitionCopy Of(Partition partition, PartitionView view) =>
-        Find(partition, view) ?? (_copies[partition.Id] = new PartitionCopy(partition, view.Epoch));
+    public PartitionBackup Of(Partition partition, PartitionView view) =>
+        Find(partition, view) ?? (_copies[partition.Id] = new PartitionBackup(partition, view.Epoch));
 
     /// <summary>Forgets the replicas that have left this node.</summary>
     public void Prune()
     {
-        foreach ((PartitionId id, PartitionCopy copy) in _copies)
+        foreach ((PartitionId id, PartitionBackup copy) in _copies)
             if (partitions.Find(id) != copy.Partition) _copies.TryRemove(id, out _);
     }
 
     public CopiesDescribed Answer(DescribeCopies request)
     {
         if (request.Damaged is { Count: > 0 } keys)
-            foreach (PartitionCopy copy in _copies.Values) copy.Suspects = keys;
+            foreach (PartitionBackup copy in _copies.Values) copy.Suspects = keys;
         bool mayBeRepaired = request.Damaged is not null && node.ObjectStore?.Describe().LostObjects > 0;
         if (request.Checks || mayBeRepaired) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
         IEnumerable<TopicImage> topics =
@@ -60,9 +60,9 @@ internal sealed class PartitionCopies(NodeContext node, LocalPartitions partitio
         foreach (PartitionId id in topics.SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i))))
         {
             if (partitions.Find(id) is not { View: { IsLeader: true, Failure: null } view } partition) continue;
-            PartitionCopy? copy = Find(partition, view);
+            PartitionBackup? copy = Find(partition, view);
             if (request.Hurries) copy?.WantedTo = view.HighWatermark;
-            KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionCopy.EndOf(view);
+            KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
             copies.Add(new CopyDescribed(
                 id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value,
                 view.HighWatermark.Value, RemoteRanges.CountMissing([.. view.Remote.Ranges]), copy is { IsWhole: true },
@@ -72,6 +72,6 @@ internal sealed class PartitionCopies(NodeContext node, LocalPartitions partitio
         return new CopiesDescribed(copies);
     }
 
-    private PartitionCopy? Find(Partition partition, PartitionView view) =>
-        _copies.TryGetValue(partition.Id, out PartitionCopy? copy) && copy.Partition == partition && copy.Epoch == view.Epoch ? copy : null;
+    private PartitionBackup? Find(Partition partition, PartitionView view) =>
+        _copies.TryGetValue(partition.Id, out PartitionBackup? copy) && copy.Partition == partition && copy.Epoch == view.Epoch ? copy : null;
 }

@@ -7,7 +7,7 @@ namespace Chronik.Broker.Remote;
 /// Empty objects that the controller writes at intervals. They keep a restore from taking the store of a running cluster. Their timestamps
 /// also tell every node the store's time, so that no node's own clock decides about a deletion.
 /// </summary>
-internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, TimeProvider time, TimeSpan interval)
+internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownership, TimeProvider time, TimeSpan interval)
 {
     public const int WatchedIntervals = 3; // An election or a slow request may delay a sign.
     private const int LooksInInterval = 5;
@@ -23,7 +23,7 @@ internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, 
     public bool IsCleaningDue => _count > _cleanAt;
 
     /// <summary>Watches the store for some intervals. False at once if the owner has never written a sign, as below level 6.</summary>
-    public static async Task<bool> AppearAsync(
+    public static async Task<bool> IsOwnerAliveAsync(
         IObjectStore store, int owner, TimeProvider time, TimeSpan interval, CancellationToken cancellation)
     {
         HashSet<string> known = [.. Keys()];
@@ -35,13 +35,13 @@ internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, 
 
         return false;
 
-        IEnumerable<string> Keys() => store.List(StoreKeys.SignsOf(owner), cancellation).Select(found => found.Key);
+        IEnumerable<string> Keys() => store.List(StoreKeys.HeartbeatsOf(owner), cancellation).Select(found => found.Key);
     }
 
     /// <param name="epoch">The controller's.</param>
     public void Write(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        store.TryCreate(StoreKeys.Sign(ownership.Number, epoch, ++_count), ReadOnlyMemory<byte>.Empty, cancellation);
+        store.TryCreate(StoreKeys.Heartbeat(ownership.Number, epoch, ++_count), ReadOnlyMemory<byte>.Empty, cancellation);
         _writtenAt = time.GetTimestamp();
     }
 
@@ -61,5 +61,5 @@ internal sealed class SignsOfLife(IObjectStore store, StoreOwnership ownership, 
         return read.Time;
     }
 
-    private IEnumerable<StoredObject> List(CancellationToken cancellation) => store.List(StoreKeys.SignsOf(ownership.Number), cancellation);
+    private IEnumerable<StoredObject> List(CancellationToken cancellation) => store.List(StoreKeys.HeartbeatsOf(ownership.Number), cancellation);
 }

@@ -7,7 +7,7 @@ namespace Chronik.Broker.Remote;
 /// <summary>
 /// What a leader knows about its partition's copy, beyond the ranges in the log. It lasts for one epoch. The store's thread changes it.
 /// </summary>
-internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
+internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch)
 {
     private const long Never = long.MaxValue;
 
@@ -19,7 +19,7 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
 
     public LeaderEpoch Epoch => epoch;
 
-    /// <summary>The timestamp of the last <see cref="CopyCheck"/>. Nothing is copied or deleted while it is null.</summary>
+    /// <summary>The timestamp of the last <see cref="Reconciler"/>. Nothing is copied or deleted while it is null.</summary>
     public long? CheckedAt { get; set; }
 
     /// <summary>False until this leader tries to write a range.</summary>
@@ -40,7 +40,7 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
     /// <summary>An object that is written, but not in the log.</summary>
     public RemoteRange? Unconfirmed { get; set; }
 
-    public CopyStep LastStep { get; set; }
+    public BackupStep LastStep { get; set; }
 
     public RunningRewrite? Rewrite { get; set; }
 
@@ -77,7 +77,7 @@ internal sealed class PartitionCopy(Partition partition, LeaderEpoch epoch)
         range.First >= view.LocalStartOffset || view.LocalStartOffset <= view.LogStartOffset;
 
     /// <summary>The store may no longer agree with the log, so it must be checked before anything else.</summary>
-    public void Doubt() => (CheckedAt, IsWhole) = (null, false);
+    public void Invalidate() => (CheckedAt, IsWhole) = (null, false);
 
     /// <summary>Updates <see cref="BehindSince"/>.</summary>
     public void Publish() =>
