@@ -41,6 +41,7 @@ public sealed class ChronikNode : IBrokerNode
     private readonly NodeStorage _storage;
     private readonly IActorRef _root;
     private readonly TimeProvider _time;
+    private readonly ILoggingAdapter _logger;
     private volatile bool _isAbandoned;
 
     private ChronikNode(
@@ -49,6 +50,7 @@ public sealed class ChronikNode : IBrokerNode
         ChronikPersistence.Install(system, storage, buffers);
         _storage = storage;
         _time = time;
+        _logger = Logging.GetLogger(system, typeof(ChronikNode));
         _parts = new NodeParts(system, storage, buffers, time, dataDirectory, options);
         NodeSetup setup = _parts.Setup(system, options);
         _root = system.ActorOf(Props.Create(() => new NodeActor(setup)), "chronik");
@@ -71,8 +73,7 @@ public sealed class ChronikNode : IBrokerNode
             {
                 _parts.Dispose(); // In any case: this is the last chance to do it.
                 foreach (string thread in await _parts.Node.Workers.StopAsync(WorkersTimeout).ConfigureAwait(false))
-                    Logging.GetLogger(system, typeof(ChronikNode)).Warning(
-                        "stopping: {0} did not end in {1} s; its disk or store may hang", thread, WorkersTimeout.TotalSeconds);
+                    _logger.Warning("stopping: {0} did not end in {1} s; its disk or store may hang", thread, WorkersTimeout.TotalSeconds);
             }
 
             return Done.Instance;
@@ -139,6 +140,9 @@ public sealed class ChronikNode : IBrokerNode
 
     internal NodeBackup Backup => _parts.Backup;
 
+    /// <summary>True if the node stops as if its process were killed.</summary>
+    internal bool IsAbandoned => _isAbandoned;
+
     /// <summary>Number of replicas with a known leader, and of all replicas: the progress of <see cref="Ready"/>.</summary>
     public (int Led, int All) Progress => _parts.Readiness.Progress;
 
@@ -188,9 +192,11 @@ public sealed class ChronikNode : IBrokerNode
 
     public async Task<IReadOnlyList<ItemResult>> SubmitAsync(MetadataCommand command, TimeSpan timeout)
     {
+        TimeSpan left = timeout;
+        if (command is DeleteTopics deletion) left -= await CopyLastRecordsAsync(deletion, timeout / 2).ConfigureAwait(false);
         try
         {
-            return (await _parts.Router.SubmitAsync(command, timeout).ConfigureAwait(false)).Results;
+            return (await _parts.Router.SubmitAsync(command, left).ConfigureAwait(false)).Results;
         }
         catch (AskTimeoutException e)
         {
@@ -324,4 +330,16 @@ public sealed class ChronikNode : IBrokerNode
 
     /// <summary>Null when this node does not lead the partition.</summary>
     public LedPartition? DescribeLed(PartitionId group) => new LedPartitions(_parts.Partitions).Describe(group);
+
+    /// <summary>Returns the time that it has taken, which is at most <paramref name="most"/>.</summary>
+    private async Task<TimeSpan> CopyLastRecordsAsync(DeleteTopics deletion, TimeSpan most)
+    {
+        if (_parts.Node.ObjectStore?.Options.FlushTimeout is not { } allowed) return TimeSpan.Zero;
+        long began = _time.GetTimestamp();
+        TimeSpan limit = allowed < most ? allowed : most;
+        if (await Backup.FlushTopicsAsync(deletion.Topics, limit).ConfigureAwait(false) is { } left)
+            _logger.Warning("deleting topics whose last records the backup lacks: {0}", left);
+        TimeSpan taken = _time.GetElapsedTime(began);
+        return taken < limit ? taken : limit;
+    }
 }

@@ -41,7 +41,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.System.EventStream.Subscribe(Self, typeof(SuppressedDeadLetter));
         Context.ActorOf(Props.Create(() => new PeersActor(setup.Node.Peers)), PeersActor.Name);
         // Before /partitions ends a take-over, because the worker must know of it.
-        _objectStore = new ObjectStoreWorker(setup.Node, setup.Partitions, setup.Backup.Copies, setup.Backup.Replicas, Context.System);
+        _objectStore = new ObjectStoreWorker(setup.Backup.Backups, setup.Backup.Replicas, Context.System);
         IActorRef partitions = Context.ActorOf(Props.Create(() => new PartitionsActor(setup.Node, setup.Partitions)), "partitions");
         IActorRef groups = Context.ActorOf(
             Props.Create(() => new CoordinatorsActor(
@@ -58,7 +58,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(
             Props.Create(() => new RpcActor(
                 controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares, setup.SchemaLog, setup.Schedules, setup.Backup.Copies)),
+                setup.Shares, setup.SchemaLog, setup.Schedules, setup.Backup.Backups)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;

@@ -39,7 +39,7 @@ internal sealed class RpcActor : ReceiveActor
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
         TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, ScheduleIds? schedules,
-        PartitionBackups? copies)
+        PartitionBackups? backups)
     {
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);
@@ -53,7 +53,7 @@ internal sealed class RpcActor : ReceiveActor
         if (schemas is not null) Receive<AppendSchemas>(append => schemas.AppendHereAsync(append).PipeTo(Sender));
         if (schedules is not null) Receive<AppendMove>(append => schedules.Moves.AppendHereAsync(append).PipeTo(Sender));
         if (schedules is not null) Receive<FindWaiting>(question => schedules.Search.FindHereAsync(question).PipeTo(Sender));
-        if (copies is not null) Receive<DescribeCopies>(request => Sender.Tell(copies.Answer(request)));
+        if (backups is not null) Receive<DescribeCopies>(request => Sender.Tell(backups.Answer(request)));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>

@@ -27,6 +27,7 @@ internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 [JsonSerializable(typeof(FailureReport))]
 [JsonSerializable(typeof(JsonNode))]
 [JsonSerializable(typeof(RestoreAnswer))]
+[JsonSerializable(typeof(BackupAnswer))]
 [JsonSerializable(typeof(VerifyAnswer))]
 [JsonSerializable(typeof(List<KeptTopicAnswer>))]
 internal sealed partial class ClusterJson : JsonSerializerContext;

@@ -28,7 +28,7 @@ public static class RemoteRanges
         List<RemoteRange> chosen = later.Count == 0 ? [] : [later.MaxBy(range => (range.Epoch.Value, range.Next))];
         foreach (RemoteRange range in later)
             if (Precedes(range, chosen[^1])) chosen.Add(range);
-        if (listed.Count == 0) AddUnlisted(chosen, there);
+        if (listed.Count == 0) chosen = WithUnlisted(chosen, there);
         chosen.Reverse();
         return [.. listed.Where(there.Contains), .. chosen];
     }
@@ -36,6 +36,16 @@ public static class RemoteRanges
     internal static bool Precedes(RemoteRange range, RemoteRange next) => range.Next <= next.First && range.Epoch.Value <= next.Epoch.Value;
 
     internal static List<RemoteRange> WithoutDeleted(List<RemoteRange> chosen) => chosen.FindAll(range => range.Next > chosen[^1].LogStart);
+
+    /// <summary>True if the first ranges begin earlier than the second, and have all of their offsets.</summary>
+    internal static bool ExtendsBack(IReadOnlyList<RemoteRange> older, IReadOnlyList<RemoteRange> newer)
+    {
+        if (older.Count == 0 || older[0].First >= newer[0].First) return false;
+        return CountOffsets(older) >= CountOffsets(newer);
+
+        long CountOffsets(IEnumerable<RemoteRange> ranges) => ranges.Sum(
+            range => Math.Max(0, Math.Min(range.Next.Value, newer[^1].Next.Value) - Math.Max(range.First.Value, newer[0].First.Value)));
+    }
 
     /// <summary>Where the ranges after the last gap begin.</summary>
     internal static KafkaOffset StartWithoutGap(IReadOnlyList<RemoteRange> chosen) =>
@@ -58,18 +68,26 @@ public static class RemoteRanges
     }
 
     /// <summary>
-    /// Without a list, the beginning of a log may be only in rewritten objects. Those of one rewrite fit any later ordinary ranges.
-    /// A leader counts them, so the one before an object has the next lower number.
+    /// Without a list, parts of a log may be only in rewritten objects. Each gap gets the newest ones that end exactly where it does. A
+    /// rewrite goes from the oldest records to the newest, so these objects are at least as clean as the later ones.
     /// </summary>
-    /// <param name="chosen">The last range comes first.</param>
-    private static void AddUnlisted(List<RemoteRange> chosen, HashSet<RemoteRange> there)
+    /// <param name="ordinary">The last range comes first, as in the result.</param>
+    private static List<RemoteRange> WithUnlisted(List<RemoteRange> ordinary, HashSet<RemoteRange> there)
     {
-        IEnumerable<RemoteRange> rewritten = there.Where(range => range.IsRewritten)
-            .OrderByDescending(range => (range.Next, range.Epoch.Value, range.Rewrite));
-        foreach (RemoteRange range in rewritten)
-            if (chosen.Count == 0 || Fits(range, chosen[^1])) chosen.Add(range);
+        ILookup<KafkaOffset, RemoteRange> byEnd = there.Where(range => range.IsRewritten)
+            .OrderByDescending(range => (range.Epoch.Value, range.Rewrite)).ToLookup(range => range.Next);
+        if (byEnd.Count == 0) return ordinary;
+        if (ordinary.Count == 0) ordinary = [byEnd.MaxBy(ranges => ranges.Key)!.First()];
+        List<RemoteRange> chosen = [];
+        for (int i = 0; i < ordinary.Count; i++)
+        {
+            KafkaOffset gapStart = i + 1 < ordinary.Count ? ordinary[i + 1].Next : KafkaOffset.Zero;
+            for (RemoteRange? next = ordinary[i]; next is { } range; next = Before(range, gapStart)) chosen.Add(range);
+        }
 
-        static bool Fits(RemoteRange range, RemoteRange next) => range.Next == next.First
-            && (next.IsRewritten ? range.Epoch == next.Epoch && range.Rewrite < next.Rewrite : Precedes(range, next));
+        return chosen;
+
+        RemoteRange? Before(RemoteRange next, KafkaOffset gapStart) =>
+            byEnd[next.First].Where(range => range.First >= gapStart).Select(range => (RemoteRange?)range).FirstOrDefault();
     }
 }

@@ -36,7 +36,7 @@ public sealed record RestorePlan
     /// <summary>Makes the plan from the objects of an owner.</summary>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
     public static RestorePlan Make(IObjectStore store, int owner, CancellationToken cancellation) =>
-        new RestorePlanner(store, owner, cancellation).PlanRestore();
+        new RestorePlanner(store, owner, ConcurrentRequests.Usual, cancellation).PlanRestore();
 
     /// <summary>The restored ranges of a partition; none if the plan does not list it.</summary>
     public RestoredPartition Find(PartitionId partition) => TryFind(partition) ?? RestoredPartition.Empty;

@@ -3,11 +3,12 @@ using Chronik.Model;
 namespace Chronik.ObjectStore;
 
 /// <summary>Finds out from the objects alone what an owner of the store had. It only reads.</summary>
-internal sealed class RestorePlanner(IObjectStore store, int owner, CancellationToken cancellation)
+/// <param name="requests">How many requests may run at once.</param>
+internal sealed class RestorePlanner(IObjectStore store, int owner, int requests, CancellationToken cancellation)
 {
     // Read before the ranges: a running cluster writes a position only after the deliveries and letters that it has passed.
     private readonly Dictionary<string, StoredPositions> _positions =
-        StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), cancellation);
+        StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), requests, cancellation);
 
     /// <summary>The plan with which the owner replaced another one; null if it began with an empty store.</summary>
     public RestorePlan? Before { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
@@ -25,11 +26,12 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
         : null;
 
     /// <summary>The records that a restore brings back. Each partition's epoch is the highest that the store shows.</summary>
-    public RestoredTopic Look(StoredTopic topic) => Look(topic, topic.IsCopyDeleted ? [] : List(topic), Choose);
+    public RestoredTopic Look(StoredTopic topic) => Look(topic, ListCopy(topic), Choose);
 
     /// <summary>All records that the store keeps, also deleted ones.</summary>
     /// <param name="asOf">By the store's clock. Later rewrites and a later change of the owner are left out.</param>
-    public RestoredTopic LookKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf)
+    /// <param name="expiredUntil">By the store's clock. Records that were deleted until then are left out.</param>
+    public RestoredTopic LookKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
     {
         bool isBeforeOwner = asOf < DateTimeOffset.MaxValue
             && store.List(StoreKeys.Owner(owner), cancellation).Any(found => found.Written > asOf);
@@ -39,24 +41,34 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
             int lastEpoch = isBeforeOwner && FormerEpochOf(partition) is > 0 and int former ? former : int.MaxValue;
             List<RangeList> lists = [.. RangeList.Among(own, partition).Where(list => list.Epoch <= lastEpoch)];
             List<RemoteRange> ranges = [.. RangesOf(partition, own).Where(range => range.Epoch.Value <= lastEpoch)];
-            (string? key, List<RemoteRange> chosen) = ChooseAsOf(lists, ranges, asOf);
-            RestoredPartition kept = now.With(chosen) with { List = key, From = chosen.FirstOrDefault().First.Value, Positions = null };
+            long start = OwnNotes(partition, own).Where(note => note.Object.Written <= expiredUntil).Max(note => note.LogStart?.Value) ?? 0;
+            (string? key, List<RemoteRange> chosen) = ReachBack(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
+            chosen.RemoveAll(range => range.Next.Value <= start);
+            long from = Math.Max(start, chosen.FirstOrDefault().First.Value);
+            RestoredPartition kept = now.With(chosen) with { List = key, From = from, Positions = null };
             return kept.ResumingAfter(now.Resume.Value - RecoveryGaps.Offsets);
         });
     }
 
     public List<StoredObject> List(StoredTopic topic) => [.. store.List(StoreKeys.Topic(new TopicId(topic.Id)), cancellation)];
 
-    private static RestoredTopic Look(
+    private List<StoredObject> ListCopy(StoredTopic topic) => topic.IsCopyDeleted ? [] : List(topic);
+
+    private IEnumerable<DeletionNote> OwnNotes(PartitionId partition, IEnumerable<StoredObject> objects) =>
+        DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value > FormerEpochOf(partition));
+
+    private RestoredTopic Look(
         StoredTopic topic, List<StoredObject> objects, Func<PartitionId, IEnumerable<StoredObject>, RestoredPartition> choose)
     {
         ILookup<string, StoredObject> folders = objects.ToLookup(found => StoreKeys.FolderOf(found.Key));
         PartitionId[] partitions = [.. Enumerable.Range(0, topic.Partitions).Select(i => new PartitionId(new TopicId(topic.Id), i))];
+        bool readsLists = objects.Exists(found => RangeList.IsKey(found.Key));
         return new RestoredTopic
         {
             Topic = topic,
             LatestUpload = partitions.SelectMany(Uploads).Max(found => (DateTimeOffset?)found.Written),
-            Partitions = [.. partitions.Select(partition => choose(partition, folders[StoreKeys.Partition(partition)]))],
+            Partitions = ConcurrentRequests.Select(
+                partitions, readsLists ? requests : 1, partition => choose(partition, folders[StoreKeys.Partition(partition)])),
         };
 
         IEnumerable<StoredObject> Uploads(PartitionId partition) =>
@@ -68,7 +80,9 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
         // Without a description, the owner was lost during its own restore. Partitions that were complete by then may have new records.
         StoredCluster? cluster = StoredCluster.ReadLatest(store, owner, cancellation);
         if ((cluster?.Topics ?? Before?.Topics.Select(topic => topic.Topic)) is not { } described) return null;
-        List<RestoredTopic> topics = [.. described.Select(Look)];
+        List<StoredTopic> stored = [.. described];
+        List<RestoredTopic> topics =
+            [.. stored.Zip(ConcurrentRequests.Select(stored, requests, ListCopy), (topic, objects) => Look(topic, objects, Choose))];
         IEnumerable<int> epochs = topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Epoch ?? 0);
         return new RestorePlan
         {
@@ -85,17 +99,20 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
     {
         RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
-        (string? list, List<RemoteRange> kept) = ChooseWith(
-            RangeList.Among(objects, partition).LastOrDefault(one => one.Epoch > formerEpoch || one.Object.Key == former.List),
-            RangesOf(partition, objects));
+        List<RangeList> lists =
+            [.. RangeList.Among(objects, partition).Where(one => one.Epoch > formerEpoch || one.Object.Key == former.List)];
+        List<RemoteRange> ranges = [.. RangesOf(partition, objects)];
+        (string? list, List<RemoteRange> kept) = ChooseWith(lists.LastOrDefault(), ranges);
         List<RemoteRange> chosen = RemoteRanges.WithoutDeleted(kept);
-        List<DeletionNote> notes = [.. DeletionNote.Among(objects, partition).Where(note => note.Epoch.Value > formerEpoch)];
+        List<DeletionNote> notes = [.. OwnNotes(partition, objects)];
         int epoch = chosen.Select(range => range.Epoch.Value).Concat(notes.Select(note => note.Epoch.Value)).Append(formerEpoch).Max();
         // A survivor may not have heard of the last deletion. Its own objects say where its log begins.
         long? formerStart = Before is { IsTakeOver: true } && epoch > formerEpoch ? null : former.LogStart;
         long start = notes.Select(note => note.LogStart?.Value).Append(formerStart).Max() ?? 0;
+        long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
+        (list, chosen) = ReachBack((list, chosen), lists, ranges, begin);
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
-        RestoredPartition planned = RestoredPartition.Empty.With(chosen.Where(range => range.Next.Value > start)) with
+        RestoredPartition planned = RestoredPartition.Empty.With(chosen.Where(range => range.Next.Value > begin)) with
         {
             LogStart = start > 0 ? start : null,
             List = list,
@@ -119,6 +136,24 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, Cancellation
         }
 
         return (key, chosen);
+    }
+
+    /// <summary>
+    /// A rewrite leaves out the records before the log's start. If they are wanted, the objects from before the rewrite serve instead, as a
+    /// whole: an old value must not meet a rewritten object that lacks its tombstone.
+    /// </summary>
+    private (string? List, List<RemoteRange> Chosen) ReachBack(
+        (string? List, List<RemoteRange> Chosen) best, List<RangeList> lists, List<RemoteRange> ranges, long start)
+    {
+        for (int older = lists.FindIndex(list => list.Object.Key == best.List) - 1; older >= -1; older--)
+        {
+            if (best.Chosen.Count == 0 || best.Chosen[0].First.Value <= start) break;
+            (string? List, List<RemoteRange> Chosen) other =
+                ChooseWith(lists.ElementAtOrDefault(older), older < 0 ? ranges.Where(range => !range.IsRewritten) : ranges);
+            if (RemoteRanges.ExtendsBack(other.Chosen, best.Chosen)) best = other;
+        }
+
+        return best;
     }
 
     /// <summary>A damaged list counts as none.</summary>

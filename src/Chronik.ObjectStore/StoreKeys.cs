@@ -28,7 +28,7 @@ public static class StoreKeys
     /// <summary>The object with an owner's <see cref="StoredCluster"/>, as of an offset of its metadata.</summary>
     public static string Cluster(int owner, KafkaOffset metadata) => ClustersOf(owner) + Format(metadata.Value);
 
-    /// <summary>The prefix of an owner's signs of life.</summary>
+    /// <summary>The prefix of an owner's heartbeats.</summary>
     internal static string HeartbeatsOf(int owner) => $"alive/{Format(owner)}/";
 
     /// <summary>The empty object with which the controller of an epoch shows that its cluster runs.</summary>

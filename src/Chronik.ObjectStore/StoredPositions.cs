@@ -36,18 +36,17 @@ internal sealed record StoredPositions
         store.List(prefix, cancellation).Select(found => found.Key).ToLookup(StoreKeys.FolderOf);
 
     /// <summary>The newest positions below a prefix, by the prefix of their partition. Damaged ones count as none.</summary>
-    public static Dictionary<string, StoredPositions> ReadAll(IObjectStore store, string prefix, CancellationToken cancellation)
+    /// <param name="requests">How many requests may run at once.</param>
+    public static Dictionary<string, StoredPositions> ReadAll(
+        IObjectStore store, string prefix, int requests, CancellationToken cancellation)
     {
-        Dictionary<string, StoredPositions> all = [];
-        foreach (IGrouping<string, string> keys in List(store, prefix, cancellation))
-        {
-            // A running cluster may have replaced the object since the listing.
-            StoredPositions? read = TryRead(store, keys.Last(), cancellation)
-                ?? TryRead(store, List(store, keys.Key, cancellation)[keys.Key].LastOrDefault(keys.Last()), cancellation);
-            if (read is not null) all[keys.Key] = read;
-        }
+        List<IGrouping<string, string>> partitions = [.. List(store, prefix, cancellation)];
+        return partitions.Zip(ConcurrentRequests.Select(partitions, requests, ReadNewest))
+            .Where(read => read.Second is not null).ToDictionary(read => read.First.Key, read => read.Second!);
 
-        return all;
+        // A running cluster may have replaced the object since the listing.
+        StoredPositions? ReadNewest(IGrouping<string, string> keys) => TryRead(store, keys.Last(), cancellation)
+            ?? TryRead(store, List(store, keys.Key, cancellation)[keys.Key].LastOrDefault(keys.Last()), cancellation);
     }
 
     /// <summary>Null if the object is gone or damaged.</summary>

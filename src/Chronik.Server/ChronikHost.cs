@@ -356,6 +356,9 @@ public sealed class ChronikHost : IAsyncDisposable
                     UploadInterval = remote.UploadInterval,
                     CacheBytes = remote.CacheBytes,
                     KeepDeleted = remote.KeepDeleted,
+                    Transfers = remote.Transfers,
+                    TransferBytes = remote.TransferBytes,
+                    FlushTimeout = remote.FlushTimeout,
                 }
                 : null,
             Cluster = _options.Cluster is { } cluster
@@ -462,12 +465,17 @@ public sealed class ChronikHost : IAsyncDisposable
     private async Task StopOnceAsync()
     {
         await _backgroundWork.CancelAsync().ConfigureAwait(false);
+        StopFlush flush = new(_ready.Task.IsCompletedSuccessfully ? _node : null, _options.ObjectStore, _log);
         // Without a cluster, no other node can take over.
         if (_node is { Refused.IsCompleted: false } node && _options.Cluster is not null)
+        {
+            await _stop.AttemptAsync(flush.RunAsync).ConfigureAwait(false); // The next leaders may be about to stop, too.
             await _stop.AttemptAsync(() => _stop.TransferLeadershipsAsync(node)).ConfigureAwait(false);
+        }
+
         _clients.Dismiss();
         _console?.Dispose();
-        await _stop.AttemptAsync(() => _stop.StopServingAsync(_ports.App, _node is null ? null : Actors)).ConfigureAwait(false);
+        await _stop.AttemptAsync(() => _stop.StopServingAsync(_ports.App, _node is null ? null : Actors, flush)).ConfigureAwait(false);
         _ready.TrySetException(new ChronikStartException("the node was stopped before it could serve"));
         _ports.Certificates.Dispose();
         _storage?.Dispose();

@@ -24,6 +24,16 @@ test('a backup is not called up to date while a leader is missing or silent', ()
   }
 });
 
+test('what the brokers do not know is called unknown', () => {
+  const unchecked = { ...whole, pendingBytes: 2, unknownPartitions: 2, hasUnknownAge: true };
+  assert.equal(backupSummary(unchecked, healthy), 'The backup in s3://b may be behind: the state of 2 partitions is unknown.');
+  assert.match(backupSummary({ ...whole, pendingBytes: 2048, hasUnknownAge: true }, healthy), /KiB behind, for an unknown time\.$/);
+});
+
+test('a warning about the store is a finding', () => {
+  assert.deepEqual(backupFindings({ ...whole, warnings: ['it keeps versions'] }).map(one => one.more), ['it keeps versions']);
+});
+
 test('the first topics without a copy are named', () => {
   const summary = backupSummary({ ...whole, uncopiedCount: 7, uncopied: [...'abcdefg'] }, healthy);
   assert.ok(summary.endsWith('It lacks 7 topics: a, b, c, d, e and 2 more.'), summary);

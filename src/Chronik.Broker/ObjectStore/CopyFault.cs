@@ -10,4 +10,7 @@ internal enum CopyFault
 
     /// <summary>A missing object is made again from a log that has dropped tombstones since.</summary>
     CopyCompactedAgain,
+
+    /// <summary>A new start of the log counts for a restore before the store has the records that were written earlier.</summary>
+    DeleteBeforeCopy,
 }

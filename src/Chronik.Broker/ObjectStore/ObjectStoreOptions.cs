@@ -1,3 +1,4 @@
+using Chronik.Broker.ObjectStore;
 using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Partitions;
@@ -15,6 +16,26 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
 
     /// <summary>How long the store keeps objects that are no longer needed, so that a mistake does not destroy the backup.</summary>
     public TimeSpan KeepDeleted { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>How long a stop and a topic's deletion wait for the last records to be copied.</summary>
+    internal TimeSpan FlushTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <inheritdoc cref="TransferLimits.Transfers"/>
+    internal int Transfers { get; init; } = new TransferLimits().Transfers;
+
+    /// <inheritdoc cref="TransferLimits.MemoryBytes"/>
+    internal long TransferBytes { get; init; } = new TransferLimits().MemoryBytes;
+
+    internal TransferLimits Limits => new()
+    {
+        Transfers = Transfers,
+        MemoryBytes = TransferBytes,
+        FirstBackoff = CheckInterval,
+        PauseAfterFailure = PauseAfterFailure,
+    };
+
+    /// <summary>How long a verification waits for uploads that do not advance.</summary>
+    internal TimeSpan UploadPatience { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>How often the controller shows in the store that its cluster runs.</summary>
     internal TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(10);

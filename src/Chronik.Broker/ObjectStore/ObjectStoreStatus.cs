@@ -14,9 +14,6 @@ internal sealed class ObjectStoreStatus : IDisposable
     private readonly CounterSeries _restored;
     private readonly CounterSeries _read;
     private long _cachedBytes;
-    private long _pendingBytes;
-    private double _pendingSeconds;
-    private int _lostObjects;
     private volatile string? _problem;
     private int _isOwner = 1;
 
@@ -40,16 +37,19 @@ internal sealed class ObjectStoreStatus : IDisposable
             "chronik.remote.cached.bytes", () => Volatile.Read(ref _cachedBytes), "By",
             "Memory that holds what was read last from the object store for clients.");
         _meter.CreateObservableGauge(
-            "chronik.remote.pending.bytes", () => Volatile.Read(ref _pendingBytes), "By",
+            "chronik.remote.pending.bytes", () => Measure().Bytes, "By",
             "Bytes that partitions led by this node have, and the object store should have and has not: lost if all disks are.");
         _meter.CreateObservableGauge(
-            "chronik.remote.pending.age", () => Volatile.Read(ref _pendingSeconds), "s",
-            "For how long the oldest of these bytes has waited.");
+            "chronik.remote.pending.age", () => Measure().Age.TotalSeconds, "s",
+            "For how long the oldest of these bytes has waited. For records that a leader has inherited, it counts from then.");
+        _meter.CreateObservableGauge(
+            "chronik.remote.unknown.partitions", () => Measure().UnknownPartitions, "{partition}",
+            "Partitions led by this node that it has not compared with the object store yet. Each counts as at least 1 pending byte.");
         _meter.CreateObservableGauge(
             "chronik.remote.owned", () => Volatile.Read(ref _isOwner), "{node}",
             "Whether the object store belongs to this cluster; 0: another one has it, and nothing is copied.");
         _meter.CreateObservableGauge(
-            "chronik.remote.lost.objects", () => Volatile.Read(ref _lostObjects), "{object}",
+            "chronik.remote.lost.objects", () => Measure().LostObjects, "{object}",
             "Objects of partitions led by this node that are known to be damaged, or are missing and cannot be copied again.");
         _meter.CreateObservableGauge(
             "chronik.remote.uncopied.topics", () => CountUncopied(), "{topic}",
@@ -58,11 +58,29 @@ internal sealed class ObjectStoreStatus : IDisposable
 
     public Func<int> CountUncopied { get; set; } = () => 0;
 
+    /// <summary>Compares the logs with what the store has confirmed, at each call.</summary>
+    public Func<BackupLag> Measure { get; set; } = () => default;
+
+    /// <summary>What operators should know about the store.</summary>
+    public IReadOnlyList<string> Warnings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
+    /// <summary>False while the store is known to belong to another cluster.</summary>
+    public bool IsOwner => Volatile.Read(ref _isOwner) == 1;
+
     /// <summary>Why nothing is copied; null while the store works.</summary>
     public string? Problem { get => _problem; set => _problem = value; }
 
-    public BackupStatus Describe(string store) =>
-        new(store, Volatile.Read(ref _pendingSeconds), Volatile.Read(ref _pendingBytes), Volatile.Read(ref _lostObjects), Problem);
+    public BackupStatus Describe(string store)
+    {
+        BackupLag lag = Measure();
+        return new BackupStatus(store, lag.Age.TotalSeconds, lag.Bytes, lag.LostObjects, Problem)
+        {
+            HasUnknownAge = lag.HasUnknownAge,
+            KnownPartitions = lag.KnownPartitions,
+            UnknownPartitions = lag.UnknownPartitions,
+            Warnings = Warnings,
+        };
+    }
 
     public void Dispose() => _meter.Dispose();
 
@@ -77,13 +95,6 @@ internal sealed class ObjectStoreStatus : IDisposable
     public void ReadForClients(long bytes) => _read.Add(bytes);
 
     public void Cached(long bytes) => Volatile.Write(ref _cachedBytes, bytes);
-
-    public void Pending(long bytes, TimeSpan age, int lostObjects)
-    {
-        Volatile.Write(ref _lostObjects, lostObjects);
-        Volatile.Write(ref _pendingBytes, bytes);
-        Volatile.Write(ref _pendingSeconds, age.TotalSeconds);
-    }
 
     public void Owned(bool isOwner) => Volatile.Write(ref _isOwner, isOwner ? 1 : 0);
 }

@@ -81,7 +81,8 @@ public sealed class ClusterOperator
             Moves = balance?.Moves ?? census.Moves,
             Balancer = balance?.Status,
             Transfers = [.. facts.Values.Where(known => known is not null).SelectMany(known => known!.Transfers)],
-            Backup = BackupStatus.Of(facts.Values.Select(known => known?.Backup), RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
+            Backup = BackupStatus.Of(
+                facts.Values.Select(known => known?.Backup), image, RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
             Restores = restores,
             IsStarting = isStarting,
         };

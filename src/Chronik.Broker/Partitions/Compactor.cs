@@ -111,10 +111,16 @@ internal sealed class Compactor : IDisposable
         foreach (Partition partition in erasing.Where(one => !HasJustFailed(one))) Try(partition, () => Erase(partition));
         _purges.Step(Volatile.Read(ref _eraseMs));
         HashSet<Partition> overdue = [.. erasing.Where(one => one.Erasure.IsOverdue(_node.Time, one.Published))];
-        foreach (Partition partition in overdue.Except(_overdue))
-            _logger.Warning("{0} has not erased its deleted records within key.erase.ms", partition.Name);
+        foreach (Partition partition in overdue.Except(_overdue)) LogOverdue(partition);
         _overdue = overdue;
         _node.Compaction.OverdueAside = _setAside.FindOverdue();
+    }
+
+    private void LogOverdue(Partition partition)
+    {
+        string leftovers = string.Join(", ", partition.Erasure.LeftoversWithErased(partition.Published));
+        if (leftovers.Length == 0) _logger.Warning("{0} has not erased its deleted records within key.erase.ms", partition.Name);
+        else _logger.Warning("{0} may have erased records in objects left by a recovery. Delete: {1}", partition.Name, leftovers);
     }
 
     private void Erase(Partition partition)

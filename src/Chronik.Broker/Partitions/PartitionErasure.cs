@@ -47,17 +47,31 @@ internal sealed class PartitionErasure
     /// <summary>True while a round is under way.</summary>
     public bool IsCleaning => _rounds.Count > 0;
 
+    /// <summary>The objects that a recovery has left in the store, with their first offsets. Thread-safe.</summary>
+    public (KafkaOffset First, string Key)[] Leftovers { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
+
     /// <summary>A mark waits so long for its round at most, and the store keeps unneeded objects so long.</summary>
-    public static TimeSpan QuarterOf(TopicConfig config) =>
-        config.EraseMs is { } ms ? TimeSpan.FromMilliseconds(Math.Min(ms / 4, 1L << 40)) : TimeSpan.MaxValue;
+    public static TimeSpan QuarterOf(TopicConfig config) => QuarterOf(config.EraseMs);
+
+    /// <inheritdoc cref="QuarterOf(TopicConfig)"/>
+    public static TimeSpan QuarterOf(long? eraseMs) =>
+        eraseMs is { } ms ? TimeSpan.FromMilliseconds(Math.Min(ms / 4, 1L << 40)) : TimeSpan.MaxValue;
 
     /// <summary>True if the copy may have records that the marks before an offset erase.</summary>
     public static bool IsInCopy(PartitionView view, KafkaOffset markedTo) =>
         view.Remote.ErasedTo < markedTo && view.Remote.Ranges is [var first, ..] && first.First < markedTo;
 
+    /// <summary>The keys of the leftovers that may have erased records. Only an operator deletes them. Thread-safe.</summary>
+    public IEnumerable<string> LeftoversWithErased(PartitionView view)
+    {
+        long cleanedTo = Math.Max(CleanedTo.Value, view.Log.Cleaning.CleanedTo.Value);
+        return Leftovers.Where(leftover => leftover.First.Value < cleanedTo).Select(leftover => leftover.Key);
+    }
+
     /// <summary>Thread-safe.</summary>
     public bool IsOverdue(TimeProvider time, PartitionView view)
     {
+        if (LeftoversWithErased(view).Any()) return true;
         TimeSpan quarter = QuarterOf(view.Config);
         return AgeOf(Volatile.Read(ref _oldestSince)) / 4 > quarter || AgeOf(Volatile.Read(ref _deletionDueAt)) > quarter;
 
@@ -76,7 +90,12 @@ internal sealed class PartitionErasure
     /// <exception cref="StorageException">The log cannot be read.</exception>
     public ErasureStep Next(NodeContext node, PartitionView view)
     {
-        if (!view.IsLeader) Deleted(node.Time, wait: null);
+        if (!view.IsLeader)
+        {
+            Deleted(node.Time, wait: null);
+            Leftovers = [];
+        }
+
         if (_rounds.FindLast(round => round.WalFile <= node.Storage.Wal.PurgedTo) is { } last) view.Log.Removed.PurgedTo = last.To.Value;
         KafkaOffset purgedTo = new(view.Log.Removed.PurgedTo);
         _rounds.RemoveAll(round => round.To <= purgedTo && !view.Log.KeepsRemovedBefore(round.To) && !IsInCopy(view, round.To));

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
@@ -8,257 +9,148 @@ using Chronik.Storage;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>Copies, deletes and restores objects for the partitions that this node leads, one at a time.</summary>
-internal sealed class BackupScheduler : IDisposable
+/// <summary>
+/// Decides what this node does with its object store: it copies, deletes and restores objects for the partitions that it leads. The
+/// scheduler itself never waits for the store or for a replica. It starts jobs, and takes their results.
+/// </summary>
+/// <remarks>
+/// <code>
+///   each partition has a lane:  reconcile, upload, repair, rewrite, note a deletion, write positions, clean; or restore
+///   the node has lanes for:     the ownership, the controller's objects, the description, positions, barriers, old objects
+/// </code>
+/// </remarks>
+internal sealed class BackupScheduler
 {
-    private const int ChoresInRound = 50; // Cleanings and repeated checks. Thousands of them must not hold up the next uploads.
+    private static readonly TimeSpan SilenceReported = TimeSpan.FromSeconds(20);
 
-    // Restored partitions do not serve clients until they are complete, so do not wait for long.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ForeignPause = TimeSpan.FromMinutes(1);
-
+    private readonly BackupContext _context;
     private readonly NodeContext _node;
-    private readonly LocalPartitions _partitions;
-    private readonly ObjectStoreOptions _options;
-    private readonly ObjectStoreStatus _status;
-    private readonly IReplicaCalls _replicas;
-    private readonly ILoggingAdapter _logger;
-    private readonly Random _random;
-    private readonly MeteredStore _store;
-    private readonly StoreOwnership _ownership;
-    private readonly StoreHeartbeat _signs;
-    private readonly StoreSuccession _succession;
-    private readonly PartitionBackups _copies;
-    private readonly PartitionSteps _steps;
+    private readonly JobQueue _jobs;
+    private readonly OwnershipWatch _ownership;
+    private readonly ControllerBackup _controller;
+    private readonly StoreWarnings _warnings;
+    private readonly DeletionGate _gate;
+    private readonly DescribedPartitions _described;
     private readonly PositionUpload _positions;
-    private readonly ClusterDescription _description;
-    private readonly StoreDeletions _deletions;
+    private readonly PartitionSteps _steps;
     private readonly RestoreJobs _restores;
-    private readonly Dictionary<PartitionId, long> _failedAt = [];
-    private long? _foreignSince; // When this node last saw that the store belongs to another cluster.
-    private long _checkedAt; // Checks of the store before this timestamp are out of date.
-    private LeaderEpoch? _controlledIn; // The last epoch in which this node has begun to write as the controller.
-    private int _failures; // In a row.
+    private readonly JobLane[] _storeLanes; // They use the store, so this cluster must own it.
+    private readonly JobLane[] _barrierLanes; // They only ask other nodes.
+    private long? _scannedAt;
+    private volatile bool _isScanWanted;
 
-    public BackupScheduler(
-        NodeContext node, LocalPartitions partitions, PartitionBackups copies, ObjectStoreOptions options, IReplicaCalls replicas,
-        ILoggingAdapter logger, Random random, ObjectStoreStatus? status = null)
+    public BackupScheduler(BackupContext context, IJobThreads threads, Random random)
     {
-        _node = node;
-        _partitions = partitions;
-        _copies = copies;
-        _options = options;
-        _replicas = replicas;
-        _logger = logger;
-        _random = random;
-        _status = status ?? new ObjectStoreStatus(node.Storage.Meters);
-        MeteredStore store = _store = new(options.Store, _status);
-        _ownership = new StoreOwnership(store, () => node.Storage.Identity.ClusterId, () => node.Level);
-        _succession = new StoreSuccession(node, store, options);
-        _deletions = new StoreDeletions(node.Time, options.PauseAfterFailure, logger);
-        _signs = new StoreHeartbeat(store, _ownership, node.Time, options.HeartbeatInterval);
-        DeletionDelay delay = new(node, replicas, _signs, options);
-        RangeCleaner cleaner = new(replicas, store, _ownership, _deletions, delay, node.Time, options);
-        _steps = new PartitionSteps(node, replicas, store, options, _status, _ownership, cleaner, logger);
-        _positions = new PositionUpload(node, replicas, store, _ownership, _deletions, options);
-        _description = new ClusterDescription(node, store, delay, options.CleaningDelay);
-        _restores = new RestoreJobs(node, replicas, _status, logger) { OwnStore = store };
-        _checkedAt = node.Time.GetTimestamp();
-    }
-
-    /// <summary>True when <see cref="Run"/> would find no work.</summary>
-    public bool IsIdle => FindWork().IsEmpty && !Describes && !IsCheckDue;
-
-    private bool IsReady => _node.Level >= FeatureLevel.Compacting && _node.Storage.Identity.IsFormed;
-
-    private bool Describes => IsReady && (IsSignDue || _description.IsDue || MayCleanDescriptions) && Controller is not null;
-
-    /// <summary>The view of the metadata's log; null unless this node leads it.</summary>
-    private PartitionView? Controller => _partitions.Find(PartitionId.Metadata)?.View is { IsLeader: true } view ? view : null;
-
-    private bool IsSignDue => _node.Level >= FeatureLevel.Recoverable && _signs.IsDue;
-
-    private bool IsCheckDue =>
-        IsReady && (_checkedAt < _copies.CheckWantedAt || _node.Time.GetElapsedTime(_checkedAt) >= _options.ComparisonInterval);
-
-    private bool MayCleanDescriptions => _description.IsCleaningDue && _deletions.MayTry;
-
-    public void Dispose() => _status.Dispose();
-
-    /// <summary>Does all work that is due. Returns the pause before the next round, which grows after failures.</summary>
-    public TimeSpan Run(CancellationToken cancellation)
-    {
-        try
+        _context = context;
+        _node = context.Node;
+        _jobs = new JobQueue(threads, context.Options.Limits, _node.Time, random, Report);
+        _ownership = new OwnershipWatch(context);
+        _warnings = new StoreWarnings(context);
+        _gate = new DeletionGate(context);
+        StoreHeartbeat heartbeat = new(context.Store, context.Ownership, _node.Time, context.Options.HeartbeatInterval);
+        StoreDeletions deletions = new(_node.Time, context.Options.PauseAfterFailure, context.Logger);
+        DeletionDelay delay = new(_node, context.Replicas, heartbeat, context.Options);
+        _described = new DescribedPartitions(context);
+        _controller = new ControllerBackup(context, heartbeat, deletions, delay);
+        _positions = new PositionUpload(context, deletions);
+        _steps = new PartitionSteps(context, _described, _positions, new RangeCleaner(context, deletions, delay));
+        _restores = new RestoreJobs(_node, context.Replicas, context.Status, context.Logger) { Own = context };
+        _storeLanes =
+        [
+            new(_controller.NextWrite), new(_described.NextRead), new(_positions.NextListing), new(_controller.NextCleaning),
+            new(_positions.NextCleaning), new(_warnings.NextProbe),
+        ];
+        _barrierLanes = [new(_gate.NextPoll), new(_positions.NextPoll)];
+        context.Backups.Hurried += () =>
         {
-            bool mayBeMore = RunOnce(cancellation);
-            _failures = 0;
-            return mayBeMore ? TimeSpan.Zero : _options.CheckInterval;
-        }
-        catch (Exception) when (cancellation.IsCancellationRequested)
+            _isScanWanted = true;
+            threads.Wake();
+        };
+    }
+
+    /// <summary>Starts the work that is due. Call it again after the returned pause, or when a thread wakes the scheduler.</summary>
+    public TimeSpan Run()
+    {
+        TimeSpan interval = _context.Options.CheckInterval;
+        if (_node.Level < FeatureLevel.Compacting || !_node.Storage.Identity.IsFormed) return interval;
+        bool hasNews = _jobs.Collect();
+        bool isScanDue = _scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= interval;
+        if (hasNews || isScanDue || _isScanWanted) Scan();
+        if (_ownership.IsConfirmed) _jobs.Dispatch();
+        ShowProblem();
+        TimeSpan pause = interval - _node.Time.GetElapsedTime(_scannedAt!.Value);
+        return pause > TimeSpan.Zero ? pause : TimeSpan.Zero;
+    }
+
+    /// <summary>Looks at all partitions. Between two scans, a job that ends makes the scheduler look only at its own.</summary>
+    private void Scan()
+    {
+        _isScanWanted = false;
+        _scannedAt = _node.Time.GetTimestamp();
+        List<PartitionBackup> led = [];
+        List<Partition> restoring = [];
+        _gate.BeginScan();
+        _described.BeginScan();
+        _positions.BeginScan();
+        foreach (Partition partition in _context.Partitions.All)
         {
-            return TimeSpan.Zero; // The thread ends, so there is no next round.
-        }
-        catch (Exception failure)
-        {
-            _failures++;
-            if (failure is ObjectStoreException) Report($"the object store cannot be used, retrying: {failure.Message}");
-            else _logger.Error(failure, "object store: {0}", failure.Message);
-            double longest = Math.Min(LongestPause.TotalSeconds, _options.CheckInterval.TotalSeconds * Math.Pow(2, _failures));
-            return TimeSpan.FromSeconds(longest * (0.5 + (_random.NextDouble() / 2)));
-        }
-    }
-
-    /// <summary>True when more work may be due.</summary>
-    private bool RunOnce(CancellationToken cancellation)
-    {
-        Work work = FindWork();
-        if (IsCheckDue)
-        {
-            BeginCheck(work, cancellation);
-            return true;
-        }
-
-        bool describes = Describes;
-        bool mayHaveHealed = IsReady && _status.Problem is not null; // Without work, only a request shows that the store is back.
-        if (work.IsEmpty && !describes && !mayHaveHealed) return false;
-        if (!IsOwner(isRestoring: work.Restores.Count > 0, cancellation)) return false;
-        Control(cancellation);
-        _steps.Described.NextRound();
-        bool didSomething = false;
-        foreach (Partition partition in work.Restores)
-            didSomething |= TryDo(partition, () => _restores.TryContinue(partition, _ownership.Plan, cancellation), cancellation);
-        foreach ((PartitionBackup copy, PartitionView view, BackupStep step) in work.Steps.OrderBy(one => one.Step))
-            didSomething |= TryDo(copy.Partition, () => _steps.TryDo(step, copy, view, cancellation), cancellation);
-        if (!_ownership.IsOwner) return true; // The next round says why.
-        didSomething |= _positions.Continue(work.Positions, () => ShowLife(cancellation), cancellation);
-
-        if (describes && MayCleanDescriptions && _ownership.Confirm(cancellation))
-            _deletions.Try(() => _description.Clean(_ownership.Number, cancellation));
-        if (_signs.IsCleaningDue && _ownership.IsOwner) _deletions.Try(() => _signs.Clean(cancellation));
-        if (_status.Problem is not null) _logger.Info("the object store can be used again");
-        _status.Problem = null;
-        return didSomething;
-    }
-
-    private bool IsOwner(bool isRestoring, CancellationToken cancellation)
-    {
-        // A restore or a take-over makes this cluster the owner, so these do not wait.
-        bool isForeign = _foreignSince is { } since && _node.Time.GetElapsedTime(since) < ForeignPause;
-        if (isForeign && !isRestoring && !_succession.IsPossible) return false;
-        bool isOwner = _ownership.Confirm(cancellation) || (_succession.TryTake(cancellation) && _ownership.Confirm(cancellation));
-        _status.Owned(isOwner);
-        _foreignSince = isOwner ? null : _node.Time.GetTimestamp();
-        if (isOwner) return true;
-        Report(_succession.IsPossible ? $"watching whether the old cluster still uses {_options.Store.Name}" : _ownership.Refusal);
-        return false;
-    }
-
-    /// <summary>Objects may have been deleted by hand, or the store may be another one.</summary>
-    private void BeginCheck(Work work, CancellationToken cancellation)
-    {
-        long now = _node.Time.GetTimestamp();
-        _ownership.Check(cancellation);
-        _description.Invalidate();
-        _steps.Described.Forget();
-        foreach (PartitionBackup copy in work.Led) copy.Positions.StoredChecksum = null;
-        _copies.Prune();
-        (_checkedAt, _foreignSince) = (now, null);
-    }
-
-    private void ShowLife(CancellationToken cancellation)
-    {
-        if (IsSignDue && Controller is { } view && view.Epoch == _controlledIn) _signs.Write(view.Epoch, cancellation);
-    }
-
-    /// <summary>Writes the controller's objects.</summary>
-    private void Control(CancellationToken cancellation)
-    {
-        if (_partitions.Find(PartitionId.Metadata) is not { View: { IsLeader: true } view } log) return;
-        if (_controlledIn != view.Epoch)
-        {
-            if (_node.Level >= FeatureLevel.Recoverable && ControllerCheck.IsOutdated(_store, _ownership.Number, log, view, cancellation))
-            {
-                _ownership.Close("it has a newer state of the cluster than the brokers", cancellation);
-                return;
-            }
-
-            _description.Invalidate(); // Another controller may have written one meanwhile.
-            _controlledIn = view.Epoch;
-        }
-
-        ShowLife(cancellation);
-        if (_description.IsDue) _description.Write(_ownership.Number, _ownership.Plan, cancellation);
-    }
-
-    /// <summary>Also updates the metrics.</summary>
-    private Work FindWork()
-    {
-        Work work = new();
-        if (!IsReady) return work;
-        long bytes = 0;
-        int chores = 0;
-        foreach (Partition partition in _partitions.All)
-        {
-            bool rests = _failedAt.TryGetValue(partition.Id, out long at) && _node.Time.GetElapsedTime(at) < _options.PauseAfterFailure;
             PartitionView view = partition.View;
-            if (view.IsRestoring && !rests && !TrialScheduler.Restores(_node, partition)) work.Restores.Add(partition);
-            if (!view.IsLeader || view.Failure is not null || partition.Id == PartitionId.Metadata) continue;
-            PartitionBackup copy = _copies.Of(partition, view);
-            (BackupStep? step, long pending) = _steps.Observe(copy, view, _checkedAt);
-            bool waits = rests || (step >= BackupStep.Clean && ++chores > ChoresInRound);
-            if (step is not null && !waits) work.Steps.Add((copy, view, step.Value));
-            if (_positions.Observe(copy, view)) work.Positions.Add(copy);
-            copy.Publish();
-            work.Led.Add(copy);
-            // Positions and an unchecked copy count as one byte, so that 0 means that the store has everything.
-            bytes += Math.Max(pending, copy.BehindSince is null ? 0 : 1);
+            if (view.IsRestoring && !RestoreJobs.IsTrial(_node, partition)) restoring.Add(partition);
+            if (!PartitionBackups.IsLed(view) || partition.Id == PartitionId.Metadata) continue;
+            PartitionBackup backup = _context.Backups.Of(partition, view);
+            backup.Lane ??= new JobLane(() => _steps.Next(backup)) { Partition = partition };
+            _steps.Observe(backup, view);
+            _gate.Observe(backup, view);
+            led.Add(backup);
         }
 
-        if (work.Restores.Count == 0) _restores.Forget();
-        TimeSpan age = work.Led.Min(copy => copy.BehindSince) is { } since ? _node.Time.GetElapsedTime(since) : TimeSpan.Zero;
-        _status.Pending(bytes, age, work.Led.Sum(copy => copy.Lost.Count));
-        return work;
+        _controller.Observe(_gate);
+        _gate.EndScan();
+        _warnings.Observe();
+        foreach (JobLane lane in _restores.LanesOf(restoring).Concat(led.Select(backup => backup.Lane!))) _jobs.Offer(lane);
+        _jobs.ForgetIdleProblems();
+        StartNodeJobs(isRestoring: restoring.Count > 0);
     }
 
-    /// <summary>A failure in one partition does not stop the others, unless the store itself fails.</summary>
-    private bool TryDo(Partition partition, Func<bool> step, CancellationToken cancellation)
+    private void StartNodeJobs(bool isRestoring)
     {
-        if (!_ownership.IsOwner) return false;
-        ShowLife(cancellation); // A round can take minutes.
-        try
-        {
-            _failedAt.Remove(partition.Id);
-            if (!step()) return false;
-            _failures = 0; // The store works, so a later failure counts as the first one.
-            return true;
-        }
-        catch (Exception failure) when (failure is not ObjectStoreException && !cancellation.IsCancellationRequested)
-        {
-            _failedAt[partition.Id] = _node.Time.GetTimestamp();
-            if (failure is StorageException { IsDamage: true }) _replicas.ReportDamage(partition, failure.Message);
-            else if (failure is InvalidDataException) _logger.Error("{0}", failure.Message);
-            else if (!partition.HasStopped) _logger.Warning("{0}: {1}", partition.Name, failure.Message);
-            return false;
-        }
+        // Without other work, only a request shows that the store is back.
+        bool isStoreNeeded = _jobs.HasTransfers || _context.Status.Problem is not null
+            || Array.Exists(_storeLanes, lane => lane.State == LaneState.Running || lane.Next() is not null);
+        _ownership.Observe(isStoreNeeded, isRestoring);
+        _jobs.StartAtOnce(_ownership.Lane);
+        foreach (JobLane lane in _ownership.IsConfirmed ? [.. _storeLanes, .. _barrierLanes] : _barrierLanes) _jobs.StartAtOnce(lane);
     }
 
-    private void Report(string problem)
+    private void Report(JobLane lane, Exception failure)
     {
-        if (problem == _status.Problem) return;
-        _logger.Warning("{0}", problem);
-        _status.Problem = problem;
+        if (failure is ObjectStoreException) _ownership.Invalidate(); // One request then tests the store, not one for each partition.
+        else if (lane.Partition is not { } partition) _context.Logger.Error(failure, "object store: {0}", failure.Message);
+        else if (failure is StorageException { IsDamage: true }) _context.Replicas.ReportDamage(partition, failure.Message);
+        else if (failure is InvalidDataException) _context.Logger.Error("{0}", failure.Message);
+        else if (partition.HasStopped) return;
+        else if (IsExpected(failure)) _context.Logger.Warning("{0}: {1}", partition.Name, failure.Message);
+        else _context.Logger.Error(failure, "{0}: {1}", partition.Name, failure.Message);
     }
 
-    private sealed class Work
+    private static bool IsExpected(Exception failure) =>
+        failure is OperationInterruptedException or StorageException or IOException or TimeoutException or AskTimeoutException;
+
+    private void ShowProblem()
     {
-        public List<PartitionBackup> Led { get; } = [];
+        string? failure = _jobs.Problem is { } message ? $"the object store cannot be used, retrying: {message}" : null;
+        string? problem = failure ?? _ownership.Problem ?? FindSilence();
+        if (problem == _context.Status.Problem) return;
+        if (problem is null) _context.Logger.Info("the object store can be used again");
+        else _context.Logger.Warning("{0}", problem);
+        _context.Status.Problem = problem;
+    }
 
-        public List<Partition> Restores { get; } = [];
-
-        public List<(PartitionBackup Copy, PartitionView View, BackupStep Step)> Steps { get; } = [];
-
-        public List<PartitionBackup> Positions { get; } = [];
-
-        public bool IsEmpty => Restores.Count == 0 && Steps.Count == 0 && Positions.Count == 0;
+    /// <summary>The ownership's requests are small, and begin every second while there is work. So their delay is the store's.</summary>
+    private string? FindSilence()
+    {
+        JobLane lane = _ownership.Lane;
+        bool isSilent = lane.State == LaneState.Running && _node.Time.GetElapsedTime(lane.Since) >= SilenceReported;
+        return isSilent ? $"{_context.Store.Name} has not answered for more than {SilenceReported.TotalSeconds} s" : null;
     }
 }

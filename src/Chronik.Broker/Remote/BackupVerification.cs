@@ -7,15 +7,17 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// Checks the store as a restore would use it: plans each topic from the objects alone, compares that with the leaders' logs, and reads the
-/// objects. It only reads, and blocks. Afterwards it asks the leaders to copy missing objects again.
+/// objects. First it asks the leaders to copy their last records, and afterwards to copy missing objects again. It blocks.
 /// </summary>
 internal sealed class BackupVerification(
-    NodeContext node, IReplicaCalls replicas, ObjectStoreOptions options, CancellationToken cancellation)
+    PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, CancellationToken cancellation)
 {
     private const int FaultsMax = 100;
     private const int Tries = 3; // A running cluster changes the store meanwhile. A fault counts if it lasts.
 
+    private readonly NodeContext _node = backups.Node;
     private readonly IObjectStore _store = options.Store;
+    private readonly Lock _lock = new();
     private readonly List<string> _faults = [];
     private readonly List<string> _damaged = [];
     private volatile VerifyAnswer _progress = new();
@@ -36,7 +38,7 @@ internal sealed class BackupVerification(
         }
 
         replicas.DescribeCopies(new DescribeCopies([]) { Checks = _faults.Count > 0, Damaged = _damaged }, cancellation);
-        IEnumerable<TopicImage> uncopied = RemoteConfigs.Uncopied(node.Metadata.Image, node.Self, node.Settings);
+        IEnumerable<TopicImage> uncopied = RemoteConfigs.Uncopied(_node.Metadata.Image, _node.Self, _node.Settings);
         return _progress with
         {
             Ended = true,
@@ -54,7 +56,7 @@ internal sealed class BackupVerification(
         // The end is from before the listing, and the start from after it, because both move on.
         (long start, long end) = (after.LogStart, before.CopiedTo);
         if (end <= start) return null;
-        IReadOnlyList<RemoteRange> ranges = plan.Chosen();
+        List<RemoteRange> ranges = [.. plan.Chosen().Where(range => range.Next.Value > start)];
         if (ranges.Count == 0 || plan.Begin.Value > start) return Lacks(start, ranges.Count == 0 ? end : plan.Begin.Value);
         if (RemoteRanges.CountMissing(ranges) <= before.Gaps) return plan.End.Value < end ? Lacks(plan.End.Value, end) : null;
         (RemoteRange last, RemoteRange next) = ranges.Zip(ranges.Skip(1)).First(pair => pair.First.Next < pair.Second.First);
@@ -66,16 +68,17 @@ internal sealed class BackupVerification(
 
     private void Check(bool readsRecords)
     {
-        MetadataImage image = node.Metadata.Image;
+        MetadataImage image = _node.Metadata.Image;
         int owner = NodeBackup.RequireOwner(_store, image.ClusterId, cancellation);
-        RestorePlanner planner = new(_store, owner, cancellation);
+        AwaitUploads();
+        RestorePlanner planner = new(_store, owner, options.Transfers, cancellation);
         List<TopicImage> topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
         List<TopicImage> doubtful = topics;
         List<string> faults = [];
         _progress = _progress with { Topics = topics.Count };
         for (int tried = 0; tried < Tries && (tried == 0 || doubtful.Count > 0); tried++)
         {
-            if (tried > 0) cancellation.WaitHandle.WaitOne(options.CheckInterval);
+            if (tried > 0) replicas.Pause(options.CheckInterval, cancellation);
             faults = [];
             Dictionary<Guid, StoredTopic> described =
                 StoredCluster.ReadLatest(_store, owner, cancellation)?.Topics.ToDictionary(topic => topic.Id) ?? [];
@@ -96,13 +99,13 @@ internal sealed class BackupVerification(
     /// </summary>
     private List<string> Check(TopicImage topic, StoredTopic? stored, RestorePlanner planner, bool readsRecords, bool isLastTry)
     {
-        if (!node.Metadata.Image.TopicsById.ContainsKey(topic.Id)) return [];
+        if (!_node.Metadata.Image.TopicsById.ContainsKey(topic.Id)) return [];
         if (stored is null || stored.Partitions < topic.Partitions.Length)
             return [$"{topic.Name}: the description of the cluster lacks it. The controller writes that again."];
         ILookup<int, CopyDescribed> before = AskLeaders(topic);
         RestoredTopic planned = planner.Look(stored);
         ILookup<int, CopyDescribed> after = AskLeaders(topic);
-        bool hasCopy = RemoteConfigs.IsRemote(node.Metadata.Image, topic, node.Self, node.Settings)
+        bool hasCopy = RemoteConfigs.IsRemote(_node.Metadata.Image, topic, _node.Self, _node.Settings)
             || before.Any(copies => copies.Any(copy => copy.CopiedTo > copy.LogStart));
         List<string> faults = [];
         for (int i = 0; hasCopy && i < topic.Partitions.Length; i++)
@@ -112,15 +115,17 @@ internal sealed class BackupVerification(
         }
 
         if (faults.Count > 0 && !isLastTry) return faults;
-        for (int i = 0; i < topic.Partitions.Length; i++)
+        List<(int Partition, RemoteRange Range)> objects =
+            [.. planned.Partitions.SelectMany((partition, i) => partition.Chosen().Select(range => (i, range)))];
+        int readers = (int)Math.Clamp(options.TransferBytes / options.RangeBytes, 1, options.Transfers);
+        string?[] damages = ConcurrentRequests.Select(objects, readsRecords ? readers : 1, one =>
         {
-            foreach (RemoteRange range in planned.Partitions[i].Chosen())
-            {
-                if (readsRecords) Read(topic, i, range, after[i].FirstOrDefault());
-                _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + range.Bytes };
-            }
-        }
-
+            string? damage = readsRecords ? Reconciler.FindDamage(_store, new(topic.Id, one.Partition), one.Range, cancellation) : null;
+            lock (_lock) _progress = _progress with { Objects = _progress.Objects + 1, Bytes = _progress.Bytes + one.Range.Bytes };
+            return damage;
+        });
+        foreach (((int partition, RemoteRange range), string? damage) in objects.Zip(damages))
+            if (damage is not null) AddDamage(topic, partition, range, damage, after[partition].FirstOrDefault());
         _progress = _progress with { TopicsDone = _progress.TopicsDone + 1 };
         return faults;
     }
@@ -128,13 +133,25 @@ internal sealed class BackupVerification(
     private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
         replicas.DescribeCopies(new DescribeCopies([topic.Id.Value]), cancellation).ToLookup(copy => copy.Partition);
 
-    /// <summary>An object that has gone since the listing has expired.</summary>
-    private void Read(TopicImage topic, int partition, RemoteRange range, CopyDescribed? copy)
+    /// <summary>Waits as long as the uploads advance. The comparison of each topic names the partitions without a leader.</summary>
+    private void AwaitUploads()
     {
-        cancellation.ThrowIfCancellationRequested();
-        PartitionId id = new(topic.Id, partition);
-        if (Reconciler.FindDamage(_store, id, range, cancellation) is not { } damage) return;
-        string key = StoreKeys.Range(id, range);
+        BackupBarrier barrier = new(backups, replicas, BarrierScope.StableRecords);
+        barrier.Await(options.CheckInterval, GoesOn, cancellation);
+        _progress = _progress with { Copying = 0 };
+        if (barrier.AwaitsMetadata) _faults.Add("no controller answers, so it is unknown which topics the backup must have");
+        _faults.AddRange(barrier.Open.Where(mark => mark.HasLeader).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
+
+        bool GoesOn()
+        {
+            _progress = _progress with { Copying = barrier.Open.Count };
+            return _node.Time.GetElapsedTime(barrier.AdvancedAt) < options.UploadPatience;
+        }
+    }
+
+    private void AddDamage(TopicImage topic, int partition, RemoteRange range, string damage, CopyDescribed? copy)
+    {
+        string key = StoreKeys.Range(new PartitionId(topic.Id, partition), range);
         bool isLocal = copy is not null && Math.Max(range.First.Value, copy.LogStart) >= copy.LocalStart;
         string advice = isLocal ? "Move it out of the store and verify again: the leader then copies it." : "Put an intact copy there.";
         _faults.Add($"{topic.Name}-{partition}: {key} cannot be used: {damage}. {advice}");

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
@@ -17,14 +18,15 @@ internal sealed class NodeBackup
     {
         _node = node;
         _restore = restore;
-        Copies = new PartitionBackups(node, partitions);
-        Replicas = new ReplicaCalls(node, Copies, others);
+        Backups = new PartitionBackups(node, partitions);
+        Replicas = new ReplicaCalls(node, Backups, others);
+        node.ObjectStore?.Status.Measure = Backups.Measure;
         // A topic that says "false" itself is left out on purpose.
         node.ObjectStore?.Status.CountUncopied = () => Uncopied.Count(
             topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
     }
 
-    public PartitionBackups Copies { get; }
+    public PartitionBackups Backups { get; }
 
     public IReplicaCalls Replicas { get; }
 
@@ -37,10 +39,9 @@ internal sealed class NodeBackup
         topic.Topic.Name, topic.Partitions.Count, topic.Partitions.Sum(one => RemoteRanges.CountRecords(one.Chosen(), one.Begin, one.End)),
         topic.Partitions.Sum(one => RemoteRanges.CountMissing(one.Chosen())), topic.LatestUpload?.ToUniversalTime());
 
-    public static void RequireLevel(MetadataImage image, string purpose)
+    public static void RequireLevel(MetadataImage image, string purpose, int level = FeatureLevel.Recoverable)
     {
-        if (image.Level < FeatureLevel.Recoverable)
-            throw new ObjectStoreException($"{purpose} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, image.Level)}");
+        if (image.Level < level) throw new ObjectStoreException($"{purpose} needs {FeatureLevel.HowToReach(level, image.Level)}");
     }
 
     /// <summary>Returns the cluster's number among the store's owners. It only reads.</summary>
@@ -52,13 +53,36 @@ internal sealed class NodeBackup
     }
 
     /// <summary>The status of the cluster, from those of its nodes.</summary>
-    public BackupStatus? SumUp(IEnumerable<BackupStatus?> nodes) => BackupStatus.Of(nodes, Uncopied);
+    public BackupStatus? SumUp(IEnumerable<BackupStatus?> nodes) => BackupStatus.Of(nodes, _node.Metadata.Image, Uncopied);
 
     /// <summary>Returns the result, and a function for the progress until then.</summary>
     public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)
     {
-        BackupVerification verification = new(_node, Replicas, OptionsFor("To verify the backup"), cancellation);
+        BackupVerification verification = new(Backups, Replicas, OptionsFor("To verify the backup"), cancellation);
         return (OnOwnThread(() => verification.Run(readsRecords)), () => verification.Progress);
+    }
+
+    /// <summary>Copies all that is acknowledged now. Returns the result, and a function for the progress until then.</summary>
+    public (Task<BackupAnswer> Result, Func<BackupAnswer> Progress) BackUp(CancellationToken cancellation)
+    {
+        ImmediateBackup backup = new(Backups, Replicas, OptionsFor("A backup on demand", FeatureLevel.Verifiable), cancellation);
+        return (OnOwnThread(backup.Run), () => backup.Progress);
+    }
+
+    /// <summary>Before a stop: copies the last changes of the partitions that this node leads.</summary>
+    /// <returns>What is left, for the log; null if nothing is.</returns>
+    public Task<string?> FlushNodeAsync(TimeSpan timeout) => FlushAsync(new(Backups, Replicas, BarrierScope.ThisNode), timeout);
+
+    /// <summary>Before their deletion: copies the last records of topics, so that an undo has them.</summary>
+    /// <returns>What is left, for the log; null if nothing is.</returns>
+    public Task<string?> FlushTopicsAsync(IEnumerable<TopicReference> topics, TimeSpan timeout)
+    {
+        MetadataImage image = _node.Metadata.Image;
+        if (image.Level < FeatureLevel.Recoverable) return Task.FromResult<string?>(null); // It has no undo.
+        HashSet<TopicId> ids = [.. topics.Select(IdOf)];
+        return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout);
+
+        TopicId IdOf(TopicReference topic) => topic.Name is { } name ? image.Topics.GetValueOrDefault(name)?.Id ?? TopicId.None : topic.Id;
     }
 
     /// <param name="name">Null for all topics.</param>
@@ -89,16 +113,36 @@ internal sealed class NodeBackup
     private static Task<T> OnOwnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    private async Task<string?> FlushAsync(BackupBarrier barrier, TimeSpan timeout)
+    {
+        if (_node.ObjectStore is not { } store || timeout <= TimeSpan.Zero || !store.Status.IsOwner) return null;
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_node.Workers.Stopping);
+        limit.CancelAfter(timeout);
+        try
+        {
+            await OnOwnThread(() => barrier.Await(store.Options.CheckInterval, () => store.Status.IsOwner, limit.Token))
+                .ConfigureAwait(false);
+            return null;
+        }
+        catch (OperationCanceledException)
+        {
+            if (barrier.Open.FirstOrDefault() is not { } first) return null;
+            string seconds = store.Options.FlushTimeout.TotalSeconds.ToString("0.#", CultureInfo.InvariantCulture);
+            return $"the time for copying has run out (chronik.remote.flush-timeout: {seconds} s). Partitions left: {barrier.Open.Count}, "
+                + $"such as {first.Name}: {store.Status.Problem ?? first.Obstacle}";
+        }
+    }
+
     private TopicRestore Topics(CancellationToken cancellation)
     {
         ObjectStoreOptions options = OptionsFor("To restore a topic");
-        return new(_node, Replicas, options, RequireOwner(options.Store, _node.Metadata.Image.ClusterId, cancellation), cancellation);
+        return new(Backups, Replicas, options, RequireOwner(options.Store, _node.Metadata.Image.ClusterId, cancellation), cancellation);
     }
 
-    private ObjectStoreOptions OptionsFor(string purpose)
+    private ObjectStoreOptions OptionsFor(string purpose, int level = FeatureLevel.Recoverable)
     {
         if (_node.ObjectStore is not { } store) throw new ObjectStoreException(ClusterRestore.NoStore);
-        RequireLevel(_node.Metadata.Image, purpose);
+        RequireLevel(_node.Metadata.Image, purpose, level);
         return store.Options with { Store = store.Store };
     }
 }

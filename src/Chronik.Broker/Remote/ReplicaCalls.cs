@@ -5,7 +5,7 @@ using Chronik.Replication;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>Calls from the object store's thread to replicas. Each call blocks until it is answered.</summary>
+/// <summary>Calls from the backup's jobs to replicas. Each call blocks until it is answered.</summary>
 internal interface IReplicaCalls
 {
     /// <summary>Makes the leader propose a change; false when it refused.</summary>
@@ -23,13 +23,16 @@ internal interface IReplicaCalls
     /// <summary>Asks all nodes. A partition is missing if no leader answers for it.</summary>
     IReadOnlyList<CopyDescribed> DescribeCopies(DescribeCopies request, CancellationToken cancellation);
 
+    /// <summary>Lets time pass between two questions.</summary>
+    void Pause(TimeSpan pause, CancellationToken cancellation);
+
     /// <summary>Does not wait.</summary>
     void ReportDamage(Partition partition, string reason);
 }
 
-internal sealed class ReplicaCalls(NodeContext node, PartitionBackups copies, NodeRpcClient others) : IReplicaCalls
+internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, NodeRpcClient others) : IReplicaCalls
 {
-    private const int PollMs = 1;
+    private const int LongestPollMs = 16; // Dozens of jobs may wait at once.
 
     public bool ChangeRemoteLog(Partition partition, RemoteLogChange change, CancellationToken cancellation) =>
         partition.AskAsync<bool>(change, cancellation).GetAwaiter().GetResult();
@@ -40,10 +43,10 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionBackups copies, No
     public bool Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
         long began = node.Time.GetTimestamp();
-        while (!condition(partition.Published))
+        for (int pollMs = 1; !condition(partition.Published); pollMs = Math.Min(LongestPollMs, pollMs + 1))
         {
             if (partition.HasStopped || node.Time.GetElapsedTime(began) >= timeout) return false;
-            if (cancellation.WaitHandle.WaitOne(PollMs)) cancellation.ThrowIfCancellationRequested();
+            Pause(TimeSpan.FromMilliseconds(pollMs), cancellation);
         }
 
         return true;
@@ -54,7 +57,12 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionBackups copies, No
         Task<object?[]> answers =
             Task.WhenAll(node.Metadata.Image.Brokers.Keys.Where(id => id != node.Self).Select(id => others.AskAsync(id, request)));
         IEnumerable<CopiesDescribed> all = answers.WaitAsync(cancellation).GetAwaiter().GetResult().OfType<CopiesDescribed>();
-        return [.. all.Append(copies.Answer(request)).SelectMany(answer => answer.Copies)];
+        return [.. all.Append(backups.Answer(request)).SelectMany(answer => answer.Copies)];
+    }
+
+    public void Pause(TimeSpan pause, CancellationToken cancellation)
+    {
+        if (cancellation.WaitHandle.WaitOne(pause)) cancellation.ThrowIfCancellationRequested();
     }
 
     public void ReportDamage(Partition partition, string reason) => partition.ReportDamage(reason);

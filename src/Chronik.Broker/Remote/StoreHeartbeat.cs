@@ -5,24 +5,25 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// Empty objects that the controller writes at intervals. They keep a restore from taking the store of a running cluster. Their timestamps
-/// also tell every node the store's time, so that no node's own clock decides about a deletion.
+/// also tell every node the store's time, so that no node's own clock decides about a deletion. Thread-safe.
 /// </summary>
 internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownership, TimeProvider time, TimeSpan interval)
 {
-    public const int WatchedIntervals = 3; // An election or a slow request may delay a sign.
+    public const int WatchedIntervals = 3; // An election or a slow request may delay a heartbeat.
     private const int LooksInInterval = 5;
     private const int DeletedTogether = 30;
+    private const long Never = long.MinValue;
 
-    private long? _writtenAt;
+    private long _writtenAt = Never;
     private long _count;
-    private long _cleanAt; // Old signs are deleted when the count passes it.
-    private (long At, DateTimeOffset? Time)? _read;
+    private long _cleanAt; // Old heartbeats are deleted when the count passes it.
+    private volatile StoreTime? _read;
 
-    public bool IsDue => _writtenAt is not { } at || time.GetElapsedTime(at) >= interval;
+    public bool IsDue => Volatile.Read(ref _writtenAt) is var at && (at == Never || time.GetElapsedTime(at) >= interval);
 
-    public bool IsCleaningDue => _count > _cleanAt;
+    public bool IsCleaningDue => Volatile.Read(ref _count) > Volatile.Read(ref _cleanAt);
 
-    /// <summary>Watches the store for some intervals. False at once if the owner has never written a sign, as below level 6.</summary>
+    /// <summary>Watches the store for some intervals. False at once if the owner has never written one, as below level 6.</summary>
     public static async Task<bool> IsOwnerAliveAsync(
         IObjectStore store, int owner, TimeProvider time, TimeSpan interval, CancellationToken cancellation)
     {
@@ -41,25 +42,32 @@ internal sealed class StoreHeartbeat(IObjectStore store, StoreOwnership ownershi
     /// <param name="epoch">The controller's.</param>
     public void Write(LeaderEpoch epoch, CancellationToken cancellation)
     {
-        store.TryCreate(StoreKeys.Heartbeat(ownership.Number, epoch, ++_count), ReadOnlyMemory<byte>.Empty, cancellation);
-        _writtenAt = time.GetTimestamp();
+        string key = StoreKeys.Heartbeat(ownership.Number, epoch, Interlocked.Increment(ref _count));
+        store.TryCreate(key, ReadOnlyMemory<byte>.Empty, cancellation);
+        Volatile.Write(ref _writtenAt, time.GetTimestamp());
     }
 
-    /// <summary>Deletes all signs but the newest.</summary>
+    /// <summary>Deletes all heartbeats but the newest.</summary>
     public void Clean(CancellationToken cancellation)
     {
-        List<string> older = [.. List(cancellation).Select(found => found.Key).SkipLast(1)];
+        List<string> older =
+            [.. store.List(StoreKeys.HeartbeatsOf(ownership.Number), cancellation).Select(found => found.Key).SkipLast(1)];
         if (older.Count > 0) store.Delete(older, cancellation);
-        _cleanAt = _count + DeletedTogether;
+        Volatile.Write(ref _cleanAt, Volatile.Read(ref _count) + DeletedTogether);
     }
 
-    /// <summary>A time that the store's clock has reached; null before the first sign.</summary>
+    /// <summary>A time that the store's clock has reached; null before the first heartbeat.</summary>
+    public static DateTimeOffset? ReadStoreTime(IObjectStore store, int owner, CancellationToken cancellation) =>
+        store.List(StoreKeys.HeartbeatsOf(owner), cancellation).Max(found => (DateTimeOffset?)found.Written);
+
+    /// <summary>The same, with at most about one request in each interval.</summary>
     public DateTimeOffset? ReadStoreTime(CancellationToken cancellation)
     {
-        if (_read is not { } read || time.GetElapsedTime(read.At) >= interval)
-            _read = read = (time.GetTimestamp(), List(cancellation).Max(found => (DateTimeOffset?)found.Written));
+        if (_read is { } known && time.GetElapsedTime(known.ReadAt) < interval) return known.Time;
+        StoreTime read = new(time.GetTimestamp(), ReadStoreTime(store, ownership.Number, cancellation));
+        _read = read;
         return read.Time;
     }
 
-    private IEnumerable<StoredObject> List(CancellationToken cancellation) => store.List(StoreKeys.HeartbeatsOf(ownership.Number), cancellation);
+    private sealed record StoreTime(long ReadAt, DateTimeOffset? Time);
 }

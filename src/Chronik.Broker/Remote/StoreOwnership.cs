@@ -7,21 +7,24 @@ namespace Chronik.Broker.Remote;
 /// <summary>
 /// Makes sure that only one cluster uses a store. Each owner has a number and an object with its cluster id, which is written once. The
 /// highest number is the current owner. A cluster that finds a higher number has been replaced: it stops writing and deleting.
+/// Thread-safe.
 /// </summary>
 internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId, Func<int> level)
 {
-    private StoredOwner? _owner;
+    private readonly Lock _lock = new();
+    private volatile NumberedOwner? _latest;
+    private volatile NumberedOwner? _own; // It outlasts a replacement, so that a job that still runs acts for this cluster only.
 
-    /// <summary>The number of the latest known owner; 0 before the first read.</summary>
-    public int Number { get; private set; }
+    /// <summary>This cluster's number among the owners; 0 if it has never owned the store.</summary>
+    public int Number => _own?.Number ?? 0;
 
     /// <summary>As of the last request.</summary>
-    public bool IsOwner => _owner?.ClusterId == clusterId();
+    public bool IsOwner => _latest?.Owner.ClusterId == clusterId();
 
-    /// <summary>The restore plan of this cluster; null when it is not the owner, or was not restored.</summary>
-    public RestorePlan? Plan => IsOwner ? _owner!.Restores : null;
+    /// <summary>The restore plan of this cluster; null if it was not restored, or has never owned the store.</summary>
+    public RestorePlan? Plan => _own?.Owner.Restores;
 
-    public string Refusal => RefusalOf(store, _owner);
+    public string Refusal => RefusalOf(store, _latest?.Owner);
 
     /// <summary>Why this cluster copies nothing, and what the operator can do.</summary>
     public static string RefusalOf(IObjectStore store, StoredOwner? owner) => owner?.Closed is { } cause
@@ -37,29 +40,25 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
     /// <summary>True when the store belongs to this cluster. An empty store gets this cluster as its first owner.</summary>
     public bool Confirm(CancellationToken cancellation)
     {
-        if (Number == 0)
-        {
-            int latest = StoreKeys.LatestOwner(store, cancellation);
-            int format = level() >= FeatureLevel.Verifiable ? StoredJson.FormatWithChecksum : StoredJson.Format;
-            if (latest == 0) new StoredOwner { Format = format, ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
-            TryReadOwner(Math.Max(1, latest), cancellation);
-        }
-
-        while (TryReadOwner(Number + 1, cancellation))
-        {
-        }
-
+        if (_latest is null) FindLatest(cancellation);
+        while (_latest is { } latest && TryRead(latest.Number + 1, cancellation) is { } next) Note(next, isAfresh: false);
         return IsOwner;
     }
 
     /// <summary>Writes this cluster's object again if it is gone, unless another cluster has found the store empty meanwhile.</summary>
     public void Check(CancellationToken cancellation)
     {
-        if (Number == 0) return;
+        if (_latest is not (int number, StoredOwner owner)) return;
         // A cluster that finds the store empty takes the first number. The later objects have plans, which can be large.
-        if (Number == 1 ? TryReadOwner(1, cancellation) : store.Exists(StoreKeys.Owner(Number), cancellation)) return;
-        bool isFree = StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(Number), cancellation).Any();
-        if (!IsOwner || !isFree || !_owner!.TryWrite(store, Number, cancellation)) (Number, _owner) = (0, null);
+        if (number == 1 && TryRead(1, cancellation) is { } first)
+        {
+            Note(first, isAfresh: false);
+            return;
+        }
+
+        if (number > 1 && store.Exists(StoreKeys.Owner(number), cancellation)) return;
+        bool isFree = StoreKeys.LatestOwner(store, cancellation) == 0 || store.List(StoreKeys.ClustersOf(number), cancellation).Any();
+        if (!IsOwner || !isFree || !owner.TryWrite(store, number, cancellation)) FindLatest(cancellation);
     }
 
     /// <summary>Makes all nodes of this cluster leave the store as it is. A restore or a take-over can still take it.</summary>
@@ -70,10 +69,27 @@ internal sealed class StoreOwnership(IObjectStore store, Func<string> clusterId,
         Confirm(cancellation);
     }
 
-    private bool TryReadOwner(int number, CancellationToken cancellation)
+    private void FindLatest(CancellationToken cancellation)
     {
-        if (StoredOwner.Read(store, number, cancellation) is not { } owner) return false;
-        (_owner, Number) = (owner, number);
-        return true;
+        int latest = StoreKeys.LatestOwner(store, cancellation);
+        int format = level() >= FeatureLevel.Verifiable ? StoredJson.FormatWithChecksum : StoredJson.Format;
+        if (latest == 0) new StoredOwner { Format = format, ClusterId = clusterId() }.TryWrite(store, 1, cancellation);
+        Note(TryRead(Math.Max(1, latest), cancellation), isAfresh: true);
     }
+
+    private NumberedOwner? TryRead(int number, CancellationToken cancellation) =>
+        StoredOwner.Read(store, number, cancellation) is { } owner ? new(number, owner) : null;
+
+    /// <param name="isAfresh">True if the store may be another one. Otherwise a late answer must not bring an earlier owner back.</param>
+    private void Note(NumberedOwner? found, bool isAfresh)
+    {
+        lock (_lock)
+        {
+            if (!isAfresh && found?.Number < _latest?.Number) return;
+            if (found?.Owner.ClusterId == clusterId()) _own = found;
+            _latest = found;
+        }
+    }
+
+    private sealed record NumberedOwner(int Number, StoredOwner Owner);
 }

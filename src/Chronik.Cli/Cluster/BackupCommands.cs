@@ -5,7 +5,9 @@ using Chronik.Metadata;
 
 namespace Chronik.Cli;
 
-/// <summary>The commands for the backup of a running cluster: <c>cluster verify</c>, <c>topic backups</c>, <c>topic restore</c>.</summary>
+/// <summary>
+/// The commands for the backup of a running cluster: <c>cluster backup</c> and <c>verify</c>, <c>topic backups</c> and <c>restore</c>.
+/// </summary>
 internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
 {
     public const string TopicRestore = "topic restore";
@@ -13,10 +15,22 @@ internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
     private const string TimeForms =
         "15m, 2h or 3d (that long ago), or a time such as 2026-12-24T18:00, which is local unless a zone follows";
 
+    public Command BackUp()
+    {
+        Command command = new("backup", "Copies to chronik.remote.store now; ends with 0 when all that was acknowledged before is there")
+        {
+            cluster.Timeout,
+        };
+        return cluster.OverHttp(command, command.Name, (run, _) => run.BackUpAsync());
+    }
+
     public Command Verify()
     {
         Option<bool> quick = new("--quick") { Description = "Only look for missing objects; do not read the records" };
-        Command command = new("verify", "Checks that chronik.remote.store has all copied records, undamaged; ends with 1 if not") { quick };
+        Command command = new("verify", "Copies the last records, and checks that chronik.remote.store has all, undamaged; else ends with 1")
+        {
+            quick,
+        };
         return cluster.OverHttp(command, command.Name, (run, parsed) => run.VerifyAsync(parsed.GetValue(quick)));
     }
 

@@ -11,16 +11,24 @@ internal static class BackupText
 
     public static IEnumerable<string> LinesOf(ClusterStatus status)
     {
-        if (status.Restores is { Count: > 0 } restores) yield return $"restoring {Words.Count(restores.Count, "topic")}{Left(restores)}";
+        if (status.Restores is { Count: > 0 } restores)
+            yield return $"restoring {Words.Count(restores.Count, "topic")}{Left(restores, status.Partitions.Leaderless)}";
         if (status.Backup is not { } backup) yield break;
-        bool isPartial = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
+        bool lacksLeaders = status.Partitions.Leaderless > 0 || status.Nodes.Any(node => node.Leaders > 0 && node.Version is null);
+        string doubt = "";
+        if (lacksLeaders) doubt = "; some partitions have no leader that answers";
+        else if (backup.UnknownPartitions > 0) doubt = $"; the state of {Words.Count(backup.UnknownPartitions, "partition")} is unknown";
         string age = backup switch
         {
-            { PendingBytes: > 0, LostObjects: 0 } => $"is {Math.Ceiling(backup.SecondsBehind)} s behind",
-            { Problem: not null } or { LostObjects: > 0 } => "has a problem",
-            _ => isPartial ? "may be behind" : "is up to date",
+            { PendingBytes: > 0, LostObjects: 0, HasUnknownAge: false } => $"is {Math.Max(1, Math.Ceiling(backup.SecondsBehind))} s behind",
+            { LostObjects: 0 } when backup.PendingBytes > backup.UnknownPartitions =>
+                $"is {ClusterText.Size(backup.PendingBytes)} behind, for an unknown time",
+            { State: BackupState.Failing } => "has a problem",
+            { State: BackupState.UpToDate } when !lacksLeaders => "is up to date",
+            _ => "may be behind",
         };
-        yield return $"backup: {backup.Store} {age}{(isPartial ? "; some partitions have no leader that answers" : "")}";
+        yield return $"backup: {backup.Store} {age}{doubt}";
+        foreach (string warning in backup.Warnings ?? []) yield return $"backup: {warning}";
         if (backup.Problem is { } problem) yield return $"backup: {problem}";
         if (backup.LostObjects > 0)
             yield return $"backup: it lacks {Words.Count(backup.LostObjects, "intact object")}; run chronik cluster verify";
@@ -28,11 +36,13 @@ internal static class BackupText
     }
 
     /// <summary>The end of a line about a running restore.</summary>
-    public static string Left(IReadOnlyList<RestoreStatus> restores)
+    /// <param name="waiting">The partitions that are not restored yet. Their sizes are known once their leaders have begun.</param>
+    public static string Left(IReadOnlyList<RestoreStatus> restores, int waiting)
     {
         long bytes = restores.Sum(topic => topic.BytesLeft);
+        string bound = restores.Sum(topic => topic.Measured) < waiting ? "at least " : "";
         string problem = restores.FirstOrDefault(topic => topic.Problem is not null) is { } one ? $"; {one.Topic}: {one.Problem}" : "";
-        return (bytes > 0 ? $", {ClusterText.Size(bytes)} left" : "") + problem;
+        return (bytes > 0 ? $", {bound}{ClusterText.Size(bytes)} left" : "") + problem;
     }
 
     public static string OfCluster(RestoreAnswer answer) => answer is { Topics.Count: 0, Notes.Count: > 0 }
@@ -45,7 +55,22 @@ internal static class BackupText
     public static string OfTopic(RestoreAnswer answer, bool isDry) =>
         string.Join('\n', [$"{(isDry ? "would create" : "creating")} {Line(answer.Topics[0])}", .. answer.Notes ?? []]);
 
-    public static string Progress(VerifyAnswer line) => $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}";
+    public static string Progress(BackupAnswer line) => line.Partitions == 0
+        ? $"waiting: {line.Waiting}"
+        : $"{line.PartitionsDone} of {line.Partitions} partitions are copied, {Words.Count(line.RecordsLeft, "record")} left; "
+            + line.Waiting;
+
+    public static string Of(BackupAnswer result)
+    {
+        if (result.Fault is { } fault) return $"the backup is not complete: {fault}";
+        return result.Uncopied.Count == 0
+            ? "the backup has everything that was acknowledged before this command"
+            : $"{Uncopied(result.Uncopied, result.Uncopied.Count)}\nthe backup has all else that was acknowledged before this command";
+    }
+
+    public static string Progress(VerifyAnswer line) => line.Copying > 0
+        ? $"copying the last records of {Words.Count(line.Copying, "partition")}"
+        : $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}";
 
     public static string Of(VerifyAnswer result)
     {

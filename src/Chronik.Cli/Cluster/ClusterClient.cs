@@ -66,6 +66,11 @@ internal sealed class ClusterClient : IDisposable
     }
 
     /// <param name="progress">Gets each line before the result.</param>
+    public Task<BackupAnswer> BackUpAsync(Func<BackupAnswer, Task> progress, CancellationToken stop) => SendAsync(
+        HttpMethod.Post, "/cluster/backup", ClusterJson.Default.BackupAnswer, stop,
+        eachLine: line => line.Ended ? Task.CompletedTask : progress(line));
+
+    /// <param name="progress">Gets each line before the result.</param>
     public Task<VerifyAnswer> VerifyAsync(bool isQuick, Func<VerifyAnswer, Task> progress, CancellationToken stop) => SendAsync(
         HttpMethod.Post, $"/cluster/backup/verify{(isQuick ? "?quick=true" : "")}", ClusterJson.Default.VerifyAnswer, stop,
         eachLine: line => line.Ended ? Task.CompletedTask : progress(line));

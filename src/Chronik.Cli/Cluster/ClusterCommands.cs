@@ -68,6 +68,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     public Option NoWait => _leaves;
 
+    public Option Timeout => _timeout;
+
     public Command Create()
     {
         Command cluster = WithHttpVerbs();
@@ -99,6 +101,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
             run => run.EmptyAsync(), _node, _cancel),
         Verb("balance", "Balances replicas and leaders, even if chronik.balancer.enabled is off", run => run.BalanceAsync(), _dry, _cancel),
         Restore(),
+        new BackupCommands(this, terminal).BackUp(),
         new BackupCommands(this, terminal).Verify(),
     };
 

@@ -97,6 +97,33 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
 
     public Task<List<KeptTopicAnswer>> KeptTopicsAsync(string? topic) => AwaitStoreAsync(client.KeptTopicsAsync(topic, stop));
 
+    public async Task<int> BackUpAsync()
+    {
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        if (Timeout is { } timeout) limit.CancelAfter(timeout);
+        string? shown = null;
+        try
+        {
+            BackupAnswer answer = await client.BackUpAsync(ShowProgressAsync, limit.Token);
+            if (!answer.Ended) throw new CommandException("the node has stopped before the backup was complete");
+            await ShowAsync(answer, ClusterJson.Default.BackupAnswer, BackupText.Of);
+            return answer.Fault is null ? ExitCodes.Done : ExitCodes.Refused;
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new CommandException(
+                $"the backup is not complete after {Timeout?.TotalSeconds} s (--timeout); the brokers continue to copy", ExitCodes.NotDone);
+        }
+
+        Task ShowProgressAsync(BackupAnswer line)
+        {
+            string text = BackupText.Progress(line);
+            if (text == shown) return Task.CompletedTask;
+            shown = text;
+            return errors.WriteLineAsync(text);
+        }
+    }
+
     public async Task<int> VerifyAsync(bool isQuick)
     {
         VerifyAnswer answer = await client.VerifyAsync(isQuick, line => errors.WriteLineAsync(BackupText.Progress(line)), stop);

@@ -88,7 +88,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         (int all, int leaderless) = (status.Partitions.All, status.Partitions.Leaderless);
         return leaderless == 0
             ? new(ExitCodes.Done, "all partitions are restored and serve clients")
-            : Restoring($"{all - leaderless} of {all} partitions are restored", status.Restores ?? []);
+            : Restoring($"{all - leaderless} of {all} partitions are restored", status.Restores ?? [], leaderless);
     });
 
     /// <summary>Follows until every partition of one topic has a leader.</summary>
@@ -104,13 +104,13 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
             if (isGone) return new(ExitCodes.NotDone, $"it was cancelled: {topic} is deleted");
             List<RestoreStatus> restores = [.. status.Restores?.Where(one => one.Topic == topic) ?? []];
             return wasMissing || restores.Count > 0 || status.Partitions.Leaderless > 0
-                ? Restoring($"restoring {topic}", restores)
+                ? Restoring($"restoring {topic}", restores, status.Partitions.Leaderless)
                 : new(ExitCodes.Done, $"{topic} is restored and serves clients");
         }
     }
 
-    private static Step Restoring(string text, IReadOnlyList<RestoreStatus> restores) =>
-        new(null, text + BackupText.Left(restores), IsSaidOnce: restores.Any(restore => restore.Problem is not null));
+    private static Step Restoring(string text, IReadOnlyList<RestoreStatus> restores, int waiting) =>
+        new(null, text + BackupText.Left(restores, waiting), IsSaidOnce: restores.Any(restore => restore.Problem is not null));
 
     private static Step BalanceStep(ClusterStatus status)
     {

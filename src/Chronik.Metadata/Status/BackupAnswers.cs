@@ -19,11 +19,38 @@ internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Rec
 internal sealed record KeptTopicAnswer(
     string Name, string Id, long Records, DateTimeOffset? LatestUpload, DateTimeOffset? DeletedAt, DateTimeOffset? KeptUntil);
 
+/// <summary>The progress or the result of a backup on demand.</summary>
+internal sealed record BackupAnswer
+{
+    /// <summary>True for the result.</summary>
+    public bool Ended { get; init; }
+
+    /// <summary>The metadata count as one.</summary>
+    public int Partitions { get; init; }
+
+    public int PartitionsDone { get; init; }
+
+    /// <summary>About how many records the store still lacks.</summary>
+    public long RecordsLeft { get; init; }
+
+    /// <summary>What the backup waits for; null in the result.</summary>
+    public string? Waiting { get; init; }
+
+    /// <summary>In the result: why the backup is not complete; null if it is.</summary>
+    public string? Fault { get; init; }
+
+    /// <summary>In the result: the topics whose new records are not copied.</summary>
+    public IReadOnlyList<string> Uncopied { get; init; } = [];
+}
+
 /// <summary>The progress or the result of a check of the store.</summary>
 internal sealed record VerifyAnswer
 {
     /// <summary>True for the result.</summary>
     public bool Ended { get; init; }
+
+    /// <summary>The partitions that are copying their last records before the check.</summary>
+    public int Copying { get; init; }
 
     public int Topics { get; init; }
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Chronik.Metadata;
 
 /// <summary>How complete the backup in the object store is: for the partitions that one node leads, or for all.</summary>
@@ -16,20 +18,57 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
     /// <summary>The first 100 of them; null in the status of one node.</summary>
     public IReadOnlyList<string>? Uncopied { get; init; }
 
+    /// <summary>True if some changes are older than <see cref="SecondsBehind"/> says, because a leader has inherited them.</summary>
+    public bool HasUnknownAge { get; init; }
+
+    /// <summary>The partitions whose leaders have compared them with the store. The metadata count as one.</summary>
+    public int KnownPartitions { get; init; }
+
+    /// <summary>The others. In the cluster's status, they include those for which no leader has answered.</summary>
+    public int UnknownPartitions { get; init; }
+
+    /// <summary>What operators should know about the store; null from a node before level 7.</summary>
+    public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>In the cluster's status, up to date means that a restore would bring back all that the copied topics have.</summary>
+    public BackupState State => this switch
+    {
+        { LostObjects: > 0 } or { Problem: not null } => BackupState.Failing,
+        { UnknownPartitions: > 0 } => BackupState.Unknown,
+        { PendingBytes: > 0 } => BackupState.Behind,
+        _ => BackupState.UpToDate,
+    };
+
     /// <summary>Sums up the answers of the nodes; null if none has a store.</summary>
-    internal static BackupStatus? Of(IEnumerable<BackupStatus?> answers, IEnumerable<TopicImage> uncopied)
+    internal static BackupStatus? Of(IEnumerable<BackupStatus?> answers, MetadataImage image, IEnumerable<TopicImage> uncopied)
     {
         List<BackupStatus> nodes = [.. answers.OfType<BackupStatus>()];
         if (nodes.Count == 0) return null;
         List<string> names = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)];
+        int partitions = 1 + image.Topics.Values.Sum(topic => topic.Partitions.Length);
+        int known = nodes.Sum(node => node.KnownPartitions);
         return new BackupStatus(
             nodes[0].Store, nodes.Max(node => node.SecondsBehind), nodes.Sum(node => node.PendingBytes),
             nodes.Sum(node => node.LostObjects), nodes.Find(node => node.Problem is not null)?.Problem)
         {
             UncopiedCount = names.Count,
             Uncopied = [.. names.Take(NamesMax)],
+            HasUnknownAge = nodes.Exists(node => node.HasUnknownAge),
+            KnownPartitions = known,
+            // Too many partitions mean that the nodes disagree. That could hide one without a leader.
+            UnknownPartitions = Math.Max(Math.Abs(partitions - known), nodes.Sum(node => node.UnknownPartitions)),
+            Warnings = [.. nodes.SelectMany(node => node.Warnings ?? []).Distinct()],
         };
     }
+}
+
+[JsonConverter(typeof(JsonStringEnumConverter<BackupState>))]
+internal enum BackupState
+{
+    UpToDate,
+    Behind,
+    Unknown,
+    Failing,
 }
 
 /// <summary>A topic with partitions that are being restored from an object store.</summary>
@@ -38,10 +77,16 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
 /// <param name="Problem">Why a partition's restore waits; null if none does.</param>
 internal sealed record RestoreStatus(string Topic, long BytesLeft, string? Problem)
 {
+    /// <summary>The partitions that <see cref="BytesLeft"/> includes.</summary>
+    public int Measured { get; init; }
+
     /// <summary>One status for each topic.</summary>
     internal static List<RestoreStatus> ByTopic(IEnumerable<RestoreStatus> parts) =>
     [
         .. parts.GroupBy(part => part.Topic).Select(topic => new RestoreStatus(
-            topic.Key, topic.Sum(part => part.BytesLeft), topic.FirstOrDefault(part => part.Problem is not null)?.Problem)),
+            topic.Key, topic.Sum(part => part.BytesLeft), topic.FirstOrDefault(part => part.Problem is not null)?.Problem)
+        {
+            Measured = topic.Sum(part => part.Measured),
+        }),
     ];
 }

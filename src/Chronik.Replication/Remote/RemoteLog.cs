@@ -20,7 +20,7 @@ public sealed class RemoteLog
     private const byte Restored = 1;
     private const byte WithLogStart = 2; // The ranges also have sizes and times.
     private const byte WithRewrites = 4; // Level 6.
-    private const byte WithErasure = 8; // Only with rewrites.
+    private const byte WithErasure = 8; // Level 6.
 
     private RemoteLog(ImmutableList<RemoteRange> ranges, KafkaOffset end, bool isRestored, KafkaOffset logStart)
     {
@@ -108,7 +108,12 @@ public sealed class RemoteLog
         ImmutableList<RemoteRange> ranges = change.Forgets ? [] : Ranges;
         KafkaOffset erasedTo = change.Forgets ? KafkaOffset.Zero : ErasedTo;
         if (!change.Forgets && change.Added is [{ IsRewritten: true } first, ..])
-            (ranges, erasedTo) = (ranges.GetRange(0, IndexOf(first.First)), change.ErasedTo);
+        {
+            ranges = ranges.GetRange(0, IndexOf(first.First));
+            erasedTo = change.ErasedTo;
+        }
+
+        if (change.ErasedTo > erasedTo) erasedTo = change.ErasedTo; // An erasure may have changed no object.
         return new RemoteLog(ranges.AddRange(change.Added), change.End, IsRestored || change.CompletesRestore, LogStart)
         {
             ErasedTo = erasedTo,
@@ -127,7 +132,7 @@ public sealed class RemoteLog
     internal void WriteTo(BinaryWriter writer)
     {
         bool hasRewrites = HasRewrites;
-        int erasure = hasRewrites && ErasedTo > KafkaOffset.Zero ? WithErasure : 0;
+        int erasure = ErasedTo > KafkaOffset.Zero ? WithErasure : 0;
         writer.Write(End.Value);
         writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0) | erasure));
         writer.Write(LogStart.Value);

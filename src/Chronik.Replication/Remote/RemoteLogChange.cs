@@ -33,7 +33,7 @@ public sealed record RemoteLogChange
     /// <summary>If the first one is rewritten, they replace the ranges from there on.</summary>
     public IReadOnlyList<RemoteRange> Added { get; init; } = [];
 
-    /// <summary>For a rewrite: the new <see cref="RemoteLog.ErasedTo"/>.</summary>
+    /// <summary>For a rewrite: the new <see cref="RemoteLog.ErasedTo"/>. Since level 7, it may come without ranges.</summary>
     internal KafkaOffset ErasedTo { get; init; }
 
     /// <summary>Where the share groups of a restored partition continue. Each becomes an entry of its own.</summary>
@@ -53,8 +53,8 @@ public sealed record RemoteLogChange
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        bool hasRewrites = Added.Any(range => range.IsRewritten);
-        bool hasErasure = hasRewrites && ErasedTo > KafkaOffset.Zero;
+        bool hasErasure = ErasedTo > KafkaOffset.Zero;
+        bool hasRewrites = hasErasure || Added.Any(range => range.IsRewritten);
         if (hasErasure) writer.Write(VersionWithErasure);
         else writer.Write(hasRewrites ? VersionWithRewrites : Version);
         writer.Write(Forgets);

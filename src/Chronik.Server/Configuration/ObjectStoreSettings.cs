@@ -10,4 +10,13 @@ public sealed record ObjectStoreSettings(string Location, TimeSpan UploadInterva
 {
     /// <summary>How long the store keeps objects that are no longer needed. Key: <c>chronik.remote.keep-deleted</c>.</summary>
     public TimeSpan KeepDeleted { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>The partitions that may use the store at once. Key: <c>chronik.remote.transfers</c>.</summary>
+    public int Transfers { get; init; } = 32;
+
+    /// <summary>Memory for the objects of these transfers. Key: <c>chronik.remote.transfer-memory</c>.</summary>
+    public long TransferBytes { get; init; } = 128L << 20;
+
+    /// <summary>How long a stop and a topic's deletion wait for the last uploads. Key: <c>chronik.remote.flush-timeout</c>.</summary>
+    public TimeSpan FlushTimeout { get; init; } = TimeSpan.FromSeconds(10);
 }

@@ -325,13 +325,15 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     {
         const string StoreKey = "chronik.remote.store";
         string store = Text(StoreKey);
-        TimeSpan interval = Duration("chronik.remote.upload-interval");
-        long cache = Size("chronik.remote.cache", 0);
-        TimeSpan keep = DurationOrZero("chronik.remote.keep-deleted", TimeSpan.FromDays(3650));
-        if (store.Length == 0) return null;
-        return StoreLocation.Refusal(store) is { } refusal
-            ? throw Wrong(StoreKey, refusal)
-            : new ObjectStoreSettings(store, interval, cache) { KeepDeleted = keep };
+        ObjectStoreSettings settings = new(store, Duration("chronik.remote.upload-interval"), Size("chronik.remote.cache", 0))
+        {
+            KeepDeleted = DurationOrZero("chronik.remote.keep-deleted", TimeSpan.FromDays(3650)),
+            Transfers = Int("chronik.remote.transfers", 1, 1_024),
+            TransferBytes = Size("chronik.remote.transfer-memory", 0),
+            FlushTimeout = DurationOrZero("chronik.remote.flush-timeout", TimeSpan.FromHours(1)),
+        };
+        if (store.Length > 0 && StoreLocation.Refusal(store) is { } refusal) throw Wrong(StoreKey, refusal);
+        return store.Length > 0 ? settings : null;
     }
 
     private BrokerSettings Broker(bool hasObjectStore, Dictionary<string, string> said) => new(_kafkaNames.Concat(said))

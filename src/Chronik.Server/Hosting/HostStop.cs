@@ -30,15 +30,16 @@ internal sealed class HostStop(ILogger log)
         if (report.Moved > 0) await Task.Delay(Farewell).ConfigureAwait(false);
     }
 
-    /// <summary>Closes connections, then stops the actors.</summary>
+    /// <summary>Closes connections, copies the last records to the object store, and then stops the actors.</summary>
     /// <param name="system">Null if no actors were started.</param>
-    public async Task StopServingAsync(WebApplication app, ActorSystem? system)
+    public async Task StopServingAsync(WebApplication app, ActorSystem? system, StopFlush flush)
     {
         try
         {
             // Does not wait for clients that keep their connections open.
             using (CancellationTokenSource grace = new(ClientsGrace))
                 await app.Services.GetRequiredService<IServer>().StopAsync(grace.Token).ConfigureAwait(false);
+            await AttemptAsync(flush.RunAsync).ConfigureAwait(false);
 
             // Akka may exceed the time limit. Or it returns in time, only logs that actors still run, and continues.
             using (CancellationTokenSource grace = new(ActorsGrace))

@@ -43,6 +43,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
         // A route of its own, because an older node would ignore a parameter, and take the store.
         new("POST", "/cluster/restore/trial", Operators, context => WithDryRunAsync(context, TryRestoreAsync)),
+        new("POST", "/cluster/backup", Operators, BackUpAsync),
         new("POST", "/cluster/backup/verify", Operators, context => WithFlagAsync(context, "quick", quick => VerifyAsync(context, quick))),
         new("GET", "/cluster/backup/topics", Operators, ListKeptAsync),
         new("GET", "/cluster/backup/topics/{topic}", Operators, ListKeptAsync),
@@ -93,8 +94,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     public override Task NotFoundAsync(HttpContext context) => FailAsync(
         context, StatusCodes.Status404NotFound,
         "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
-        + "/cluster/balance, /cluster/moves, /cluster/level, /cluster/restore, /cluster/restore/trial, /cluster/backup/verify, "
-        + "/cluster/backup/topics and /cluster/backup/topics/NAME/restore.");
+        + "/cluster/balance, /cluster/moves, /cluster/level, /cluster/restore, /cluster/restore/trial, /cluster/backup, "
+        + "/cluster/backup/verify, /cluster/backup/topics and /cluster/backup/topics/NAME/restore.");
 
     private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
     {
@@ -204,17 +205,21 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
     }
 
-    /// <summary>A check can take hours, so the answer has a line of JSON for each second. The last one is the result.</summary>
-    private async Task VerifyAsync(HttpContext context, bool isQuick)
-    {
-        (Task<VerifyAnswer> result, Func<VerifyAnswer> progress) = Node.Backup.Verify(readsRecords: !isQuick, context.RequestAborted);
-        context.Response.ContentType = "application/x-ndjson";
-        while (await Task.WhenAny(result, Task.Delay(TimeSpan.FromSeconds(1))).ConfigureAwait(false) != result)
-            await WriteLineAsync(progress()).ConfigureAwait(false);
-        await WriteLineAsync(await result.ConfigureAwait(false)).ConfigureAwait(false);
+    private Task BackUpAsync(HttpContext context) =>
+        WriteLinesAsync(context, Node.Backup.BackUp(context.RequestAborted), ClusterJson.Default.BackupAnswer);
 
-        Task WriteLineAsync(VerifyAnswer line) =>
-            context.Response.WriteAsync(JsonSerializer.Serialize(line, ClusterJson.Default.VerifyAnswer) + "\n", context.RequestAborted);
+    private Task VerifyAsync(HttpContext context, bool isQuick) =>
+        WriteLinesAsync(context, Node.Backup.Verify(readsRecords: !isQuick, context.RequestAborted), ClusterJson.Default.VerifyAnswer);
+
+    /// <summary>The work can take hours, so the answer has a line of JSON for each second. The last one is the result.</summary>
+    private static async Task WriteLinesAsync<T>(HttpContext context, (Task<T> Result, Func<T> Progress) work, JsonTypeInfo<T> type)
+    {
+        context.Response.ContentType = "application/x-ndjson";
+        while (await Task.WhenAny(work.Result, Task.Delay(TimeSpan.FromSeconds(1))).ConfigureAwait(false) != work.Result)
+            await WriteLineAsync(work.Progress()).ConfigureAwait(false);
+        await WriteLineAsync(await work.Result.ConfigureAwait(false)).ConfigureAwait(false);
+
+        Task WriteLineAsync(T line) => context.Response.WriteAsync(JsonSerializer.Serialize(line, type) + "\n", context.RequestAborted);
     }
 
     private async Task ListKeptAsync(HttpContext context)

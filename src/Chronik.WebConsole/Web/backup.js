@@ -1,9 +1,9 @@
 // Says how old the backup in the object store is, and what it lacks.
-import { count, duration, plural } from './format.js';
+import { bytes, count, duration, plural } from './format.js';
 
 /**
  * @typedef {{store: string, secondsBehind: number, pendingBytes: number, lostObjects: number, problem?: string, uncopiedCount: number,
- *   uncopied: string[]}} Backup
+ *   uncopied: string[], unknownPartitions?: number, hasUnknownAge?: boolean, warnings?: string[]}} Backup
  */
 
 const namesMax = 5;
@@ -11,11 +11,25 @@ const namesMax = 5;
 /** @type {(cluster: import('./outage.js').Cluster) => boolean} Only a partition's leader knows how far its copy is. */
 const allLeadersAnswer = ({ partitions, nodes }) => partitions.leaderless === 0 && nodes.every(node => node.report || node.leads === 0);
 
+/** @type {(backup: Backup, cluster: import('./outage.js').Cluster) => string} Why the backup may lack more than it says. */
+function doubtOf({ unknownPartitions = 0 }, cluster) {
+  if (!allLeadersAnswer(cluster)) return ': some partitions have no leader that answers';
+  return unknownPartitions > 0 ? `: the state of ${plural(unknownPartitions, 'partition')} is unknown` : '';
+}
+
+/** @type {(backup: Backup, doubt: string) => string} */
+function stateOf({ secondsBehind, pendingBytes, lostObjects, problem, unknownPartitions = 0, hasUnknownAge }, doubt) {
+  const orMore = doubt && `, or more${doubt}`;
+  if (pendingBytes > 0 && !hasUnknownAge) return `is ${duration(Math.max(1, Math.ceil(secondsBehind)))} behind${orMore}`;
+  if (pendingBytes > unknownPartitions) return `is ${bytes(pendingBytes)} behind, for an unknown time${doubt}`;
+  if (problem || lostObjects > 0) return 'has a problem';
+  return doubt ? `may be behind${doubt}` : 'is up to date';
+}
+
 /** @type {(backup: Backup, cluster: import('./outage.js').Cluster) => string} */
-export function backupSummary({ store, secondsBehind, pendingBytes, lostObjects, problem, uncopiedCount, uncopied }, cluster) {
-  const faultless = allLeadersAnswer(cluster) ? 'is up to date' : 'may be behind: some partitions have no leader that answers';
-  const state = problem || lostObjects > 0 ? 'has a problem' : faultless;
-  const age = pendingBytes > 0 ? `is ${duration(Math.ceil(secondsBehind))} behind` : state;
+export function backupSummary(backup, cluster) {
+  const { store, uncopiedCount, uncopied } = backup;
+  const age = stateOf(backup, doubtOf(backup, cluster));
   const more = uncopiedCount > namesMax ? ` and ${count(uncopiedCount - namesMax)} more` : '';
   const lacks = uncopiedCount > 0 ? ` It lacks ${plural(uncopiedCount, 'topic')}: ${uncopied.slice(0, namesMax).join(', ')}${more}.` : '';
   return `The backup in ${store} ${age}.${lacks}`;
@@ -23,8 +37,10 @@ export function backupSummary({ store, secondsBehind, pendingBytes, lostObjects,
 
 /** @type {(backup?: Backup) => import('./outage.js').Finding[]} */
 export function backupFindings(backup) {
-  if (backup?.problem) return [{ kind: 'warn', what: 'Nothing is copied to the backup.', more: backup.problem }];
-  if (!backup?.lostObjects) return [];
+  /** @type {import('./outage.js').Finding[]} */
+  const warnings = (backup?.warnings ?? []).map(more => ({ kind: 'warn', what: 'The object store weakens a promise.', more }));
+  if (backup?.problem) return [{ kind: 'warn', what: 'Nothing is copied to the backup.', more: backup.problem }, ...warnings];
+  if (!backup?.lostObjects) return warnings;
   const what = `The backup lacks ${plural(backup.lostObjects, 'object')} that the brokers cannot replace by themselves.`;
-  return [{ kind: 'bad', what, todo: 'Put them back. This command names the records:', command: 'verify --quick' }];
+  return [{ kind: 'bad', what, todo: 'Put them back. This command names the records:', command: 'verify --quick' }, ...warnings];
 }

@@ -105,6 +105,9 @@ internal static class BackupSteps
             }
         });
 
+    public static async Task BackUpAsync(NodeFixture node) =>
+        Assert.Null((await node.Node.Backup.BackUp(default).Result.WaitAsync(Eventually.Timeout)).Fault);
+
     public static Task<VerifyAnswer> VerifyAsync(NodeFixture node) => node.Node.Backup.Verify(readsRecords: true, default).Result;
 
     public static Task VerifiedAsync(NodeFixture node) => Eventually.GetAsync(() => VerifyAsync(node), answer => answer.FaultCount == 0);

@@ -2,6 +2,8 @@ using System.Text;
 using Akka.Actor;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 using Chronik.Protocol.RecordBatches;
 using Xunit;
@@ -85,6 +87,36 @@ public sealed class CompactedCopyTests
         await node.Node.Backup.RestoreAsync(request, default);
 
         Assert.Equal(["first", "secret"], NodeFixture.Values(await ServedAsync(node, "undone")));
+    }
+
+    [Fact]
+    public async Task An_undo_gets_deleted_records_that_a_later_rewrite_has_left_out()
+    {
+        await using NodeFixture node = await StartWithAsync(Quick(_store));
+        Partition partition = await CreateAsync(node);
+        await partition.DeleteRecordsAsync(KafkaOffset.Unknown);
+        await ChurnAsync(node, partition, () => _store.Objects.Keys.Any(RangeList.IsKey));
+
+        await node.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone"), default);
+
+        Assert.Equal(["deleted", "kept", "other"], LiveKeys(await ServedAsync(node, "undone")));
+    }
+
+    [Fact]
+    public async Task A_rewrite_does_not_make_a_deletion_count_early()
+    {
+        await using (NodeFixture old = await StartWithAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero }))
+        {
+            Partition partition = await CreateAsync(old);
+            await AppendInTransactionAsync(old, await old.CreateAsync("output", 1, Copied), producer: 1, sequence: 0); // It is not copied.
+            await partition.DeleteRecordsAsync(KafkaOffset.Unknown);
+            await ChurnAsync(old, partition, () => _store.Objects.Keys.Any(RangeList.IsKey));
+            await PutAsync(old, partition, "other", "The leader cleans before or after this upload.");
+            await UploadedAsync(partition);
+        }
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Equal(["deleted", "kept", "other"], LiveKeys(await ServedAsync(fresh)));
     }
 
     private static async Task<Partition> CreateAsync(NodeFixture node)

@@ -97,6 +97,93 @@ public sealed class ErasureTests : IDisposable
         Task ErasedAsync() => Eventually.TrueAsync(() => partition.Erasure is { CleanedTo.Value: 3, IsPending: false });
     }
 
+    [Theory]
+    [InlineData("delete", false)]
+    [InlineData("compact", false)]
+    [InlineData("delete", true)]
+    public async Task Only_objects_with_erased_records_are_uploaded_again(string policy, bool losesLists)
+    {
+        List<long> offsets;
+        await using (NodeFixture node = await NodeFixture.StartAsync(objectStore: Options))
+        {
+            Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing, new("cleanup.policy", policy)]);
+            foreach (string key in (string[])["anna", "bert", "carl"])
+            {
+                await AppendAsync(node, partition, Batch((key, 1, key == "bert" ? "secret" : "kept")));
+                await UploadedAsync(partition);
+            }
+
+            RemoteRange[] before = [.. partition.View.Remote.Ranges];
+            await AppendAsync(node, partition, policy == "delete" ? Marks(("bert", 1)) : Batch(("bert", 2, "newer")));
+            await Eventually.TrueAsync(() => partition.View.Remote.ErasedTo.Value == 4 && !StoreHas("secret"));
+
+            Assert.Equal([true, false, true, false], partition.View.Remote.Ranges.Select(before.Contains));
+            offsets = OffsetsOf(partition);
+        }
+
+        foreach (string list in losesLists ? Directory.GetFiles(_folder, "list-*", SearchOption.AllDirectories) : []) File.Delete(list);
+        await using NodeFixture restored = await NodeFixture.StartAsync(objectStore: Options);
+        Assert.Empty((await restored.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true))).Notes);
+        Assert.Equal(offsets, OffsetsOf(await ServedAsync(restored)));
+    }
+
+    [Fact]
+    public async Task A_round_that_erases_nothing_uploads_nothing_also_after_a_restart()
+    {
+        NodeFixture first = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await first.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+        await AppendAsync(first, partition, Batch(("anna", 1, "kept")));
+        await AppendAsync(first, partition, Marks(("unknown", 1)));
+        await Eventually.TrueAsync(() => partition.Erasure is { CleanedTo.Value: 2, IsPending: false });
+
+        await using NodeFixture node = await first.CrashAsync(objectStore: Options);
+        partition = await ServedAsync(node);
+
+        Assert.Equal(2, partition.View.Remote.ErasedTo.Value);
+        Assert.False(partition.View.Remote.HasRewrites);
+    }
+
+    [Fact]
+    public async Task The_file_of_an_interrupted_upload_goes_with_the_erased_records()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+        await AppendAsync(node, partition, Batch(("anna", 1, "secret")));
+        await UploadedAsync(partition);
+        await File.WriteAllTextAsync(Path.Combine(_folder, StoreKeys.Partition(partition.Id), ".unfinished-1"), "secret");
+
+        await AppendAsync(node, partition, Marks(("anna", 1)));
+
+        await Eventually.TrueAsync(() => !StoreHas("secret"));
+    }
+
+    [Fact]
+    public async Task An_erasure_is_overdue_until_an_object_that_a_restore_has_left_behind_is_deleted()
+    {
+        Partition partition;
+        await using (NodeFixture old = await NodeFixture.StartAsync(objectStore: Options))
+        {
+            partition = await old.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+            await AppendAsync(old, partition, Batch(("anna", 1, "secret")));
+            await UploadedAsync(partition);
+        }
+
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        await node.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        partition = await ServedAsync(node);
+        // The old cluster's last upload arrives late. It has the restored record, and one more.
+        string late = StoreKeys.Range(partition.Id, partition.View.Remote.Ranges[0] with { Next = new KafkaOffset(2) });
+        Options.Store.TryCreate(late, "secret"u8.ToArray(), default);
+
+        await AppendAsync(node, partition, Marks(("anna", 1)));
+
+        await Eventually.TrueAsync(() => partition.Erasure is { IsPending: false, Leftovers.Length: 1, CleanedTo.Value: > 1 });
+        Assert.Equal([late], partition.Erasure.LeftoversWithErased(partition.View));
+        Assert.Equal(1, node.Node.Backup.Backups.Node.Compaction.OverdueErasures);
+        Options.Store.Delete([late], default);
+        await Eventually.TrueAsync(() => node.Node.Backup.Backups.Node.Compaction.OverdueErasures == 0 && !StoreHas("secret"));
+    }
+
     [Fact]
     public async Task An_erasure_is_overdue_while_copying_is_paused()
     {

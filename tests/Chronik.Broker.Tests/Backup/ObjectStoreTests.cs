@@ -103,7 +103,7 @@ public sealed class ObjectStoreTests
     }
 
     [Fact]
-    public async Task An_object_names_the_start_of_the_log_also_if_records_are_deleted_just_before_its_upload()
+    public async Task A_restore_begins_at_the_start_of_the_log_also_if_records_are_deleted_just_before_their_upload()
     {
         await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options() with { UploadInterval = TimeSpan.Zero });
         Partition partition = await node.CreateAsync("orders", 1, Copied);
@@ -114,7 +114,7 @@ public sealed class ObjectStoreTests
         await Eventually.TrueAsync(() => Gauge(node, "chronik.remote.pending.bytes") == 0);
         for (int i = 1; i < 5; i++) await node.AppendAsync(partition, $"{i}");
 
-        // A round chooses its work, and then asks the store for its owner.
+        // The scheduler finds its work, and then asks the store for its owner.
         _store.NextFault = () =>
         {
             bool isUploadDue = Gauge(node, "chronik.remote.pending.bytes") > 0;
@@ -124,8 +124,7 @@ public sealed class ObjectStoreTests
         await ConfigureAsync(node, ("remote.log.copy.disable", "false"));
         await UploadedAsync(partition);
 
-        RemoteRange range = Assert.Single(partition.View.Remote.Ranges);
-        Assert.Equal((3, 3), (range.First.Value, range.LogStart.Value));
+        await PlannedAsync(_store, partition, plan => plan is { Begin.Value: 3, End.Value: 5, Ranges.Count: 1 });
     }
 
     [Fact]
@@ -307,6 +306,7 @@ public sealed class ObjectStoreTests
             for (int i = 0; i < 20; i++) await old.AppendAsync(partition, $"{i} {new string('x', 1000)}");
             await UploadedAsync(partition);
             await partition.DeleteRecordsAsync(new KafkaOffset(5));
+            await PlannedAsync(_store, partition, plan => plan.Begin.Value == 5);
             await old.AppendAsync(partition, "last");
             await UploadedAsync(partition);
             newest = ObjectsOf(partition)[^1];

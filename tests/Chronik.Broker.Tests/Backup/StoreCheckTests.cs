@@ -73,7 +73,9 @@ public sealed class StoreCheckTests
         RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsDry: true));
 
         Assert.Equal(
-            [$"Objects are missing, so these offsets are lost: orders-0 from {range.First} to {range.Next.Value - 1}."], result.Notes);
+            "Objects are missing, or records were deleted before their copy, so these offsets are lost: "
+                + $"orders-0 from {range.First} to {range.Next.Value - 1}.",
+            Assert.Single(result.Notes));
     }
 
     [Fact]

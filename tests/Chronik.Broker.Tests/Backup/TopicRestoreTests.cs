@@ -65,6 +65,34 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    public async Task Deleted_records_come_back_until_the_listed_time_and_not_afterwards()
+    {
+        _store.Clock = () => DateTimeOffset.UnixEpoch;
+        ObjectStoreOptions options = Quick(_store) with { UploadInterval = TimeSpan.FromDays(1) };
+        await using NodeFixture node = await StartAsOwnerAsync(options);
+        Partition partition = await node.CreateAsync("orders", 1, Copied, new("key.index", "versions"), new("key.erase.ms", "14400000"));
+        await BackUpAsync(node);
+        foreach (string value in (string[])["deleted", "kept"]) await PutAsync(node, partition, value, value); // They share an object.
+        await BackUpAsync(node);
+        await partition.DeleteRecordsAsync(new KafkaOffset(1));
+        await BackUpAsync(node);
+
+        DateTimeOffset? until = Assert.Single(await node.Node.Backup.ListAsync("orders", default)).KeptUntil;
+
+        Assert.Equal(DateTimeOffset.UnixEpoch.AddHours(1) - (2 * options.HeartbeatInterval), until);
+        await ReachAsync(until!.Value.AddMilliseconds(-1));
+        Assert.Equal(["deleted", "kept"], NodeFixture.Values(await UndoAsync(node, _request)));
+        await ReachAsync(until.Value);
+        Assert.Equal(["kept"], NodeFixture.Values(await UndoAsync(node, _request with { NewName = "late" })));
+
+        Task ReachAsync(DateTimeOffset time)
+        {
+            _store.Clock = () => time;
+            return Eventually.TrueAsync(() => StoreHeartbeat.ReadStoreTime(_store, owner: 1, default) == time);
+        }
+    }
+
+    [Fact]
     public async Task A_transaction_that_crosses_the_cut_is_aborted()
     {
         await using NodeFixture node = await StartAsOwnerAsync(Quick(_store));

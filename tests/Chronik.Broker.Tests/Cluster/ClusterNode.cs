@@ -56,9 +56,9 @@ internal sealed class ClusterNode : IAsyncDisposable
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, Storage.Meters, options.Time, _system) : null,
         };
         _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local)));
-        PartitionBackups copies = new(Context, _local);
-        ReplicaCalls calls = new(Context, copies, new(Context, new()));
-        if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(Context, _local, copies, calls, _system);
+        PartitionBackups backups = new(Context, _local);
+        ReplicaCalls calls = new(Context, backups, new(Context, new()));
+        if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(backups, calls, _system);
         Storage.CheckpointWanted += partitionId => _partitions.Tell(new CheckpointNeeded(partitionId), ActorRefs.NoSender);
         _releaser = _system.ActorOf(Props.Create(() => new Releaser()));
         _system.EventStream.Subscribe(_releaser, typeof(SuppressedDeadLetter));

@@ -39,6 +39,9 @@ internal sealed class FormerRecords
 
     public long Start { get; }
 
+    /// <summary>This or an earlier lost cluster has deleted the records before it.</summary>
+    public long DeletedTo => Math.Max(Start, _before?.DeletedTo ?? 0);
+
     public long End { get; }
 
     /// <summary>Clients may have seen the offsets before it, in any lost cluster.</summary>

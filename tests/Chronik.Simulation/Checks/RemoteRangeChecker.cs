@@ -137,7 +137,8 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     {
         sim.Used.Add(Feature.Rewrites);
         if (added[^1].Next < End) throw Violation($"a rewrite ends at {added[^1].Next}, the copy had come to {End}");
-        if (added[^1].Next > LogStart) _unlisted = (added[^1], ListedEnd);
+        RemoteRange last = added.Last(range => range.IsRewritten); // An erasure keeps the ranges that it has not changed.
+        if (last.Next > LogStart) _unlisted = (last, ListedEnd);
         _replaced.AddRange(Drop(range => range.Next > added[0].First));
         End = _ranges.LastOrDefault().Next;
     }
@@ -162,7 +163,9 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     {
         KafkaOffset end = _ranges.Count > 0 && _ranges[^1].Next > End ? _ranges[^1].Next : End;
         if (range.First < end) throw Violation($"the range {range.First} to {range.Next} overlaps those up to {end}");
-        bool isAfterGap = range.First > end && range.First > LogStart && (IsRestored || range.First > RemoteRanges.BeginOf([range]));
+        // A restore may have a gap where the lost cluster had deleted records before their upload.
+        bool wasDeleted = !IsRestored && (range.First <= range.LogStart || range.First.Value <= Records.Former?.DeletedTo);
+        bool isAfterGap = range.First > end && range.First > LogStart && !wasDeleted;
         if (isAfterGap) throw Violation($"there is a gap between the ranges up to {end} and that from {range.First} to {range.Next}");
         RequireCommitted(range);
         _ranges.Add(range);

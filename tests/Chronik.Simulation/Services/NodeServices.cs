@@ -34,7 +34,7 @@ internal sealed class NodeServices : IDisposable
 
     public LocalPartitions Partitions { get; } = new();
 
-    public PartitionBackups Copies => field ??= new(Context, Partitions);
+    public PartitionBackups Backups => field ??= new(Context, Partitions);
 
     public NodeTasks Tasks { get; }
 

@@ -7,6 +7,7 @@ namespace Chronik.Simulation.Store;
 internal sealed class Bucket
 {
     public const string Owners = "owner/"; // Clusters compete for these objects.
+    private const string Probes = "probe/"; // A controller tries to replace these on purpose.
 
     private readonly Dictionary<string, byte[]> _objects = [];
     private readonly Dictionary<string, ulong> _written = []; // Every object that was ever written.
@@ -28,7 +29,8 @@ internal sealed class Bucket
     public bool TryCreate(string key, byte[] content)
     {
         ulong hash = Batches.Hash(content);
-        if (!_written.TryAdd(key, hash) && _written[key] != hash && !key.StartsWith(Owners, StringComparison.Ordinal))
+        bool mayDiffer = key.StartsWith(Owners, StringComparison.Ordinal) || key.StartsWith(Probes, StringComparison.Ordinal);
+        if (!_written.TryAdd(key, hash) && _written[key] != hash && !mayDiffer)
             throw new SimulationFailure($"{key} is written again with other content");
         if (_objects.TryGetValue(key, out byte[]? there)) return there.AsSpan().SequenceEqual(content);
         _objects.Add(key, content);

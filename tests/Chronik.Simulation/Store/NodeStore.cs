@@ -6,7 +6,7 @@ namespace Chronik.Simulation.Store;
 /// A node's connection to the bucket: requests are slow, refused, unanswered, late or repeated. A sent request arrives even if the node
 /// dies.
 /// </summary>
-internal sealed class NodeStore(Simulation sim, NodeThread thread, SimRandom random) : IObjectStore
+internal sealed class NodeStore(Simulation sim, SimRandom random) : IObjectStore
 {
     private const int LateMax = 5;
 
@@ -46,14 +46,14 @@ internal sealed class NodeStore(Simulation sim, NodeThread thread, SimRandom ran
         long arrives = random.Between(p.DelayMicros / 10, p.DelayMicros);
         if (sim.Store!.IsAway || (!sim.Store.IsCalm && random.Chance(p.Refusals)))
         {
-            thread.Pause(sim.Store.IsAway ? p.DeadlineMicros : arrives);
+            NodeThread.Current.Pause(sim.Store.IsAway ? p.DeadlineMicros : arrives);
             throw new ObjectStoreException("slow down") { IsTransient = true };
         }
 
         bool isLost = !sim.Store.IsCalm && random.Chance(p.Losses);
         Send(isLost ? random.Between(arrives, 3 * p.DeadlineMicros) : arrives);
         if (!sim.Store.IsCalm && random.Chance(p.Repetitions)) Send(random.Between(arrives, 3 * p.DeadlineMicros));
-        thread.Pause(isLost ? p.DeadlineMicros : 2 * arrives);
+        NodeThread.Current.Pause(isLost ? p.DeadlineMicros : 2 * arrives);
         return isLost ? throw new ObjectStoreException("no answer came") { IsTransient = true } : result;
 
         void Send(long delay) => sim.After(delay, () =>

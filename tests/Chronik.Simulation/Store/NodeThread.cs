@@ -8,6 +8,9 @@ internal sealed class NodeThread
 {
     private const int StackBytes = 512 << 10;
 
+    [ThreadStatic]
+    private static NodeThread? _current;
+
     // These events do not spin. On a busy machine, a spinning thread gives its processor away for milliseconds.
     private readonly AutoResetEvent _turn = new(false);
     private readonly AutoResetEvent _yielded = new(false);
@@ -26,6 +29,9 @@ internal sealed class NodeThread
         _thread = new Thread(() => Run(body), StackBytes) { IsBackground = true };
         node.Plan(0, Continue);
     }
+
+    /// <summary>The caller's thread.</summary>
+    public static NodeThread Current => _current ?? throw new SimulationFailure("a blocking call is made outside a node's threads");
 
     /// <summary>Cancelled when the node goes down.</summary>
     public CancellationToken Stopped => _stop.Token;
@@ -63,6 +69,7 @@ internal sealed class NodeThread
 
     private void Run(Action body)
     {
+        _current = this;
         try
         {
             body();

@@ -44,7 +44,7 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
     {
         PublishedMetadata metadata = new();
         metadata.Set(Fault == ShellFault.RestoreWithoutGap ? Formed(clusterId, FeatureLevel.Recoverable - 1) : _image, new KafkaOffset(1));
-        ObjectStoreOptions options = new(new OperatorStore(lost.Store!.Bucket, _random, isReadOnly));
+        ObjectStoreOptions options = new(new OperatorStore(lost.Store!.Bucket, _random, isReadOnly)) { Transfers = 1 };
         ClusterRestore restore = new(options, metadata, (command, _) => Task.FromResult(Decide(WithPlant((RestoreTopics)command))));
         while (true)
         {

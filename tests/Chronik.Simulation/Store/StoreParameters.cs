@@ -12,6 +12,12 @@ internal sealed record StoreParameters
     /// <summary>How much of the copied records the replicas keep; -1 for all.</summary>
     public long LocalBytes { get; init; } = -1;
 
+    /// <summary>The partitions that a node copies or restores at once.</summary>
+    public int Transfers { get; init; } = 4;
+
+    /// <summary>The memory for their objects.</summary>
+    public long TransferBytes { get; init; } = 1 << 20;
+
     /// <summary>How often nodes check for work.</summary>
     public long CheckMicros { get; init; } = 200_000;
 
@@ -68,6 +74,8 @@ internal sealed record StoreParameters
             LocalBytes = random.Chance(0.5) ? random.Logarithmic(1 << 10, 32 << 10) : -1,
             GoesOn = random.Chance(0.6),
             KeepMicros = random.Chance(0.7) ? random.Logarithmic(500_000, 20_000_000) : 0,
+            Transfers = (int)random.Between(1, 6),
+            TransferBytes = random.Logarithmic(1_000, 100_000),
         };
     }
 }

@@ -8,8 +8,8 @@ using Chronik.Simulation.Services;
 
 namespace Chronik.Simulation.Store;
 
-/// <summary>Runs a node's production rounds with the object store, on their own thread.</summary>
-internal sealed class StoreWorker : IReplicaCalls
+/// <summary>Runs a node's production scheduler for the object store as events of the node, and its jobs on threads.</summary>
+internal sealed class StoreWorker : IReplicaCalls, IJobThreads
 {
     private const long CheckMicros = 20_000;
     private const long MailboxMicros = 1_000;
@@ -17,20 +17,44 @@ internal sealed class StoreWorker : IReplicaCalls
     private readonly Simulation _sim;
     private readonly Node _node;
     private readonly SimRandom _random;
-    private readonly NodeThread _thread;
+    private readonly List<NodeThread> _threads = [];
+    private readonly Stack<Action<Action<CancellationToken>>> _idle = []; // Each gives work to a thread that waits for some.
+    private BackupScheduler? _scheduler;
+    private long _plannedRuns; // Only the last planned run of the scheduler happens.
 
     public StoreWorker(Simulation sim, Node node, SimRandom random)
     {
         _sim = sim;
         _node = node;
         _random = random;
-        _thread = new NodeThread(node, Run);
+        Options = OptionsOf(sim, random);
+        PlanRun(sim.Parameters.Store!.CheckMicros);
     }
+
+    public ObjectStoreOptions Options { get; }
+
+    /// <summary>Null until the scheduler has started.</summary>
+    public ObjectStoreStatus? Status { get; private set; }
 
     /// <summary>True if the node showed no pending bytes when it last looked for work.</summary>
     public bool HasNothingPending { get; private set; }
 
-    public void Stop() => _thread.Stop();
+    public void Stop()
+    {
+        foreach (NodeThread thread in _threads) thread.Stop();
+        Status?.Dispose();
+    }
+
+    /// <summary>Runs blocking production code on a thread of this node.</summary>
+    public void Start(Action<CancellationToken> work)
+    {
+        if (_idle.TryPop(out Action<Action<CancellationToken>>? give)) give(work);
+        else _threads.Add(new NodeThread(_node, () => Serve(work)));
+    }
+
+    void IJobThreads.Wake() => PlanRun(0);
+
+    void IReplicaCalls.Pause(TimeSpan pause, CancellationToken cancellation) => NodeThread.Current.Pause((long)pause.TotalMicroseconds);
 
     bool IReplicaCalls.ChangeRemoteLog(Partition partition, RemoteLogChange change, CancellationToken cancellation) =>
         Ask(partition, replica => replica.ChangeRemoteLog(change));
@@ -50,7 +74,7 @@ internal sealed class StoreWorker : IReplicaCalls
     bool IReplicaCalls.Await(Partition partition, Func<PartitionView, bool> condition, TimeSpan timeout, CancellationToken cancellation)
     {
         long end = _sim.Now + (long)timeout.TotalMicroseconds;
-        if (!condition(partition.Published)) _thread.Await(Look);
+        if (!condition(partition.Published)) NodeThread.Current.Await(Look);
         return condition(partition.Published);
 
         void Look(Action goOn) => _node.Plan(CheckMicros, () =>
@@ -62,9 +86,9 @@ internal sealed class StoreWorker : IReplicaCalls
 
     IReadOnlyList<CopyDescribed> IReplicaCalls.DescribeCopies(DescribeCopies request, CancellationToken cancellation)
     {
-        _thread.Pause(_random.Between(0, MailboxMicros));
+        NodeThread.Current.Pause(_random.Between(0, MailboxMicros));
         IEnumerable<Node> answering = _sim.Nodes.Where(node => node.Store is not null && _random.Chance(0.9));
-        IEnumerable<CopyDescribed> copies = answering.SelectMany(node => node.Services!.Copies.Answer(request).Copies);
+        IEnumerable<CopyDescribed> copies = answering.SelectMany(node => node.Services!.Backups.Answer(request).Copies);
         return [.. copies.Select(copy => _sim.Plant.Shell == ShellFault.PositionBeforeCopy ? copy with { CopiedTo = copy.End } : copy)];
     }
 
@@ -75,7 +99,7 @@ internal sealed class StoreWorker : IReplicaCalls
     {
         T answer = default!;
         bool isAnswered = false;
-        _thread.Await(goOn => _node.Plan(_random.Between(0, MailboxMicros), () =>
+        NodeThread.Current.Await(goOn => _node.Plan(_random.Between(0, MailboxMicros), () =>
         {
             if (_node.Replicas[_sim.IndexOf(partition.Id)] is { HasEnded: false } replica)
             {
@@ -88,40 +112,60 @@ internal sealed class StoreWorker : IReplicaCalls
         return isAnswered ? answer : throw new TimeoutException($"{partition.Name} does not answer");
     }
 
-    /// <summary>Skips rounds without work, so that the thread need not wake.</summary>
-    private void AwaitWork(BackupScheduler rounds, ObjectStoreStatus status, TimeSpan pause)
+    private static ObjectStoreOptions OptionsOf(Simulation sim, SimRandom random)
     {
-        _thread.Await(goOn => Look(pause, goOn));
-
-        void Look(TimeSpan delay, Action goOn) => _node.Plan((long)delay.TotalMicroseconds, () =>
+        StoreParameters p = sim.Parameters.Store!;
+        return new(new NodeStore(sim, random))
         {
-            bool isIdle = rounds.IsIdle;
-            HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && status.Describe("").PendingBytes == 0;
-            if (HasNothingPending) _sim.Store!.Check.ShowsNothingPending(_node);
-            if (isIdle) Look(TimeSpan.FromMicroseconds(_sim.Parameters.Store!.CheckMicros), goOn);
-            else goOn();
+            UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
+            KeepDeleted = TimeSpan.FromMicroseconds(sim.Plant.Shell == ShellFault.DeleteEarly ? 0 : p.KeepMicros),
+            HeartbeatInterval = TimeSpan.FromMicroseconds(p.SignMicros),
+            PlantedFault = sim.Plant.Store,
+            RangeBytes = p.RangeBytes,
+            Transfers = p.Transfers,
+            TransferBytes = p.TransferBytes,
+            PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
+            CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),
+        };
+    }
+
+    /// <summary>A thread stays for further work, because starting one costs real time.</summary>
+    private void Serve(Action<CancellationToken> work)
+    {
+        NodeThread thread = NodeThread.Current;
+        while (true)
+        {
+            work(thread.Stopped);
+            thread.Await(goOn => _idle.Push(next =>
+            {
+                work = next;
+                _node.Plan(0, goOn);
+            }));
+        }
+    }
+
+    private void PlanRun(long delay)
+    {
+        long run = ++_plannedRuns;
+        _node.Plan(delay, () =>
+        {
+            if (run == _plannedRuns) Run();
         });
     }
 
     private void Run()
     {
-        StoreParameters p = _sim.Parameters.Store!;
-        NodeServices services = _node.Services!;
-        ObjectStoreOptions options = new(new NodeStore(_sim, _thread, _random))
-        {
-            UploadInterval = TimeSpan.FromMicroseconds(p.UploadMicros),
-            KeepDeleted = TimeSpan.FromMicroseconds(_sim.Plant.Shell == ShellFault.DeleteEarly ? 0 : p.KeepMicros),
-            HeartbeatInterval = TimeSpan.FromMicroseconds(p.SignMicros),
-            PlantedFault = _sim.Plant.Store,
-            RangeBytes = p.RangeBytes,
-            PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
-            CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),
-        };
+        _scheduler ??= CreateScheduler();
+        PlanRun((long)Math.Ceiling(_scheduler.Run().TotalMicroseconds) + 1);
+        HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && Status!.Measure().Bytes == 0;
+        if (HasNothingPending) _sim.Store!.Check.ShowsNothingPending(_node);
+    }
 
-        ObjectStoreStatus status = new(services.Context.Storage.Meters);
-        using BackupScheduler rounds = new(
-            services.Context, services.Partitions, services.Copies, options, this, NoLogger.Instance,
-            new Random(_random.Next(int.MaxValue)), status);
-        for (TimeSpan pause = options.CheckInterval; ; pause = rounds.Run(_thread.Stopped)) AwaitWork(rounds, status, pause);
+    private BackupScheduler CreateScheduler()
+    {
+        NodeServices services = _node.Services!;
+        Status = new ObjectStoreStatus(services.Context.Storage.Meters) { Measure = services.Backups.Measure };
+        BackupContext context = new(services.Backups, this, Options, Status, new StoreLog(_sim, _node));
+        return new BackupScheduler(context, this, new Random(_random.Next(int.MaxValue)));
     }
 }

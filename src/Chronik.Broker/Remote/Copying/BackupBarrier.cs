@@ -4,28 +4,173 @@ using Chronik.Model;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>Finds out when the store has all records that a topic had when this object was made. It asks their leaders to hurry.</summary>
-internal sealed class BackupBarrier(NodeContext node, IReplicaCalls replicas, TopicId topicId)
+internal enum BarrierScope
 {
-    private readonly Dictionary<int, long> _ends = [];
-    private readonly HashSet<int> _reached = [];
-    private bool _hasHurriedAll;
+    /// <summary>All committed records. Those after the beginning of an open transaction reach the store only when it has ended.</summary>
+    Records,
 
-    /// <summary>Also true once the topic is deleted or no longer copied.</summary>
+    /// <summary>The records that can be copied now.</summary>
+    StableRecords,
+
+    /// <summary>Records, positions, deletions and the metadata. Needs level 7.</summary>
+    Everything,
+
+    /// <summary>Stable records, positions and the metadata, as far as this node leads them, and for as long.</summary>
+    ThisNode,
+}
+
+/// <summary>
+/// Finds out when the store has all that was written before this object was made. It notes where each partition ends when its leader first
+/// answers, and then asks again for the partitions that are not there yet. One thread at a time may poll it.
+/// </summary>
+internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replicas, BarrierScope scope)
+{
+    private const int PollsToDouble = 8; // A pause is this part of the time waited so far.
+
+    private readonly NodeContext _node = local.Node;
+    private readonly long _began = local.Node.Time.GetTimestamp();
+    private readonly Dictionary<PartitionId, BarrierMark> _open = [];
+    private long? _metadataEnd;
+    private long? _polledAt;
+    private bool _hasMarks;
+
+    /// <summary>Null for all topics.</summary>
+    public IReadOnlyCollection<TopicId>? Topics { get; init; }
+
+    /// <summary>False to wait for the uploads that come by themselves.</summary>
+    public bool Hurries { get; init; } = true;
+
+    /// <summary>True if records were deleted before the store got them.</summary>
+    public bool HasMissedRecords { get; private set; }
+
+    /// <summary>The number of partitions that the barrier waits for, or has waited for.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>The partitions that the barrier still waits for.</summary>
+    public IReadOnlyCollection<BarrierMark> Open => _open.Values;
+
+    /// <summary>True while the barrier cannot tell which topics exist, because no controller has answered, or this node lags.</summary>
+    public bool AwaitsMetadata => !_hasMarks;
+
+    /// <summary>Objects of the finished partitions that are damaged or lost.</summary>
+    public int LostObjects { get; private set; }
+
+    /// <summary>The last timestamp at which a partition came closer to its end.</summary>
+    public long AdvancedAt { get; private set; } = local.Node.Time.GetTimestamp();
+
+    private bool IncludesState => scope is BarrierScope.Everything or BarrierScope.ThisNode;
+
+    /// <summary>A barrier that has waited for long is asked seldom.</summary>
+    public bool IsPollDue(TimeSpan shortest, TimeSpan longest) =>
+        _polledAt is not { } at || _node.Time.GetElapsedTime(at) >= PauseWithin(shortest, longest);
+
+    /// <summary>Asks the leaders. A topic no longer counts once it is deleted or no longer copied.</summary>
     public bool IsReached(CancellationToken cancellation)
     {
-        MetadataImage image = node.Metadata.Image;
-        if (!image.TopicsById.TryGetValue(topicId, out TopicImage? topic)) return true;
-        if (!RemoteConfigs.IsCopied(image, topic, node.Self, node.Settings) || _reached.Count >= topic.Partitions.Length) return true;
-        DescribeCopies request = new([topicId.Value]) { Hurries = !_hasHurriedAll };
-        IReadOnlyList<CopyDescribed> copies = replicas.DescribeCopies(request, cancellation);
-        _hasHurriedAll = copies.Count > 0 && copies.All(copy => copy.IsWhole); // A new leader may not have been ready for the request.
-        foreach (CopyDescribed copy in copies)
+        _polledAt = _node.Time.GetTimestamp();
+        if (!_hasMarks && !TryMark(cancellation)) return false;
+        DropEnded(_node.Metadata.Image);
+        if (_open.Count == 0) return true;
+        TimeSpan waited = _node.Time.GetElapsedTime(_began);
+        foreach (BarrierMark mark in _open.Values) mark.HasLeader = false;
+        foreach (CopyDescribed copy in Ask(RequestForOpen(), cancellation)) Note(copy, waited);
+        if (scope == BarrierScope.ThisNode) Drop(mark => !mark.HasLeader);
+        return _open.Count == 0;
+    }
+
+    /// <summary>Polls until the barrier is reached. False if the caller gives up.</summary>
+    /// <param name="interval">The longest pause between two polls.</param>
+    /// <param name="goesOn">Called after each poll that has failed.</param>
+    public bool Await(TimeSpan interval, Func<bool> goesOn, CancellationToken cancellation)
+    {
+        while (!IsReached(cancellation))
         {
-            _ends.TryAdd(copy.Partition, copy.End);
-            if (copy.IsWhole && copy.CopiedTo >= _ends[copy.Partition]) _reached.Add(copy.Partition);
+            if (!goesOn()) return false;
+            replicas.Pause(PauseWithin(interval / 50, interval), cancellation);
         }
 
-        return _reached.Count >= topic.Partitions.Length;
+        return true;
+    }
+
+    private TimeSpan PauseWithin(TimeSpan shortest, TimeSpan longest) => TimeSpan.FromTicks(
+        Math.Clamp(_node.Time.GetElapsedTime(_began).Ticks / PollsToDouble, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
+
+    private IReadOnlyList<CopyDescribed> Ask(DescribeCopies request, CancellationToken cancellation) =>
+        scope == BarrierScope.ThisNode ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
+
+    /// <summary>Lists the partitions. False while this node may not know of all topics.</summary>
+    private bool TryMark(CancellationToken cancellation)
+    {
+        bool asksController = Topics is null && scope != BarrierScope.ThisNode && _node.Level >= FeatureLevel.Verifiable;
+        if (asksController) _metadataEnd ??= Ask(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
+        (MetadataImage image, KafkaOffset end) = _node.Metadata.Latest;
+        if (asksController && !(end.Value >= _metadataEnd)) return false;
+        foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            if (Topics?.Contains(topic.Id) == false || !(IncludesState || IsCopied(image, topic))) continue;
+            for (int i = 0; i < topic.Partitions.Length; i++) Mark(new PartitionId(topic.Id, i), topic.Name);
+        }
+
+        if (IncludesState) Mark(PartitionId.Metadata, TopicNames.ClusterMetadata);
+        Count = _open.Count;
+        _hasMarks = true;
+        return true;
+
+        void Mark(PartitionId id, string topic) => _open[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope);
+    }
+
+    private bool IsCopied(MetadataImage image, TopicImage topic) => RemoteConfigs.IsCopied(image, topic, _node.Self, _node.Settings);
+
+    private void DropEnded(MetadataImage image)
+    {
+        foreach (IGrouping<TopicId, BarrierMark> marks in _open.Values.GroupBy(mark => mark.Id.Topic).ToList())
+        {
+            if (marks.Key == TopicId.ClusterMetadata) continue;
+            TopicImage? topic = image.TopicsById.GetValueOrDefault(marks.Key);
+            HasMissedRecords |= topic is null;
+            bool needsRecords = topic is not null && IsCopied(image, topic);
+            foreach (BarrierMark mark in marks)
+            {
+                mark.NeedsRecords = needsRecords;
+                if (topic is null || !(needsRecords || IncludesState)) _open.Remove(mark.Id);
+            }
+        }
+    }
+
+    private void Drop(Func<BarrierMark, bool> isOver)
+    {
+        foreach (BarrierMark mark in _open.Values.Where(isOver).ToList()) _open.Remove(mark.Id);
+    }
+
+    private DescribeCopies RequestForOpen()
+    {
+        Dictionary<Guid, long[]> ends = [];
+        foreach (IGrouping<TopicId, BarrierMark> marks in _open.Values.GroupBy(mark => mark.Id.Topic))
+        {
+            int partitions = _node.Metadata.Image.TopicsById.GetValueOrDefault(marks.Key)?.Partitions.Length ?? 0;
+            long[] wanted = new long[Math.Max(partitions, marks.Max(mark => mark.Id.Partition) + 1)];
+            Array.Fill(wanted, DescribeCopies.NotAsked);
+            foreach (BarrierMark mark in marks) wanted[mark.Id.Partition] = mark.WantedEnd ?? long.MaxValue;
+            ends[marks.Key.Value] = wanted;
+        }
+
+        return new DescribeCopies([.. ends.Keys]) { Hurries = Hurries, Flushes = IncludesState, Ends = ends, IncludesRestoring = true };
+    }
+
+    private void Note(CopyDescribed copy, TimeSpan waited)
+    {
+        if (!_open.TryGetValue(new PartitionId(new TopicId(copy.Topic), copy.Partition), out BarrierMark? mark)) return;
+        if (copy.IsRestoring && mark.WantedEnd is not null) return; // Another leader has served the partition, so this answer is old.
+        if (mark.Last is { IsRestoring: false } last)
+        {
+            HasMissedRecords |= copy.LogStart > last.CopiedTo && last.CopiedTo < mark.WantedEnd;
+            if (copy.CopiedTo > last.CopiedTo) AdvancedAt = _node.Time.GetTimestamp();
+        }
+
+        mark.Note(copy, waited);
+        if (mark.Obstacle is not null) return;
+        _open.Remove(mark.Id);
+        LostObjects += copy.LostObjects ?? 0;
+        AdvancedAt = _node.Time.GetTimestamp();
     }
 }

@@ -5,91 +5,77 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Remote;
 
+/// <summary>A description that the store has.</summary>
+internal sealed record WrittenDescription(string Key, byte[] Bytes, IReadOnlyList<StoredTopic> Topics);
+
 /// <summary>
 /// Describes the cluster's topics and settings in the object store. The controller writes a new description after each change. The
-/// object's name contains the metadata's offset. When a description is old enough, the topics that it lacks are deleted from the store,
-/// and then the descriptions before it.
+/// object's name begins with the metadata's offset. The calls block.
 /// </summary>
-internal sealed class ClusterDescription(NodeContext node, IObjectStore store, DeletionDelay delay, TimeSpan cleaningDelay)
+/// <param name="epoch">The controller's.</param>
+internal sealed class ClusterDescription(BackupContext context, LeaderEpoch epoch)
 {
     private const long ProducerIdsApart = 1_000_000; // Rounds the next producer id up, so that new ids rarely need a new description.
 
-    private byte[]? _written;
-    private MetadataImage? _describedImage;
-    private (long Since, TimeSpan Wait)? _cleaning;
+    private readonly IObjectStore _store = context.Store;
+    private WrittenDescription? _last;
+    private long _count;
 
-    /// <summary>True when the metadata has changed since the last description.</summary>
-    public bool IsDue => !ReferenceEquals(_describedImage, node.Metadata.Image);
+    /// <summary>False while the restored topics are not in the metadata yet.</summary>
+    public bool IsPossible(MetadataImage image) => image.ClusterId.Length > 0
+        && !(context.Ownership.Plan is { IsTakeOver: false } plan && image.NextProducerId < plan.NextProducerId);
 
-    /// <summary>True when the store may contain deleted topics.</summary>
-    public bool IsCleaningDue => _cleaning is { } next && node.Time.GetElapsedTime(next.Since) >= next.Wait;
-
-    /// <summary>Makes the next <see cref="Write"/> write, because the store may have lost the description, or have another one.</summary>
-    public void Invalidate() => (_written, _describedImage) = (null, null);
-
-    /// <summary>Writes the description if it has changed.</summary>
-    /// <param name="owner">This cluster's number among the store's owners.</param>
-    /// <param name="plan">The plan of a cluster that is being restored, or null.</param>
-    /// <param name="cancellation">Cancels the call.</param>
-    /// <exception cref="ObjectStoreException">The store refused the object.</exception>
-    public void Write(int owner, RestorePlan? plan, CancellationToken cancellation)
+    /// <summary>Makes the store have the description of an image. Since level 7, it keeps deleted topics until they are released.</summary>
+    /// <param name="end">The end of the log from which the image was built.</param>
+    /// <param name="released">The deleted topics that the <see cref="DeletionGate"/> has let through.</param>
+    /// <param name="isCheck">True to test that the last object is still there, and intact.</param>
+    /// <returns>Null if another description has taken the name. The next offset then gets this one.</returns>
+    public WrittenDescription? Write(
+        MetadataImage image, KafkaOffset end, IReadOnlySet<Guid> released, bool isCheck, CancellationToken cancellation)
     {
-        (MetadataImage image, KafkaOffset end) = node.Metadata.Latest;
-        // The restored topics are not in the metadata yet.
-        bool isEmptyYet = image.ClusterId.Length == 0 || (plan is { IsTakeOver: false } && image.NextProducerId < plan.NextProducerId);
-        if (isEmptyYet) return;
-        byte[] description = StoredJson.ToBytes(Describe(image));
-        if (_written is null || !_written.AsSpan().SequenceEqual(description))
-        {
-            // The name may be taken by a description with the defaults of another file. Then the next offset gets this one.
-            _written = store.TryCreate(StoreKeys.Cluster(owner, end), description, cancellation) ? description : null;
-            _cleaning = (node.Time.GetTimestamp(), cleaningDelay);
-        }
-
-        _describedImage = image;
+        bool keepsDeleted = image.Level >= FeatureLevel.Verifiable;
+        StoredCluster cluster = Describe(image);
+        if (keepsDeleted) cluster = WithDeleted(cluster, _last?.Topics ?? ReadLatestTopics(cancellation), released);
+        byte[] bytes = StoredJson.ToBytes(cluster);
+        if (_last is { } last && last.Bytes.AsSpan().SequenceEqual(bytes) && (!isCheck || IsIntact(last, cancellation))) return last;
+        string key = StoreKeys.Cluster(context.Ownership.Number, end);
+        if (keepsDeleted) key = $"{key}-{StoreKeys.Format(epoch.Value)}-{StoreKeys.Format(++_count)}";
+        // The store may get the object although the call fails. So the next call must write, and must keep this one's topics.
+        _last = new WrittenDescription(key, [], cluster.Topics);
+        if (!_store.TryCreate(key, bytes, cancellation)) return null;
+        _last = _last with { Bytes = bytes };
+        return _last;
     }
 
-    /// <summary>
-    /// Deletes older descriptions, and the objects of topics that only these contain. Such topics are deleted, unless a later restore has
-    /// brought them back with their ids.
-    /// </summary>
-    /// <exception cref="ObjectStoreException">The store refused a request.</exception>
-    public void Clean(int owner, CancellationToken cancellation)
+    /// <summary>A restore cannot make two topics of one name, so a new topic ends the wait for the old one.</summary>
+    private static StoredCluster WithDeleted(StoredCluster cluster, IReadOnlyList<StoredTopic> before, IReadOnlySet<Guid> released)
     {
-        StoredObject[] all = [.. store.List(StoreKeys.ClustersOf(owner), cancellation).OrderBy(found => found.Key, StringComparer.Ordinal)];
-        // A description is no longer needed from the moment when the next one is written.
-        TimeSpan[] left = [.. all.Skip(1).Select(found => delay.LeftAfter(found, cancellation))];
-        int replaced = left.TakeWhile(time => time == TimeSpan.Zero).Count();
-        string[] keys = [.. all.Take(replaced + 1).Select(found => found.Key)];
-        if (keys.Length > 1 && Read(keys[^1]) is { } settled)
+        HashSet<string> names = [.. cluster.Topics.Select(topic => topic.Name)];
+        IEnumerable<StoredTopic> kept = before.Where(topic => !names.Contains(topic.Name) && !released.Contains(topic.Id));
+        return cluster with { Topics = [.. cluster.Topics.Concat(kept).OrderBy(topic => topic.Name, StringComparer.Ordinal)] };
+    }
+
+    private bool IsIntact(WrittenDescription written, CancellationToken cancellation) =>
+        _store.Read(written.Key, cancellation) is { } bytes && bytes.AsSpan().SequenceEqual(written.Bytes);
+
+    /// <summary>A damaged description must not keep the controller from writing a good one.</summary>
+    private IReadOnlyList<StoredTopic> ReadLatestTopics(CancellationToken cancellation)
+    {
+        string? key = _store.List(StoreKeys.ClustersOf(context.Ownership.Number), cancellation).LastOrDefault().Key;
+        if (key is null || _store.Read(key, cancellation) is not { } bytes) return [];
+        try
         {
-            HashSet<Guid> there =
-                [.. settled.Topics.Select(topic => topic.Id), .. node.Metadata.Image.TopicsById.Keys.Select(id => id.Value)];
-            IEnumerable<Guid> gone = keys.SkipLast(1).Select(Read).OfType<StoredCluster>()
-                .SelectMany(older => older.Topics).Select(topic => topic.Id).Where(id => !there.Contains(id)).Distinct();
-            foreach (Guid id in gone)
-            {
-                if (delay.IsBeingRestored(new TopicId(id), cancellation))
-                {
-                    _cleaning = (node.Time.GetTimestamp(), cleaningDelay);
-                    return;
-                }
-
-                string[] prefixes = [StoreKeys.Topic(new TopicId(id)), StoredPositions.Prefix(owner, new TopicId(id))];
-                List<string> objects = [.. prefixes.SelectMany(prefix => store.List(prefix, cancellation)).Select(found => found.Key)];
-                if (objects.Count > 0) store.Delete(objects, cancellation);
-            }
-
-            store.Delete(keys[..^1], cancellation);
+            return StoredJson.ReadCluster(key, bytes).Topics;
         }
-
-        _cleaning = replaced < left.Length ? (node.Time.GetTimestamp(), left[replaced]) : null;
-
-        StoredCluster? Read(string key) => StoredCluster.Read(store, key, cancellation);
+        catch (ObjectStoreException)
+        {
+            return [];
+        }
     }
 
     private StoredCluster Describe(MetadataImage image)
     {
+        NodeContext node = context.Node;
         StoredSettings? settings = image.Level < FeatureLevel.Recoverable ? null : new()
         {
             Records = [.. MetadataBackup.RecordsOf(image)],

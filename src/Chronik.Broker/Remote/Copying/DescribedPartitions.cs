@@ -4,28 +4,43 @@ using Chronik.ObjectStore;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>The partitions that the store's description names. A restore finds no others, so their leaders wait before they copy.</summary>
-internal sealed class DescribedPartitions(IObjectStore store, StoreOwnership ownership, CopyFault fault)
+/// <summary>
+/// The partitions that the store's description names. A restore finds no others, so their leaders wait before they copy. Only the
+/// scheduler's thread calls it.
+/// </summary>
+internal sealed class DescribedPartitions(BackupContext context)
 {
-    private Dictionary<Guid, int> _counts = [];
-    private bool _isFresh;
+    private readonly HashSet<PartitionId> _wanted = [];
+    private volatile Description _known = new([], long.MinValue);
 
-    /// <summary>Allows one more read of the description.</summary>
-    public void NextRound() => _isFresh = false;
+    public void BeginScan() => _wanted.Clear();
 
-    public void Forget() => _counts = [];
-
-    public bool Contains(PartitionId id, CancellationToken cancellation)
+    /// <summary>If the answer is no, the description is read again.</summary>
+    public bool Contains(PartitionId id)
     {
-        if (fault == CopyFault.CopyUndescribed) return true;
-        if (!IsKnown(id) && !_isFresh)
-        {
-            IReadOnlyList<StoredTopic> topics = StoredCluster.ReadLatest(store, ownership.Number, cancellation)?.Topics ?? [];
-            (_counts, _isFresh) = (topics.ToDictionary(topic => topic.Id, topic => topic.Partitions), true);
-        }
-
-        return IsKnown(id);
+        if (context.Options.PlantedFault == CopyFault.CopyUndescribed) return true;
+        Description known = _known;
+        bool isKnown = known.ReadAt >= context.CheckedSince && known.Has(id);
+        if (!isKnown) _wanted.Add(id);
+        return isKnown;
     }
 
-    private bool IsKnown(PartitionId id) => id.Partition < _counts.GetValueOrDefault(id.Topic.Value);
+    public Job? NextRead()
+    {
+        if (_wanted.Count == 0) return null;
+        PartitionId[] wanted = [.. _wanted];
+        return new Job(cancellation =>
+        {
+            long began = context.Node.Time.GetTimestamp();
+            StoredCluster? cluster = StoredCluster.ReadLatest(context.Store, context.Ownership.Number, cancellation);
+            Description read = new(cluster?.Topics.ToDictionary(topic => topic.Id, topic => topic.Partitions) ?? [], began);
+            _known = read;
+            return Array.Exists(wanted, read.Has);
+        });
+    }
+
+    private sealed record Description(Dictionary<Guid, int> PartitionCounts, long ReadAt)
+    {
+        public bool Has(PartitionId id) => id.Partition < PartitionCounts.GetValueOrDefault(id.Topic.Value);
+    }
 }

@@ -1,77 +1,170 @@
 using System.Collections.Concurrent;
-using Chronik.Broker.Controller;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>To /user/chronik/rpc: asks how far the partitions are copied that a node leads. Since level 6.</summary>
-internal sealed record DescribeCopies(IReadOnlyList<Guid> Topics) : IRpcMessage
-{
-    /// <summary>True to copy the present records without waiting for the upload interval.</summary>
-    public bool Hurries { get; init; }
-
-    /// <summary>True to look for missing objects now, in all topics.</summary>
-    public bool Checks { get; init; }
-
-    /// <summary>After a verification: the keys of the objects in which it has found damage.</summary>
-    public IReadOnlyList<string>? Damaged { get; init; }
-}
-
-internal sealed record CopiesDescribed(IReadOnlyList<CopyDescribed> Copies) : IRpcMessage;
-
-/// <param name="CopiedTo">Where the ranges of the log end.</param>
-/// <param name="Gaps">The offsets between the ranges, whose records an earlier restore has lacked.</param>
-internal sealed record CopyDescribed(
-    Guid Topic, int Partition, long LogStart, long LocalStart, long CopiedTo, long End, long Gaps, bool IsWhole, double SecondsBehind);
-
-/// <summary>The copies of the partitions that this node leads. Thread-safe.</summary>
+/// <summary>
+/// The backups of the partitions that this node leads. Each answer compares the logs as they are now with what the store has confirmed, so
+/// it is true also while the store hangs. Thread-safe.
+/// </summary>
 internal sealed class PartitionBackups(NodeContext node, LocalPartitions partitions)
 {
-    private readonly ConcurrentDictionary<PartitionId, PartitionBackup> _copies = new();
+    private readonly ConcurrentDictionary<PartitionId, PartitionBackup> _backups = new();
     private long _checkWantedAt = long.MinValue;
+
+    /// <summary>Raised when a request has made work due.</summary>
+    public event Action? Hurried;
+
+    public NodeContext Node => node;
+
+    public LocalPartitions Partitions => partitions;
 
     /// <summary>Checks before this timestamp are out of date.</summary>
     public long CheckWantedAt => Volatile.Read(ref _checkWantedAt);
 
-    /// <summary>Only the store's thread calls this.</summary>
+    /// <summary>How far this node has described the metadata as the controller; null before its first description.</summary>
+    public DescribedMetadata? Described { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    public static bool IsLed(PartitionView view) => view is { IsLeader: true, Failure: null };
+
+    /// <summary>Only the scheduler calls this.</summary>
     public PartitionBackup Of(Partition partition, PartitionView view) =>
-        Find(partition, view) ?? (_copies[partition.Id] = new PartitionBackup(partition, view.Epoch));
+        Find(partition, view) ?? (_backups[partition.Id] = new PartitionBackup(partition, view.Epoch, node.Time.GetTimestamp()));
 
     /// <summary>Forgets the replicas that have left this node.</summary>
     public void Prune()
     {
-        foreach ((PartitionId id, PartitionBackup copy) in _copies)
-            if (partitions.Find(id) != copy.Partition) _copies.TryRemove(id, out _);
+        foreach ((PartitionId id, PartitionBackup backup) in _backups)
+            if (partitions.Find(id) != backup.Partition) _backups.TryRemove(id, out _);
+    }
+
+    /// <summary>What the store lacks of all partitions that this node leads.</summary>
+    public BackupLag Measure()
+    {
+        BackupLag sum = default;
+        foreach (Partition partition in partitions.All)
+        {
+            PartitionView view = partition.View;
+            if (!IsLed(view)) continue;
+            sum = sum.Plus(partition.Id == PartitionId.Metadata ? MeasureMetadata(view) : Measure(Find(partition, view), view));
+        }
+
+        return sum;
     }
 
     public CopiesDescribed Answer(DescribeCopies request)
     {
         if (request.Damaged is { Count: > 0 } keys)
-            foreach (PartitionBackup copy in _copies.Values) copy.Suspects = keys;
-        bool mayBeRepaired = request.Damaged is not null && node.ObjectStore?.Describe().LostObjects > 0;
-        if (request.Checks || mayBeRepaired) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
-        IEnumerable<TopicImage> topics =
-            request.Topics.Select(id => node.Metadata.Image.TopicsById.GetValueOrDefault(new TopicId(id))).OfType<TopicImage>();
+            foreach (PartitionBackup backup in _backups.Values) backup.Suspects = keys;
+        bool wantsCheck = request.Checks || (request.Damaged is not null && Measure().LostObjects > 0);
+        if (wantsCheck) Volatile.Write(ref _checkWantedAt, node.Time.GetTimestamp());
+        bool isHurried = wantsCheck || request.Flushes;
         List<CopyDescribed> copies = [];
-        foreach (PartitionId id in topics.SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i))))
+        foreach (PartitionId id in request.Topics.SelectMany(PartitionsOf))
         {
-            if (partitions.Find(id) is not { View: { IsLeader: true, Failure: null } view } partition) continue;
-            PartitionBackup? copy = Find(partition, view);
-            if (request.Hurries) copy?.WantedTo = view.HighWatermark;
-            KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
-            copies.Add(new CopyDescribed(
-                id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value,
-                view.HighWatermark.Value, RemoteRanges.CountMissing([.. view.Remote.Ranges]), copy is { IsWhole: true },
-                copy?.BehindSince is { } since ? node.Time.GetElapsedTime(since).TotalSeconds : 0));
+            long[]? ends = request.Ends?.GetValueOrDefault(id.Topic.Value);
+            long end = id.Partition < ends?.Length ? ends[id.Partition] : long.MaxValue;
+            if (end == DescribeCopies.NotAsked || partitions.Find(id) is not { } partition) continue;
+            PartitionView view = partition.View;
+            if (request.IncludesRestoring && IsRestoredHere(partition, view))
+                copies.Add(new CopyDescribed(id.Topic.Value, id.Partition, 0, 0, 0, 0, 0, IsWhole: false, 0) { IsRestoring = true });
+            if (!IsLed(view)) continue;
+            PartitionBackup? backup = Find(partition, view);
+            if (request.Flushes) backup?.Flush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
+            if (request.Hurries) isHurried |= backup?.Hurry(new KafkaOffset(Math.Min(end, view.HighWatermark.Value))) != false;
+            copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view));
         }
 
+        if (isHurried) Hurried?.Invoke();
         return new CopiesDescribed(copies);
     }
 
-    private PartitionBackup? Find(Partition partition, PartitionView view) =>
-        _copies.TryGetValue(partition.Id, out PartitionBackup? copy) && copy.Partition == partition && copy.Epoch == view.Epoch ? copy : null;
+    /// <summary>A follower, or a leader without its lease, may not have heard that the restore is over.</summary>
+    private static bool IsRestoredHere(Partition partition, PartitionView view) =>
+        view is { IsRestoring: true, Leader.IsSome: false } && partition is { Restore: not null, Lease: null or { IsValid: true } };
+
+    private IEnumerable<PartitionId> PartitionsOf(Guid topic)
+    {
+        TopicId id = new(topic);
+        int count = id == TopicId.ClusterMetadata ? 1 : node.Metadata.Image.TopicsById.GetValueOrDefault(id)?.Partitions.Length ?? 0;
+        return Enumerable.Range(0, count).Select(number => new PartitionId(id, number));
+    }
+
+    private CopyDescribed Describe(PartitionId id, PartitionBackup? backup, PartitionView view)
+    {
+        KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
+        bool isStartStored = backup?.HasPendingDeletion(view) == false;
+        return new CopyDescribed(
+            id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value, view.HighWatermark.Value,
+            RemoteRanges.CountMissing(view.Remote.Ranges), backup is { IsWhole: true }, Measure(backup, view).Age.TotalSeconds)
+        {
+            StableEnd = view.LastStableOffset.Value,
+            StoredStart = isStartStored ? view.LogStartOffset.Value : backup?.StoredStart.Value ?? 0,
+            PositionsAge = PositionsAgeOf(backup, view)?.TotalSeconds,
+            LostObjects = backup?.Lost.Count ?? 0,
+        };
+    }
+
+    private CopyDescribed DescribeMetadata(PartitionView view)
+    {
+        long describedTo = Described is { } described && described.Epoch == view.Epoch ? described.End.Value : 0;
+        return new CopyDescribed(TopicId.ClusterMetadata.Value, 0, 0, 0, describedTo, view.HighWatermark.Value, 0, IsWhole: true, 0)
+        {
+            StoredStart = 0,
+            PositionsAge = 0,
+        };
+    }
+
+    /// <summary>All that has no size counts as one byte, so that 0 means that the store has everything.</summary>
+    private BackupLag Measure(PartitionBackup? backup, PartitionView view)
+    {
+        if (backup is null) return BackupLag.Unknown;
+        Backlog backlog = backup.Backlog;
+        KafkaOffset from = PartitionBackup.UncopiedFrom(view);
+        bool hasBacklog = view.Config.IsCopied && from < view.HighWatermark;
+        bool isUnchecked = PartitionBackup.HasCopy(view) && backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing;
+        TimeSpan? positionsAge = PositionsAgeOf(backup, view);
+        bool isKnown = !isUnchecked && positionsAge is not null;
+        bool isWhole = isKnown && backup.Missing.IsEmpty;
+        long bytes = (hasBacklog ? backlog.Bytes : 0) + backup.Missing.Concat(backup.Lost).Sum(range => range.Bytes);
+        bool lacksAnything = !isWhole || hasBacklog || positionsAge > TimeSpan.Zero || backup.HasPendingDeletion(view);
+        TimeSpan recordsAge = hasBacklog ? node.Time.GetElapsedTime(backlog.Since) : TimeSpan.Zero;
+        TimeSpan doubtAge = isWhole ? TimeSpan.Zero : node.Time.GetElapsedTime(backup.WholeAt);
+        return new BackupLag
+        {
+            Bytes = Math.Max(bytes, lacksAnything ? 1 : 0),
+            Age = TimeSpan.FromTicks(Math.Max(Math.Max(recordsAge.Ticks, doubtAge.Ticks), positionsAge?.Ticks ?? 0)),
+            HasUnknownAge = !isWhole || (hasBacklog && from < backlog.InheritedTo),
+            LostObjects = backup.Lost.Count,
+            KnownPartitions = isKnown ? 1 : 0,
+            UnknownPartitions = isKnown ? 0 : 1,
+        };
+    }
+
+    private BackupLag MeasureMetadata(PartitionView view)
+    {
+        if (Described is not { } described || described.Epoch != view.Epoch) return BackupLag.Unknown;
+        return described.End >= view.HighWatermark
+            ? new BackupLag { KnownPartitions = 1 }
+            : new BackupLag { KnownPartitions = 1, Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
+    }
+
+    /// <summary>Below level 6, the store has no positions.</summary>
+    private TimeSpan? PositionsAgeOf(PartitionBackup? backup, PartitionView view) =>
+        node.Level < FeatureLevel.Recoverable ? TimeSpan.Zero : backup?.Positions.AgeOf(view, node.Time);
+
+    private PartitionBackup? Find(Partition partition, PartitionView view)
+    {
+        PartitionBackup? backup = _backups.GetValueOrDefault(partition.Id);
+        return backup?.Partition == partition && backup.Epoch == view.Epoch ? backup : null;
+    }
 }
+
+/// <param name="Epoch">The controller's.</param>
+/// <param name="End">The store's description has the metadata before this offset.</param>
+/// <param name="CurrentAt">The last timestamp at which these were all.</param>
+internal sealed record DescribedMetadata(LeaderEpoch Epoch, KafkaOffset End, long CurrentAt);

@@ -1,119 +1,150 @@
-using Akka.Event;
-using Chronik.Broker.ObjectStore;
-using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>In the order of urgency, because a failure of the store ends a round.</summary>
 internal enum BackupStep
 {
-    Check,
+    /// <summary>Compares the store with the log, because the leader does not know what the store has.</summary>
+    Reconcile,
+
+    /// <summary>Stores a start of the log that the <see cref="DeletionGate"/> has let through.</summary>
+    NoteDeletion,
+
     Upload,
-    CopyAgain,
+
+    /// <summary>Writes a missing object again.</summary>
+    Repair,
+
     Rewrite,
+
+    /// <summary>Deletes objects that are no longer needed.</summary>
     Clean,
-    CheckAgain,
+
+    /// <summary>Compares the store with the log again, once an hour.</summary>
+    Recheck,
 }
 
-/// <summary>Decides what a partition's copy needs next, and does it.</summary>
+/// <summary>Decides what a partition's backup needs next, and makes a job of that. Only the scheduler's thread calls it.</summary>
 internal sealed class PartitionSteps
 {
-    private readonly NodeContext _node;
-    private readonly StoreOwnership _ownership;
-    private readonly Reconciler _check;
+    private readonly BackupContext _context;
+    private readonly DescribedPartitions _described;
+    private readonly PositionUpload _positions;
+    private readonly RangeCleaner _cleaner;
+    private readonly Reconciler _reconciler;
     private readonly RangeUpload _upload;
     private readonly CopyRewrite _rewrite;
-    private readonly RangeCleaner _cleaner;
 
-    public PartitionSteps(
-        NodeContext node, IReplicaCalls replicas, IObjectStore store, ObjectStoreOptions options, ObjectStoreStatus status,
-        StoreOwnership ownership, RangeCleaner cleaner, ILoggingAdapter logger)
+    public PartitionSteps(BackupContext context, DescribedPartitions described, PositionUpload positions, RangeCleaner cleaner)
     {
-        RangeWriter writer = new(node, options, store, status);
-        _node = node;
-        _ownership = ownership;
-        _check = new Reconciler(node, store, ownership, options, logger);
-        _upload = new RangeUpload(node, replicas, options, writer);
-        _rewrite = new CopyRewrite(node, replicas, writer);
+        ObjectBuffers buffers = new(keptBytes: 3L * context.Options.RangeBytes);
+        _context = context;
+        _described = described;
+        _positions = positions;
         _cleaner = cleaner;
-        Described = new DescribedPartitions(store, ownership, options.PlantedFault);
+        _reconciler = new Reconciler(context);
+        _upload = new RangeUpload(context, buffers);
+        _rewrite = new CopyRewrite(context, buffers);
     }
 
-    public DescribedPartitions Described { get; }
-
-    /// <summary>Returns the step that is due, and the size of the records that the store lacks.</summary>
-    /// <param name="checkSince">A check before this timestamp is out of date.</param>
-    public (BackupStep? Step, long PendingBytes) Observe(PartitionBackup copy, PartitionView view, long checkSince)
+    /// <summary>Notes the changes of the log. Call it in each scan, also while a job runs.</summary>
+    public void Observe(PartitionBackup backup, PartitionView view)
     {
-        long waiting = _upload.MeasureWaiting(copy, view);
-        bool hasCopy = view.Remote.Ranges.IsEmpty
-            ? view.Config.IsRemote && !view.Remote.IsForgotten(view.LogStartOffset)
-            : !view.Config.IsCopyDeleted;
-        if (!hasCopy)
-        {
-            copy.Invalidate();
-            copy.Lost.Clear();
-            (copy.Rewrite, copy.DoubtfulSince) = (null, null);
-            return (CleaningOf(copy, view), waiting);
-        }
-
-        copy.Lost.RemoveAll(range => !view.Remote.Lists(range));
-        copy.IsWhole = copy.CheckedAt is not null && copy.Missing.Count == 0;
-        copy.DoubtfulSince = copy.IsWhole ? null : copy.DoubtfulSince ?? _node.Time.GetTimestamp();
-        return (Choose(copy, view, waiting, checkSince), waiting + copy.Missing.Concat(copy.Lost).Sum(range => range.Bytes));
+        long now = _context.Node.Time.GetTimestamp();
+        backup.MeasureBacklog(view, now);
+        _positions.Observe(backup, view);
+        bool hasPositions = _context.Node.Level < FeatureLevel.Recoverable || backup.Positions.IsKnown;
+        if (hasPositions && (backup.IsWhole || !PartitionBackup.HasCopy(view))) backup.WholeAt = now;
     }
 
-    /// <summary>False if the step has to wait.</summary>
-    public bool TryDo(BackupStep step, PartitionBackup copy, PartitionView view, CancellationToken cancellation)
+    /// <summary>Null if nothing is due, or if the leadership has ended.</summary>
+    public Job? Next(PartitionBackup backup)
     {
-        copy.LastStep = step;
-        switch (step)
-        {
-            case BackupStep.Check or BackupStep.CheckAgain:
-                _cleaner.Invalidate(copy.Partition.Id);
-                return Described.Contains(copy.Partition.Id, cancellation) && _check.TryCheck(copy, view, cancellation);
-            case BackupStep.Upload:
-                _upload.Upload(copy, view, cancellation);
-                return true;
-            case BackupStep.CopyAgain:
-                CopyAgain(copy, view, cancellation);
-                return true;
-            case BackupStep.Rewrite:
-                _rewrite.Continue(copy, view, cancellation);
-                return true;
-            default:
-                // Check again, because the earlier work may have taken long, and deleted objects cannot be restored.
-                if (!_ownership.Confirm(cancellation)) return false;
-                _cleaner.Clean(copy.Partition, view, cancellation);
-                return true;
-        }
+        PartitionView view = backup.Partition.View;
+        if (!PartitionBackups.IsLed(view) || view.Epoch != backup.Epoch || backup.Partition.HasStopped) return null;
+        Update(backup, view);
+        if (_positions.NextWrite(backup) is { } write) return write;
+        if (Choose(backup, view) is not { } step) return null;
+        bool isChore = step == BackupStep.Recheck || (step == BackupStep.Clean && view.Config.EraseMs is null);
+        return new Job(cancellation => Run(step, backup, view, cancellation)) { Bytes = BytesOf(step, backup, view), IsChore = isChore };
     }
 
-    /// <summary>A rewrite comes first, because the cleaner would take its objects for those of a failed one.</summary>
-    private BackupStep? Choose(PartitionBackup copy, PartitionView view, long waiting, long checkSince)
+    /// <summary>Draws the conclusions that need no request.</summary>
+    private void Update(PartitionBackup backup, PartitionView view)
     {
-        if (copy.Rewrite is not null) return BackupStep.Rewrite;
-        if (copy.CheckedAt is null) return BackupStep.Check;
+        backup.MeasureBacklog(view, _context.Node.Time.GetTimestamp());
+        bool hasCopy = PartitionBackup.HasCopy(view);
+        if (!hasCopy) backup.Invalidate();
+        backup.ForgetLost(range => !hasCopy || !view.Remote.Lists(range));
+        bool isStoreEmpty = backup.Phase == BackupPhase.Checked && !backup.HasFoundRanges && !backup.HasWritten;
+        // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
+        if (_context.Node.Level < FeatureLevel.Recoverable || !hasCopy || isStoreEmpty) backup.Stored(view.LogStartOffset);
+    }
+
+    /// <summary>A running rewrite precedes the cleaning, which would take its objects for those of a failed one.</summary>
+    private BackupStep? Choose(PartitionBackup backup, PartitionView view)
+    {
+        if (!PartitionBackup.HasCopy(view)) return CleaningOf(backup, view);
+        if (backup.Phase == BackupPhase.Unchecked) return _described.Contains(backup.Partition.Id) ? BackupStep.Reconcile : null;
+        if (backup.StoredStart < backup.Settled.Start) return BackupStep.NoteDeletion;
+        if (backup.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
-        if (view.Config.EraseMs is not null && copy.IsWhole && copy.LastStep != BackupStep.Clean && CleaningOf(copy, view) is { } cleaning)
-            return cleaning;
-        if (_rewrite.IsDue(copy, view)) return BackupStep.Rewrite;
-        if (_upload.IsDue(copy, view, waiting)) return BackupStep.Upload;
-        if (copy.Missing.Count > 0) return BackupStep.CopyAgain;
-        return copy.CheckedAt < checkSince && view.Remote.End > KafkaOffset.Zero ? BackupStep.CheckAgain : CleaningOf(copy, view);
+        bool cleansFirst = view.Config.EraseMs is not null && backup.IsWhole && backup.LastStep != BackupStep.Clean;
+        if (cleansFirst && CleaningOf(backup, view) is { } cleaning) return cleaning;
+        if (_rewrite.IsDue(backup, view)) return BackupStep.Rewrite;
+        if (_upload.IsDue(backup, view)) return BackupStep.Upload;
+        if (!backup.Missing.IsEmpty) return BackupStep.Repair;
+        bool isRecheckDue = backup.CheckedAt < _context.CheckedSince && view.Remote.End > KafkaOffset.Zero;
+        return isRecheckDue && _described.Contains(backup.Partition.Id) ? BackupStep.Recheck : CleaningOf(backup, view);
     }
 
-    private BackupStep? CleaningOf(PartitionBackup copy, PartitionView view) => _cleaner.IsDue(copy.Partition, view) ? BackupStep.Clean : null;
+    private BackupStep? CleaningOf(PartitionBackup backup, PartitionView view) => _cleaner.IsDue(backup, view) ? BackupStep.Clean : null;
 
-    private void CopyAgain(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
+    private long BytesOf(BackupStep step, PartitionBackup backup, PartitionView view) => step switch
     {
-        if (_upload.TryCopyAgain(copy, view, cancellation)) return;
-        if (view.Log.LogStartOffset != view.LocalStartOffset) return; // Records were deleted meanwhile. The next view shows that.
-        bool mayRewrite = _node.Level >= FeatureLevel.Recoverable && PartitionBackup.IsLocal(copy.Missing.Peek(), view);
-        if (mayRewrite) _rewrite.Continue(copy, view, cancellation);
-        else copy.Lost.Add(copy.Missing.Dequeue());
+        BackupStep.Upload => Math.Min(backup.Backlog.Bytes, _context.Options.RangeBytes),
+        BackupStep.Repair or BackupStep.Rewrite => Math.Min(view.Log.SizeBytes, _context.Options.RangeBytes),
+        _ => 0,
+    };
+
+    /// <summary>On the job's thread. False if the step has to wait.</summary>
+    private bool Run(BackupStep step, PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    {
+        backup.LastStep = step;
+        return step switch
+        {
+            BackupStep.Reconcile or BackupStep.Recheck => Reconcile(backup, view, cancellation),
+            BackupStep.NoteDeletion => NoteDeletion(backup, cancellation),
+            BackupStep.Upload => _upload.Upload(backup, view, cancellation),
+            BackupStep.Repair => Repair(backup, view, cancellation),
+            BackupStep.Rewrite => _rewrite.Continue(backup, view, cancellation),
+            _ => _cleaner.Clean(backup, view, cancellation),
+        };
+    }
+
+    private bool Reconcile(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    {
+        _cleaner.Invalidate(backup.Partition.Id);
+        return _reconciler.TryReconcile(backup, view, cancellation);
+    }
+
+    private bool NoteDeletion(PartitionBackup backup, CancellationToken cancellation)
+    {
+        KafkaOffset start = backup.Settled.Start;
+        DeletionNote.WriteStart(_context.Store, backup.Partition.Id, backup.Epoch, start, cancellation);
+        backup.Stored(start);
+        return true;
+    }
+
+    private bool Repair(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
+    {
+        if (_upload.TryRepair(backup, view, cancellation)) return true;
+        if (view.Log.LogStartOffset != view.LocalStartOffset) return false; // Records were deleted meanwhile. The next view shows that.
+        bool mayRewrite = _context.Node.Level >= FeatureLevel.Recoverable && PartitionBackup.IsLocal(backup.Missing[0], view);
+        if (mayRewrite) return _rewrite.Continue(backup, view, cancellation);
+        backup.GiveUpRepair();
+        return true;
     }
 }

@@ -9,59 +9,102 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// Copies the positions of share groups and schedules. A position is written only after the store has the deliveries and dead letters that
-/// it has passed. So a restored cluster may repeat work, but skips none.
+/// it has passed. So a restored cluster may repeat work, but skips none. Only the scheduler's thread calls it.
 /// </summary>
-internal sealed class PositionUpload(
-    NodeContext node, IReplicaCalls replicas, IObjectStore store, StoreOwnership ownership, StoreDeletions deletions,
-    ObjectStoreOptions options)
+internal sealed class PositionUpload(BackupContext context, StoreDeletions deletions)
 {
     private const long EndStep = RecoveryGaps.Offsets / 10;
     private const int EpochStep = RecoveryGaps.Epochs / 10;
+    private const int PollsInInterval = 10;
 
+    private readonly NodeContext _node = context.Node;
+    private readonly StoreOwnership _ownership = context.Ownership;
+    private readonly List<PartitionBackup> _unlisted = [];
+    private readonly List<PositionWrite> _waiting = []; // For their barriers.
+    private readonly Dictionary<TopicId, BackupBarrier> _newBarriers = []; // The partitions of one scan share them.
+    private readonly List<string> _replaced = [];
+    private (MetadataImage Image, TopicImage[] Topics)? _letters;
     private long _count;
 
-    /// <summary>Notes a change of the partition's positions. True if <see cref="Continue"/> has work for it.</summary>
-    public bool Observe(PartitionBackup copy, PartitionView view)
+    public void BeginScan()
     {
-        if (node.Level < FeatureLevel.Recoverable) return false;
-        PendingPositions positions = copy.Positions;
-        PositionSources sources = SourcesOf(copy.Partition.Id, view);
-        if (sources != positions.Sources)
-        {
-            (positions.Sources, positions.Current) = (sources, Describe(sources));
-            positions.CurrentChecksum = positions.Current.Checksum();
-        }
-
-        if (positions.Next is null && positions.StoredChecksum == positions.CurrentChecksum)
-        {
-            positions.ChangedAt = null;
-            return false;
-        }
-
-        positions.ChangedAt ??= node.Time.GetTimestamp();
-        if (positions.StoredChecksum is null) return true;
-        if (positions.Next is null && IsTime(positions))
-            (positions.Next, positions.Moves) = (positions.Current, [.. view.Moves.Open.Values]);
-        return positions.Next is not null && !positions.Moves.Exists(move => view.Moves.Open.Values.Any(open => IsSame(move, open)));
+        _unlisted.Clear();
+        _waiting.Clear();
+        _newBarriers.Clear();
     }
 
-    /// <summary>Does the next step for each partition. They share their requests. True if one has advanced.</summary>
-    public bool Continue(List<PartitionBackup> due, Action keepAlive, CancellationToken cancellation)
+    /// <summary>Notes a change of the partition's positions.</summary>
+    public void Observe(PartitionBackup backup, PartitionView view)
     {
-        List<PartitionBackup> unlisted = due.FindAll(copy => copy.Positions.StoredChecksum is null);
-        List<PartitionBackup> ready = FindReady([.. due.Except(unlisted)], cancellation);
-        List<string> replaced = unlisted.Count > 0 ? List(unlisted, cancellation) : [];
-        foreach (PartitionBackup copy in ready)
-        {
-            keepAlive();
-            string? before = copy.Positions.StoredKey;
-            Write(copy, cancellation);
-            // A leader that has just been replaced may have seen the object of its successor.
-            if (before is not null && string.CompareOrdinal(before, copy.Positions.StoredKey) < 0) replaced.Add(before);
-        }
+        if (_node.Level < FeatureLevel.Recoverable) return;
+        PendingPositions positions = backup.Positions;
+        long now = _node.Time.GetTimestamp();
+        Update(positions, SourcesOf(backup.Partition.Id, view));
+        if (positions.StoredChecksum is null) _unlisted.Add(backup);
+        else if (positions.Next is null && positions.StoredChecksum == positions.CurrentChecksum) positions.AreStored(view, now);
+        else PrepareWrite(backup, view, now);
+    }
 
-        if (replaced.Count > 0) deletions.Try(() => store.Delete(replaced, cancellation));
-        return ready.Count > 0 || unlisted.Count > 0;
+    /// <summary>One listing serves all partitions that do not know what the store has.</summary>
+    public Job? NextListing()
+    {
+        if (_unlisted.Count == 0) return null;
+        PartitionBackup[] unlisted = [.. _unlisted];
+        ILookup<string, string>? stored = null;
+        return new Job(List) { Succeeded = () => NoteListing(unlisted, stored!) };
+
+        bool List(CancellationToken cancellation)
+        {
+            stored = StoredPositions.List(context.Store, StoredPositions.Prefix(_ownership.Number), cancellation);
+            return true;
+        }
+    }
+
+    public Job? NextPoll()
+    {
+        TimeSpan shortest = context.Options.CheckInterval / 2;
+        TimeSpan longest = context.Options.UploadInterval / PollsInInterval;
+        PositionWrite[] waiting = [.. _waiting];
+        BackupBarrier[] due =
+            [.. waiting.SelectMany(write => write.Barriers!).Distinct().Where(barrier => barrier.IsPollDue(shortest, longest))];
+        if (due.Length == 0) return null;
+        HashSet<BackupBarrier> reached = [];
+        return new Job(Poll) { Succeeded = () => Array.ForEach(waiting, write => write.Barriers!.RemoveAll(reached.Contains)) };
+
+        bool Poll(CancellationToken cancellation)
+        {
+            reached.UnionWith(due.Where(barrier => barrier.IsReached(cancellation)));
+            return reached.Count > 0;
+        }
+    }
+
+    /// <summary>A job for the partition's lane.</summary>
+    public Job? NextWrite(PartitionBackup backup)
+    {
+        if (backup.Positions.Next is not { Barriers.Count: 0 } next) return null;
+        string? key = null;
+        return new Job(Write) { Succeeded = () => NoteWrite(backup.Positions, next, key!) };
+
+        bool Write(CancellationToken cancellation)
+        {
+            long count = Interlocked.Increment(ref _count);
+            key = next.Positions.Write(context.Store, _ownership.Number, backup.Partition.Id, backup.Epoch, count, cancellation);
+            return true;
+        }
+    }
+
+    /// <summary>Deletes the objects that newer ones have replaced. If that fails, the next listing finds them again.</summary>
+    public Job? NextCleaning()
+    {
+        if (_replaced.Count == 0 || !deletions.MayTry) return null;
+        string[] keys = [.. _replaced];
+        return new Job(Delete) { Succeeded = () => _replaced.RemoveRange(0, keys.Length) };
+
+        bool Delete(CancellationToken cancellation)
+        {
+            deletions.Try(() => context.Store.Delete(keys, cancellation));
+            return true;
+        }
     }
 
     private static StoredPositions Describe(PositionSources sources) => new()
@@ -88,74 +131,93 @@ internal sealed class PositionUpload(
 
     private static IEnumerable<string> GroupsOf(StoredPositions positions) => positions.ShareStarts?.Keys.AsEnumerable() ?? [];
 
+    private void Update(PendingPositions positions, PositionSources sources)
+    {
+        if (positions.ListedFor != context.CheckedSince) positions.StoredChecksum = null;
+        positions.ListedFor = context.CheckedSince;
+        if (sources == positions.Sources) return;
+        positions.Sources = sources;
+        positions.Current = Describe(sources);
+        positions.CurrentChecksum = positions.Current.Checksum();
+    }
+
+    private void PrepareWrite(PartitionBackup backup, PartitionView view, long now)
+    {
+        PendingPositions positions = backup.Positions;
+        if (positions.SavedAt is { } at) positions.WereStored(at);
+        if (positions.Next is null && IsTime(backup)) positions.Next = new(positions.Current, now, [.. view.Moves.Open.Values]);
+        if (positions.Next is not { } next) return;
+        bool isMoving = next.Barriers is null && next.Moves.Exists(move => view.Moves.Open.Values.Any(open => IsSame(move, open)));
+        if (isMoving) return;
+        next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];
+        if (next.Barriers.Count > 0) _waiting.Add(next);
+    }
+
     /// <summary>A new group does not wait: without a position, it would skip its records after a restore.</summary>
-    private bool IsTime(PendingPositions positions) => positions.StoredGroups?.SequenceEqual(GroupsOf(positions.Current)) != true
-        || node.Time.GetElapsedTime(positions.ChangedAt!.Value) >= options.UploadInterval;
+    private bool IsTime(PartitionBackup backup)
+    {
+        PendingPositions positions = backup.Positions;
+        if (positions.SavedAt is not { } savedAt || positions.StoredGroups?.SequenceEqual(GroupsOf(positions.Current)) != true) return true;
+        return savedAt <= backup.Flush.At || _node.Time.GetElapsedTime(savedAt) >= context.Options.UploadInterval;
+    }
 
     private PositionSources SourcesOf(PartitionId id, PartitionView view)
     {
         bool hasCopy = view.Config.IsCopied || !view.Remote.Ranges.IsEmpty;
-        long knownEnd = Math.Max(view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value, ownership.Plan?.Find(id).Resume.Value ?? 0);
+        long knownEnd = Math.Max(view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value, _ownership.Plan?.Find(id).Resume.Value ?? 0);
         long end = view.HighWatermark.Value;
         int epoch = view.Epoch.Value;
         return new PositionSources(
             view.Shares, hasCopy, hasCopy ? CursorOf(id, view) : null,
             End: end - knownEnd >= EndStep ? end - (end % EndStep) : null,
-            Epoch: epoch - (ownership.Plan?.Epoch ?? 0) >= EpochStep ? epoch - (epoch % EpochStep) : null);
+            Epoch: epoch - (_ownership.Plan?.Epoch ?? 0) >= EpochStep ? epoch - (epoch % EpochStep) : null);
     }
 
     /// <summary>Null if a restore would lack the deliveries, or if the schedule still waits for its time after the last one.</summary>
     private ScheduleCursor? CursorOf(PartitionId id, PartitionView view)
     {
-        MetadataImage image = node.Metadata.Image;
+        MetadataImage image = _node.Metadata.Image;
         if (view.Config.Schedule is not { } schedule || !image.Topics.TryGetValue(schedule.Target, out TopicImage? target)) return null;
-        if (!RemoteConfigs.IsCopied(image, target, node.Self, node.Settings)) return null;
+        if (!RemoteConfigs.IsCopied(image, target, _node.Self, _node.Settings)) return null;
         return view.Moves.Cursor ?? (id.Partition < view.Config.RestoredPartitions ? null : ScheduleCursor.Start);
     }
 
-    private List<PartitionBackup> FindReady(List<PartitionBackup> waiting, CancellationToken cancellation)
+    /// <summary>A group may have had another topic for its letters a moment ago, so all such topics count.</summary>
+    private IEnumerable<TopicImage> TargetsOf(StoredPositions positions, PartitionView view)
     {
-        Dictionary<TopicId, BackupBarrier> made = [];
-        MetadataImage image = node.Metadata.Image;
-        Lazy<TopicImage[]> letters = new(() => [.. image.Topics.Values.Where(one => one.Configs.ContainsKey(DeadLetterConfigs.Consent))]);
-        foreach (PartitionBackup copy in waiting)
-            copy.Positions.Barriers ??= [.. TargetsOf(copy).OrderBy(one => one.Id.Value).Select(Barrier)];
-        HashSet<BackupBarrier> reached =
-            [.. waiting.SelectMany(copy => copy.Positions.Barriers!).Distinct().Where(barrier => barrier.IsReached(cancellation))];
-        return waiting.FindAll(copy => reached.IsSupersetOf(copy.Positions.Barriers!));
-
-        BackupBarrier Barrier(TopicImage topic) => made.GetValueOrDefault(topic.Id) ?? (made[topic.Id] = new(node, replicas, topic.Id));
-
-        // A group may have had another topic for its letters a moment ago, so all such topics count.
-        IEnumerable<TopicImage> TargetsOf(PartitionBackup copy)
-        {
-            IEnumerable<TopicImage> targets = copy.Positions.Next!.ShareStarts is null ? [] : letters.Value;
-            string? name = copy.Partition.Published.Config.Schedule?.Target;
-            return name is not null && image.Topics.TryGetValue(name, out TopicImage? target) ? targets.Append(target) : targets;
-        }
+        MetadataImage image = _node.Metadata.Image;
+        if (_letters?.Image != image)
+            _letters = (image, [.. image.Topics.Values.Where(topic => topic.Configs.ContainsKey(DeadLetterConfigs.Consent))]);
+        IEnumerable<TopicImage> targets = positions.ShareStarts is null ? [] : _letters!.Value.Topics;
+        string? name = view.Config.Schedule?.Target;
+        return name is not null && image.Topics.TryGetValue(name, out TopicImage? target) ? targets.Append(target) : targets;
     }
 
-    private void Write(PartitionBackup copy, CancellationToken cancellation)
+    private BackupBarrier BarrierFor(TopicImage topic) => _newBarriers.GetValueOrDefault(topic.Id)
+        ?? (_newBarriers[topic.Id] = new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Topics = [topic.Id] });
+
+    private void NoteWrite(PendingPositions positions, PositionWrite written, string key)
     {
-        PendingPositions positions = copy.Positions;
-        StoredPositions next = positions.Next!;
-        positions.StoredKey = next.Write(store, ownership.Number, copy.Partition.Id, copy.Epoch, ++_count, cancellation);
-        (positions.StoredChecksum, positions.StoredGroups) = (next.Checksum(), GroupsOf(next));
-        (positions.Next, positions.Moves, positions.Barriers, positions.ChangedAt) = (null, [], null, null);
+        // A leader that has just been replaced may have seen the object of its successor.
+        if (positions.StoredKey is { } before && string.CompareOrdinal(before, key) < 0) _replaced.Add(before);
+        positions.StoredKey = key;
+        positions.StoredChecksum = written.Positions.Checksum();
+        positions.StoredGroups = GroupsOf(written.Positions);
+        positions.Next = null;
+        positions.WereStored(written.TakenAt);
     }
 
-    /// <summary>Notes what the store has of these partitions. Returns the keys of all partitions that newer ones have replaced.</summary>
-    private List<string> List(List<PartitionBackup> copies, CancellationToken cancellation)
+    /// <summary>A partition that has written its positions during the listing knows better.</summary>
+    private void NoteListing(PartitionBackup[] unlisted, ILookup<string, string> stored)
     {
-        ILookup<string, string> stored = StoredPositions.List(store, StoredPositions.Prefix(ownership.Number), cancellation);
-        foreach (PartitionBackup copy in copies)
+        foreach (PartitionBackup backup in unlisted.Where(backup => backup.Positions.StoredChecksum is null))
         {
-            string? key = stored[StoredPositions.Prefix(ownership.Number, copy.Partition.Id)].LastOrDefault();
-            StoredPositions planned = ownership.Plan?.Find(copy.Partition.Id).Positions ?? StoredPositions.None;
-            copy.Positions.StoredChecksum = key is null ? planned.Checksum() : StoredPositions.ChecksumIn(key);
-            copy.Positions.StoredKey = key;
+            string? key = stored[StoredPositions.Prefix(_ownership.Number, backup.Partition.Id)].LastOrDefault();
+            StoredPositions planned = _ownership.Plan?.Find(backup.Partition.Id).Positions ?? StoredPositions.None;
+            backup.Positions.StoredChecksum = key is null ? planned.Checksum() : StoredPositions.ChecksumIn(key);
+            backup.Positions.StoredKey = key;
         }
 
-        return [.. stored.SelectMany(keys => keys.SkipLast(1))];
+        _replaced.AddRange(stored.SelectMany(keys => keys.SkipLast(1)));
     }
 }

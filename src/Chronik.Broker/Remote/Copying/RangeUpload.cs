@@ -11,67 +11,61 @@ namespace Chronik.Broker.Remote;
 /// Copies the next range of a partition's committed records to the store, then records that in the partition's log. Committed records are
 /// the same on all replicas, so an object that a failed leader left behind does no harm.
 /// </summary>
-internal sealed class RangeUpload(NodeContext node, IReplicaCalls replicas, ObjectStoreOptions options, RangeWriter writer)
+internal sealed class RangeUpload(BackupContext context, ObjectBuffers buffers)
 {
     public static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The size of the records that are not copied yet. Call it regularly, to measure how long they have waited.</summary>
-    public long MeasureWaiting(PartitionBackup copy, PartitionView view)
-    {
-        KafkaOffset from = view.Remote.IsForgotten(view.LogStartOffset) ? view.LocalStartOffset : PartitionBackup.EndOf(view);
-        if (!view.Config.IsCopied || from >= view.HighWatermark)
-        {
-            copy.Waiting = null;
-            return 0;
-        }
-
-        if (copy.Waiting is not { } waiting || from >= waiting.Before) copy.Waiting = (view.HighWatermark, node.Time.GetTimestamp());
-        return view.Log.RangesFrom(from).Sum(range => range.Bytes);
-    }
-
     /// <summary>True when enough bytes wait, or for long enough. Schemas never wait, because records refer to them.</summary>
-    public bool IsDue(PartitionBackup copy, PartitionView view, long bytes)
+    public bool IsDue(PartitionBackup backup, PartitionView view)
     {
         KafkaOffset from = PartitionBackup.EndOf(view);
-        if (copy.Waiting is not { } waiting || from >= view.LastStableOffset) return false;
-        if (from < copy.WantedTo || copy.Partition.Name.Topic == TopicNames.Schemas) return true;
-        TimeSpan waited = node.Time.GetElapsedTime(waiting.Since);
+        if (!view.Config.IsCopied || from >= view.LastStableOffset) return false;
+        Backlog backlog = backup.Backlog;
+        if (from < backlog.InheritedTo || from < backup.WantedTo || backup.Partition.Name.Topic == TopicNames.Schemas) return true;
+        TimeSpan waited = context.Node.Time.GetElapsedTime(backlog.Since);
         if (2 * waited >= PartitionErasure.QuarterOf(view.Config)) return true; // No replica erases in a segment that the store lacks.
-        return bytes >= options.RangeBytes || waited >= options.UploadInterval;
+        return backlog.Bytes >= context.Options.RangeBytes || waited >= context.Options.UploadInterval;
     }
 
+    /// <summary>False if the log does not name a new range yet.</summary>
     /// <exception cref="ObjectStoreException">The store did not take it.</exception>
     /// <exception cref="StorageException">The log is damaged.</exception>
-    public void Upload(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
+    public bool Upload(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
-        (KafkaOffset expected, KafkaOffset from) = (view.Remote.End, PartitionBackup.EndOf(view));
+        KafkaOffset expected = view.Remote.End;
+        KafkaOffset from = PartitionBackup.EndOf(view);
         // An object that is written but not in the log is proposed again, so that a leader writes only one object for each start offset.
-        if (copy.Unconfirmed is not { } range || range.First < expected || range.Next <= from)
+        if (backup.Unconfirmed is not { } range || range.First < expected || range.Next <= from)
         {
-            if (writer.Read(copy.Partition, view, from, view.LastStableOffset) is not { } read) return;
-            if (CopyRewrite.LacksTombstones(node, view)) return; // Compaction has removed them during the read.
-            writer.Write(copy, view, read, cancellation);
-            copy.Unconfirmed = range = read;
+            using RangeWriter writer = new(context, buffers, backup, view);
+            if (writer.Read(from, view.LastStableOffset) is not { } read) return false;
+            if (CopyRewrite.LacksTombstones(context.Node, view)) return false; // Compaction has removed them during the read.
+            writer.Write(read, cancellation);
+            range = read;
+            backup.Unconfirmed = range;
         }
 
         RemoteLogChange change = new() { ExpectedEnd = expected, End = range.Next, Added = [range] };
-        if (replicas.ChangeRemoteLog(copy.Partition, change, cancellation)
-            && replicas.Await(copy.Partition, published => published.Remote.End != expected, CommitTimeout, cancellation))
-            copy.Unconfirmed = null;
+        IReplicaCalls replicas = context.Replicas;
+        bool isNamed = replicas.ChangeRemoteLog(backup.Partition, change, cancellation)
+            && replicas.Await(backup.Partition, published => published.Remote.End != expected, CommitTimeout, cancellation);
+        if (isNamed) backup.Unconfirmed = null;
+        return isNamed;
     }
 
     /// <summary>Writes the next missing object under its old name. False if compaction has changed its records.</summary>
-    public bool TryCopyAgain(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
+    public bool TryRepair(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
-        RemoteRange range = copy.Missing.Peek();
+        RemoteRange range = backup.Missing[0];
         if (view.Remote.Lists(range))
         {
-            if (range.IsRewritten || !PartitionBackup.IsLocal(range, view) || !writer.TryReadAgain(copy.Partition, view, range)) return false;
-            if (view.Log.Cleaning.ChangedTo > range.First && options.PlantedFault != CopyFault.CopyCompactedAgain) return false;
-            writer.Write(copy, view, range, cancellation);
+            using RangeWriter writer = new(context, buffers, backup, view);
+            if (range.IsRewritten || !PartitionBackup.IsLocal(range, view) || !writer.TryReadAgain(range)) return false;
+            if (view.Log.Cleaning.ChangedTo > range.First && context.Options.PlantedFault != CopyFault.CopyCompactedAgain) return false;
+            writer.Write(range, cancellation);
         }
 
-        copy.Missing.Dequeue();
+        backup.Repaired();
         return true;
     }
 }

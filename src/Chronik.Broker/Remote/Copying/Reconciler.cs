@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Event;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
@@ -10,11 +11,13 @@ namespace Chronik.Broker.Remote;
 /// Compares a partition's objects with its log: when a leader begins, after a rewrite, and at intervals. It finds missing objects, writes
 /// the <see cref="RangeList"/>, and notices a cluster that was started from an old copy of its folders.
 /// </summary>
-internal sealed class Reconciler(
-    NodeContext node, IObjectStore store, StoreOwnership ownership, ObjectStoreOptions options, ILoggingAdapter logger)
+internal sealed class Reconciler(BackupContext context)
 {
     private const int UnlistedMax = 20; // A listing may lack a few new objects. A new store lacks too many to ask for each.
 
+    private readonly NodeContext _node = context.Node;
+    private readonly IObjectStore _store = context.Store;
+    private readonly StoreOwnership _ownership = context.Ownership;
     private long _lists;
 
     /// <summary>True if an earlier leader's object has records that this log never got. It may be their only copy.</summary>
@@ -37,53 +40,70 @@ internal sealed class Reconciler(
     }
 
     /// <summary>False if the check cannot end yet.</summary>
-    public bool TryCheck(PartitionBackup copy, PartitionView view, CancellationToken cancellation)
+    public bool TryReconcile(PartitionBackup backup, PartitionView view, CancellationToken cancellation)
     {
-        PartitionId id = copy.Partition.Id;
-        long began = node.Time.GetTimestamp();
-        List<StoredObject> objects = [.. store.List(StoreKeys.Partition(id), cancellation)];
+        PartitionId id = backup.Partition.Id;
+        long began = _node.Time.GetTimestamp();
+        List<StoredObject> objects = [.. _store.List(StoreKeys.Partition(id), cancellation)];
         HashSet<RemoteRange> there = [.. StoreKeys.RangesAmong(objects, id)];
-        if (node.Level >= FeatureLevel.Recoverable)
+        if (_node.Level >= FeatureLevel.Recoverable)
         {
-            if (MayBeOutdated(copy, view, there, cancellation)) return false;
+            if (MayBeOutdated(backup, view, there, cancellation)) return false;
             WriteList(id, view, objects, cancellation);
         }
 
         List<RemoteRange> missing = [.. view.Remote.Ranges.Where(range => !there.Contains(range))];
-        if (missing.Count <= UnlistedMax) missing.RemoveAll(range => store.Exists(StoreKeys.Range(id, range), cancellation));
-        Note(copy, view, missing);
-        IEnumerable<RemoteRange> suspects = copy.Suspects.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>();
-        copy.Lost.AddRange(suspects.Where(range => FindDamage(store, id, range, cancellation) is not null));
-        copy.CheckedAt = began;
+        if (missing.Count <= UnlistedMax) missing.RemoveAll(range => _store.Exists(StoreKeys.Range(id, range), cancellation));
+        ILookup<bool, RemoteRange> isRepairable = missing.ToLookup(range => view.Config.IsCopied && PartitionBackup.IsLocal(range, view));
+        LogMissing(backup.Partition, [.. isRepairable[true]], [.. isRepairable[false]]);
+        IEnumerable<RemoteRange> damaged = backup.Suspects.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>()
+            .Where(range => FindDamage(_store, id, range, cancellation) is not null);
+        ImmutableList<RemoteRange> lost = [.. isRepairable[false], .. damaged];
+        backup.HasFoundRanges = there.Count > 0 || !view.Remote.Ranges.IsEmpty;
+        backup.Stored(StartIn(objects, id, view));
+        backup.Checked(began, [.. isRepairable[true]], lost);
         return true;
     }
 
-    /// <summary>A recovery also loses records, but it skips many epochs. Relaxed durability allows such a loss.</summary>
-    private static bool IsForgotten(RemoteRange range, PartitionBackup copy, PartitionView view)
+    /// <summary>The start that counts for a restore already: earlier leaders have put it into notes and into the names of ranges.</summary>
+    private KafkaOffset StartIn(List<StoredObject> objects, PartitionId id, PartitionView view)
     {
-        if (range.Epoch == view.Epoch) return !copy.HasWritten;
+        int formerEpoch = _ownership.FormerEpochOf(id, view);
+        IEnumerable<long> noted =
+            DeletionNote.Among(objects, id).Where(note => note.Epoch.Value > formerEpoch).Select(note => note.LogStart?.Value ?? 0);
+        IEnumerable<long> named = StoreKeys.RangesAmong(objects, id).Where(range => range.Epoch.Value > formerEpoch)
+            .Concat(view.Remote.Ranges.TakeLast(1)).Select(range => range.LogStart.Value);
+        long planned = _ownership.Plan is { IsTakeOver: false } plan ? plan.Find(id).Begin.Value : 0;
+        return new KafkaOffset(Math.Min(noted.Concat(named).Append(planned).Max(), view.LogStartOffset.Value));
+    }
+
+    /// <summary>A recovery also loses records, but it skips many epochs. Relaxed durability allows such a loss.</summary>
+    private static bool IsForgotten(RemoteRange range, PartitionBackup backup, PartitionView view)
+    {
+        if (range.Epoch == view.Epoch) return !backup.HasWritten;
         int next = view.Epochs.Starts.Select(start => start.Epoch.Value).FirstOrDefault(one => one > range.Epoch.Value, view.Epoch.Value);
         return view.Config.Durability == Durability.Fsync && IsBeyondLog(range, view)
             && next - range.Epoch.Value < RecoveryGaps.Epochs / 2;
     }
 
     /// <summary>Closes the store if this cluster has written objects that it no longer knows of.</summary>
-    private bool MayBeOutdated(PartitionBackup copy, PartitionView view, HashSet<RemoteRange> there, CancellationToken cancellation)
+    private bool MayBeOutdated(PartitionBackup backup, PartitionView view, HashSet<RemoteRange> there, CancellationToken cancellation)
     {
-        if (TrialScheduler.Restores(node, copy.Partition)) return false; // A repeated trial gives a topic the same id and epochs.
-        int formerEpoch = ownership.FormerEpochOf(copy.Partition.Id, view);
+        if (RestoreJobs.IsTrial(_node, backup.Partition)) return false; // A repeated trial gives a topic the same id and epochs.
+        int formerEpoch = _ownership.FormerEpochOf(backup.Partition.Id, view);
         List<RemoteRange> unknown = [.. there.Where(range => range.Epoch.Value > formerEpoch && !view.Remote.Lists(range))];
-        if (!unknown.Exists(range => IsForgotten(range, copy, view)))
+        if (!unknown.Exists(range => IsForgotten(range, backup, view)))
         {
             if (!unknown.Exists(range => range.Epoch.Value > view.Epoch.Value)) return false;
             // Usually another replica has just become the leader. Then this one does not lead for long.
-            copy.Invalidate();
-            copy.SawLaterEpochAt ??= node.Time.GetTimestamp();
-            bool isSure = view.Replicas.Count == 1 || node.Time.GetElapsedTime(copy.SawLaterEpochAt.Value) > options.LateRequests;
-            if (!isSure || copy.Partition.View is not { IsLeader: true } now || now.Epoch != view.Epoch) return true;
+            backup.Invalidate();
+            backup.SawLaterEpochAt ??= _node.Time.GetTimestamp();
+            TimeSpan seenFor = _node.Time.GetElapsedTime(backup.SawLaterEpochAt.Value);
+            bool isSure = view.Replicas.Count == 1 || seenFor > context.Options.LateRequests;
+            if (!isSure || backup.Partition.View is not { IsLeader: true } now || now.Epoch != view.Epoch) return true;
         }
 
-        ownership.Close($"it has newer records of {copy.Partition.Name} than the brokers", cancellation);
+        _ownership.Close($"it has newer records of {backup.Partition.Name} than the brokers", cancellation);
         return true;
     }
 
@@ -91,29 +111,20 @@ internal sealed class Reconciler(
     {
         List<RemoteRange> wanted = [.. view.Remote.Ranges.Take(view.Remote.Ranges.FindLastIndex(range => range.IsRewritten) + 1)];
         bool isCurrent = RangeList.Among(objects, id).LastOrDefault(list => list.Epoch <= view.Epoch.Value) is { } newest
-            ? newest.Epoch > ownership.FormerEpochOf(id, view) && IsWanted(RangeList.TryRead(store, newest.Object.Key, cancellation))
+            ? newest.Epoch > _ownership.FormerEpochOf(id, view) && IsWanted(RangeList.TryRead(_store, newest.Object.Key, cancellation))
             : wanted.Count == 0;
-        if (!isCurrent) RangeList.Write(store, id, view.Epoch, ++_lists, wanted, cancellation);
+        if (!isCurrent) RangeList.Write(_store, id, view.Epoch, Interlocked.Increment(ref _lists), wanted, cancellation);
 
         bool IsWanted(List<RemoteRange>? listed) => listed?.Where(range => range.Next > view.LogStartOffset).SequenceEqual(wanted) == true;
     }
 
-    private void Note(PartitionBackup copy, PartitionView view, List<RemoteRange> missing)
+    private void LogMissing(Partition partition, List<RemoteRange> repairable, List<RemoteRange> lost)
     {
-        copy.Missing.Clear();
-        copy.Lost.Clear();
-        foreach (RemoteRange range in missing)
-        {
-            if (view.Config.IsCopied && PartitionBackup.IsLocal(range, view)) copy.Missing.Enqueue(range);
-            else copy.Lost.Add(range);
-        }
-
-        TopicPartition name = copy.Partition.Name;
-        if (copy.Missing.Count > 0)
-            logger.Warning("{0} lacks {1} objects of {2}, copying them again", store.Name, copy.Missing.Count, name);
-        if (copy.Lost is not [var first, ..]) return;
-        logger.Error(
+        if (repairable.Count > 0)
+            context.Logger.Warning("{0} lacks {1} objects of {2}, copying them again", _store.Name, repairable.Count, partition.Name);
+        if (lost.Count == 0) return;
+        context.Logger.Error(
             "{0} lacks {1} objects of {2} that the brokers cannot copy again, such as {3}. Put them back.",
-            store.Name, copy.Lost.Count, name, StoreKeys.Range(copy.Partition.Id, first));
+            _store.Name, lost.Count, partition.Name, StoreKeys.Range(partition.Id, lost[0]));
     }
 }

@@ -5,14 +5,13 @@ namespace Chronik.Broker.Remote;
 
 /// <summary>
 /// Deletes objects from the store. A store that refuses this, maybe forever, must not stop uploads. So after a failure, deletions pause for
-/// a while.
+/// a while. Thread-safe.
 /// </summary>
 internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailure, ILoggingAdapter logger)
 {
-    private long? _failedAt;
-    private string? _problem; // The logged problem, until it is solved.
+    private Failure? _failure; // Until a deletion succeeds.
 
-    public bool MayTry => _failedAt is not { } at || time.GetElapsedTime(at) >= pauseAfterFailure;
+    public bool MayTry => Volatile.Read(ref _failure) is not { } failure || time.GetElapsedTime(failure.At) >= pauseAfterFailure;
 
     /// <summary>False when the deletion failed, or when deletions pause.</summary>
     public bool Try(Action delete)
@@ -21,18 +20,17 @@ internal sealed class StoreDeletions(TimeProvider time, TimeSpan pauseAfterFailu
         try
         {
             delete();
-            if (_problem is not null) logger.Info("the object store deletes objects again");
-            _failedAt = null;
-            _problem = null;
+            if (Interlocked.Exchange(ref _failure, null) is not null) logger.Info("the object store deletes objects again");
             return true;
         }
         catch (Exception refused) when (refused is ObjectStoreException or InvalidDataException)
         {
-            _failedAt = time.GetTimestamp();
-            if (refused.Message == _problem) return false;
-            _problem = refused.Message;
-            logger.Warning("the object store did not delete objects that are no longer needed, retrying later: {0}", _problem);
+            Failure? before = Interlocked.Exchange(ref _failure, new Failure(time.GetTimestamp(), refused.Message));
+            if (refused.Message == before?.Message) return false;
+            logger.Warning("the object store did not delete objects that are no longer needed, retrying later: {0}", refused.Message);
             return false;
         }
     }
+
+    private sealed record Failure(long At, string Message);
 }

@@ -139,7 +139,9 @@ public sealed class ClusterRestore
         if (!isOurs && !request.IsDry) RequireUnused(); // This refusal need not wait.
         // Before the plan, because the old cluster may copy its last records meanwhile.
         if (!isOurs) await RequireStoppedAsync(request, last).ConfigureAwait(false);
-        RestorePlan plan = isOurs ? last.Owner.Restores! : FitToCluster(RestorePlan.Make(last.Store, last.Number, Stopping));
+        RestorePlan plan = isOurs
+            ? last.Owner.Restores!
+            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore());
         RestoreResult checkedOnly = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
         if (request.IsDry) return checkedOnly;
         if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, Stopping);
@@ -158,7 +160,7 @@ public sealed class ClusterRestore
     {
         NodeBackup.RequireLevel(_metadata.Image, "To copy after a take-over");
         await RequireStoppedAsync(request, last).ConfigureAwait(false);
-        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _metadata.Image.Level, Stopping);
+        if (!request.IsDry) last.ReplaceAfterTakeOver(_metadata.Image.ClusterId, _metadata.Image.Level, _options!.Transfers, Stopping);
         return TakenOver(last.Owner.ClusterId, request.IsDry ? "would get" : "has");
     }
 
@@ -174,7 +176,8 @@ public sealed class ClusterRestore
     private async Task RequireStoppedAsync(RestoreRequest request, LastOwner last)
     {
         if (request.IsDry || request.IsForced) return;
-        Task<bool> runs = StoreHeartbeat.IsOwnerAliveAsync(last.Store, last.Number, TimeProvider.System, _options!.HeartbeatInterval, Stopping);
+        TimeSpan interval = _options!.HeartbeatInterval;
+        Task<bool> runs = StoreHeartbeat.IsOwnerAliveAsync(last.Store, last.Number, TimeProvider.System, interval, Stopping);
         if (!await runs.ConfigureAwait(false)) return;
         throw new ObjectStoreException(
             $"cluster {last.Owner.ClusterId} still runs, and uses {last.Store.Name}; nothing was done. To try its backup, run 'chronik "

@@ -53,8 +53,7 @@ internal static class KeptTopics
         {
             PartitionId id = new(new TopicId(kept.Topic.Id), number);
             return DeletionNote.Among(folders[StoreKeys.Partition(id)], id).Where(
-                note => partition.Chosen() is [var first, ..]
-                    && (note.LogStart is { } start ? start >= first.Next : kept.Topic.IsCopyDeleted));
+                note => partition.Chosen().Count > 0 && (note.LogStart is { } start ? start > partition.Begin : kept.Topic.IsCopyDeleted));
         }).Min(note => (DateTimeOffset?)note.Object.Written);
     }
 

@@ -26,6 +26,6 @@ internal sealed record LastOwner(IObjectStore Store, int Number, StoredOwner Own
         throw new ObjectStoreException($"another cluster has just taken {Store.Name}; nothing was done");
     }
 
-    public void ReplaceAfterTakeOver(string clusterId, int level, CancellationToken cancellation) =>
-        Replace(clusterId, level, new RestorePlanner(Store, Number, cancellation).PlanTakeOver(), cancellation);
+    public void ReplaceAfterTakeOver(string clusterId, int level, int requests, CancellationToken cancellation) =>
+        Replace(clusterId, level, new RestorePlanner(Store, Number, requests, cancellation).PlanTakeOver(), cancellation);
 }

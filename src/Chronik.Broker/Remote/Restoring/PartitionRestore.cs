@@ -36,6 +36,13 @@ internal sealed class PartitionRestore(
         return _bytesLeft;
     }
 
+    /// <summary>The memory that the part after the log's end needs.</summary>
+    public long NextBytes(KafkaOffset end)
+    {
+        MoveTo(end);
+        return _next < _ranges.Count ? _ranges[_next].Bytes : 0;
+    }
+
     /// <summary>Restores the next part.</summary>
     /// <param name="end">Where the leader's log ends.</param>
     public void Continue(KafkaOffset end)

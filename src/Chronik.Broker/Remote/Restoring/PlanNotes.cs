@@ -9,7 +9,9 @@ internal static class PlanNotes
     /// <param name="knowsDeletions">False below level 6, where a missing first object may have expired.</param>
     public static void AddGaps(this RestoreNotes notes, RestoredTopic topic, bool knowsDeletions)
     {
-        string lack = knowsDeletions ? "Objects are missing, so these offsets are lost" : "These offsets have expired, or are lost";
+        string lack = knowsDeletions
+            ? "Objects are missing, or records were deleted before their copy, so these offsets are lost"
+            : "These offsets have expired, or are lost";
         bool expectsRecords = topic.LatestUpload is not null && !TopicNames.IsInternal(topic.Topic.Name);
         foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
         {

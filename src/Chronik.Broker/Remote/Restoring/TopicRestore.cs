@@ -25,7 +25,7 @@ internal sealed record TopicRestoreRequest(string Name, string NewName)
 /// </summary>
 /// <param name="owner">This cluster's number among the store's owners.</param>
 internal sealed class TopicRestore(
-    NodeContext node, IReplicaCalls replicas, ObjectStoreOptions options, int owner, CancellationToken cancellation)
+    PartitionBackups backups, IReplicaCalls replicas, ObjectStoreOptions options, int owner, CancellationToken cancellation)
 {
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromSeconds(30);
 
@@ -35,9 +35,11 @@ internal sealed class TopicRestore(
         TopicConfigs.FollowerThrottledReplicas,
     ];
 
+    private readonly NodeContext _node = backups.Node;
     private readonly IObjectStore _store = options.Store;
+    private readonly Lazy<DateTimeOffset?> _storeTime = new(() => StoreHeartbeat.ReadStoreTime(options.Store, owner, cancellation));
 
-    private RestorePlanner Planner => field ??= new RestorePlanner(_store, owner, cancellation);
+    private RestorePlanner Planner => field ??= new RestorePlanner(_store, owner, options.Transfers, cancellation);
 
     /// <summary>The topics that have records in the store.</summary>
     /// <param name="name">Null for all.</param>
@@ -52,24 +54,25 @@ internal sealed class TopicRestore(
         if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);
         (KeptTopic kept, List<StoredObject> objects) = Choose(request);
         DateTimeOffset asOf = request.Until ?? DateTimeOffset.MaxValue;
-        RestoredTopic topic = Planner.LookKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf);
+        RestoredTopic topic = Planner.LookKept(Renamed(kept.AsOf(asOf), request.NewName), objects, asOf, ExpiredUntil(kept));
         if (request.UntilOffsets.Keys.DefaultIfEmpty().Max() is int highest && highest >= topic.Partitions.Count)
             throw new ObjectStoreException($"{request.Name} has no partition {highest}: it has {topic.Partitions.Count}");
 
         notes.AddGaps(topic, knowsDeletions: true);
         int epoch = topic.Partitions.Max(partition => partition.Epoch ?? 0) + RecoveryGaps.Epochs;
-        SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(node.Metadata.Image, node.Settings);
+        SortedDictionary<string, string> defaults = MetadataBackup.TopicDefaultsOf(_node.Metadata.Image, _node.Settings);
         topic = topic with { Partitions = [.. topic.Partitions.Select(Cut).Select(plan => LocalPart.Choose(topic, plan, defaults))] };
         notes.Add($"{TopicConfigs.RetentionMs} and {TopicConfigs.RetentionBytes} are -1 until you set them", request.NewName);
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
         if (request.Until is not null || request.UntilOffsets.Count > 0)
-            notes.AddCuts(topic, Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue));
+            notes.AddCuts(topic, Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(kept)));
         notes.AddWaitingSchedule(topic);
         RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
         TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
         // Schema ids jump with the producer ids. The copy may lack the last schemas.
-        long nextProducerId = request.NewName == TopicNames.Schemas ? node.Metadata.Image.NextProducerId + RecoveryGaps.ProducerIds : 0;
+        long nextProducerId =
+            request.NewName == TopicNames.Schemas ? _node.Metadata.Image.NextProducerId + RecoveryGaps.ProducerIds : 0;
         return (new RestoreTopics([created], epoch, nextProducerId, request.IsDry), topic);
 
         RestoredPartition Cut(RestoredPartition plan, int number) => RestoreCut.Apply(
@@ -97,19 +100,24 @@ internal sealed class TopicRestore(
     /// <summary>The last records of a living topic may still wait for the upload interval.</summary>
     private bool AwaitUpload(string name)
     {
-        if (!node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return true;
-        BackupBarrier barrier = new(node, replicas, topic.Id);
-        for (long began = node.Time.GetTimestamp(); !barrier.IsReached(cancellation);)
-        {
-            if (node.Time.GetElapsedTime(began) > UploadTimeout) return false;
-            if (cancellation.WaitHandle.WaitOne(options.CheckInterval / 4)) cancellation.ThrowIfCancellationRequested();
-        }
+        if (!_node.Metadata.Image.Topics.TryGetValue(name, out TopicImage? topic)) return true;
+        BackupBarrier barrier = new(backups, replicas, BarrierScope.Records) { Topics = [topic.Id] };
+        long began = _node.Time.GetTimestamp();
+        return barrier.Await(options.CheckInterval, () => _node.Time.GetElapsedTime(began) < UploadTimeout, cancellation);
+    }
 
-        return true;
+    /// <summary>The same rule as for the leaders' deletions.</summary>
+    private TimeSpan KeepOf(KeptTopic topic) => DeletionDelay.KeepOf(KeyIndexConfigs.EraseMsOf(topic.Latest.Configs), options);
+
+    /// <summary>An undo shows no record that was deleted until then, also if the store still has it.</summary>
+    private DateTimeOffset ExpiredUntil(KeptTopic topic)
+    {
+        if (KeepOf(topic) == TimeSpan.Zero) return DateTimeOffset.MaxValue;
+        return (topic.DeletedAt ?? _storeTime.Value) is { } now ? now - KeepOf(topic) : DateTimeOffset.MinValue;
     }
 
     private IEnumerable<(KeptTopic Topic, List<StoredObject> Objects)> Find(string? name) =>
-        KeptTopics.Read(_store, owner, other => !TopicNames.IsInternal(other) && other == (name ?? other), cancellation)
+        KeptTopics.Read(_store, owner, other => !TopicNames.IsInternal(other) && (name is null || other == name), cancellation)
             .Select(topic => (Topic: topic, Objects: Planner.List(topic.Latest)))
             .Where(one => one.Objects.Exists(found => StoreKeys.Parse(found.Key[StoreKeys.FolderOf(found.Key).Length..]) is not null));
 
@@ -129,11 +137,11 @@ internal sealed class TopicRestore(
 
     private KeptTopicAnswer Describe(KeptTopic topic, List<StoredObject> objects)
     {
-        RestoredTopic kept = Planner.LookKept(topic.Latest, objects, DateTimeOffset.MaxValue);
+        RestoredTopic kept = Planner.LookKept(topic.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(topic));
         // After the deletion of a topic, no leader deletes its older records first.
-        DateTimeOffset? unneeded = topic.DeletedAt ?? KeptTopics.FirstDeletion(kept, objects);
+        DateTimeOffset? until = (topic.DeletedAt + options.KeepDeleted) ?? (KeptTopics.FirstDeletion(kept, objects) + KeepOf(topic));
         return new KeptTopicAnswer(
             topic.Latest.Name, $"{new TopicId(topic.Latest.Id)}", NodeBackup.Describe(kept).Records, kept.LatestUpload?.ToUniversalTime(),
-            topic.DeletedAt?.ToUniversalTime(), topic.IsOwn ? unneeded?.ToUniversalTime() + options.KeepDeleted : null);
+            topic.DeletedAt?.ToUniversalTime(), topic.IsOwn ? until?.ToUniversalTime() : null);
     }
 }

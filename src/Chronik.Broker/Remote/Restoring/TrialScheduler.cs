@@ -1,46 +1,45 @@
 using Akka.Event;
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
-using Chronik.Model;
 
 namespace Chronik.Broker.Remote;
 
-/// <summary>Restores the partitions that this node leads from the store of another cluster, which it only reads.</summary>
-internal sealed class TrialScheduler(NodeContext node, LocalPartitions partitions, IReplicaCalls replicas, ILoggingAdapter logger)
+/// <summary>
+/// Restores the partitions that this node leads from the store of another cluster, which it only reads. The node needs no store of its own.
+/// </summary>
+internal sealed class TrialScheduler
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(1);
 
-    private readonly RestoreJobs _jobs = new(node, replicas, node.ObjectStore?.Status, logger);
-    private readonly Dictionary<PartitionId, long> _failedAt = [];
+    private readonly NodeContext _node;
+    private readonly LocalPartitions _partitions;
+    private readonly RestoreJobs _restores;
+    private readonly JobQueue _jobs;
+    private long? _scannedAt;
 
-    /// <summary>True if the partition's topic comes from the store of another cluster.</summary>
-    public static bool Restores(NodeContext node, Partition partition) =>
-        node.Metadata.Image.TopicsById.GetValueOrDefault(partition.Id.Topic)?.RestoreSource?.Store is not null;
-
-    /// <summary>Restores the next part of each partition. Returns the pause before the next round.</summary>
-    public TimeSpan Run(CancellationToken cancellation)
+    public TrialScheduler(NodeContext node, LocalPartitions partitions, IReplicaCalls replicas, IJobThreads threads, ILoggingAdapter logger)
     {
-        List<Partition> restoring = [.. partitions.All.Where(partition => partition.View.IsRestoring && Restores(node, partition))];
-        if (restoring.Count == 0) _jobs.Forget();
-        bool didSomething = false;
-        foreach (Partition partition in restoring) didSomething |= TryContinue(partition, cancellation);
-        return didSomething ? TimeSpan.Zero : Pause;
+        _node = node;
+        _partitions = partitions;
+        _restores = new RestoreJobs(node, replicas, node.ObjectStore?.Status, logger);
+        _jobs = new JobQueue(threads, node.ObjectStore?.Options.Limits ?? new TransferLimits(), node.Time, Random.Shared, (lane, failure) =>
+        {
+            if (!lane.Partition!.HasStopped) logger.Warning("{0} is not restored yet: {1}", lane.Partition.Name, failure.Message);
+        });
     }
 
-    private bool TryContinue(Partition partition, CancellationToken cancellation)
+    /// <inheritdoc cref="BackupScheduler.Run"/>
+    public TimeSpan Run()
     {
-        if (_failedAt.TryGetValue(partition.Id, out long at) && node.Time.GetElapsedTime(at) < PauseAfterFailure) return false;
-        try
+        _jobs.Collect();
+        if (_scannedAt is not { } at || _node.Time.GetElapsedTime(at) >= ScanInterval)
         {
-            _failedAt.Remove(partition.Id);
-            return _jobs.TryContinue(partition, plan: null, cancellation);
+            _scannedAt = _node.Time.GetTimestamp();
+            List<Partition> restoring = [.. _partitions.All.Where(one => one.View.IsRestoring && RestoreJobs.IsTrial(_node, one))];
+            _restores.LanesOf(restoring).ForEach(_jobs.Offer);
         }
-        catch (Exception failure)
-        {
-            _failedAt[partition.Id] = node.Time.GetTimestamp();
-            if (!cancellation.IsCancellationRequested && !partition.HasStopped)
-                logger.Warning("{0} is not restored yet: {1}", partition.Name, failure.Message);
-            return false;
-        }
+
+        _jobs.Dispatch();
+        return ScanInterval;
     }
 }

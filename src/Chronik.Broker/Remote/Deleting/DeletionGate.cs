@@ -1,0 +1,83 @@
+using Chronik.Broker.Partitions;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Remote;
+
+/// <summary>
+/// Lets a deletion count for a restore only when the store has all records that were written before it, in any partition. Records are often
+/// deleted because others replace them: a coordinator's new state, a schedule's delivery, a client's output. A restore that knew only the
+/// deletion would bring back neither. Only the scheduler's thread calls this class.
+/// </summary>
+/// <remarks>
+/// One barrier serves all deletions that this node had seen when the barrier began. Later ones wait for the next. The barrier usually waits
+/// for the uploads that come by themselves, so retention causes no extra objects.
+/// </remarks>
+internal sealed class DeletionGate(BackupContext context)
+{
+    private const int RoundsMax = 3; // A topic may always lose records before their upload. That must not keep all deletions waiting.
+    private const int IntervalsInQuarter = 8; // Two barriers that do not hurry may take 1/16 of key.erase.ms.
+    private const int PollsInInterval = 10;
+
+    private List<Action> _waiting = [];
+    private bool _isUrgent;
+    private Round? _round;
+
+    public void BeginScan()
+    {
+        _waiting = [];
+        _isUrgent = false;
+    }
+
+    /// <summary>Notes a start of the log that does not count yet.</summary>
+    public void Observe(PartitionBackup backup, PartitionView view)
+    {
+        if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
+        SettledLog log = new(view.LogStartOffset, view.Remote);
+        if (context.Options.PlantedFault == CopyFault.DeleteBeforeCopy) backup.Settle(log);
+        if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
+        bool isErasing = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
+        Wait(() => backup.Settle(log), isUrgent: isErasing || backup.Settled.Start < backup.Flush.LogStart);
+    }
+
+    /// <summary>Call it in each scan until the action has run.</summary>
+    /// <param name="isUrgent">True to make all partitions upload at once.</param>
+    public void Wait(Action release, bool isUrgent)
+    {
+        _waiting.Add(release);
+        _isUrgent |= isUrgent;
+    }
+
+    public void EndScan()
+    {
+        if (_waiting.Count == 0) _round = null;
+        else if (_round is null || (_isUrgent && !_round.Barrier.Hurries)) _round = Begin(_waiting, _isUrgent, number: 1);
+    }
+
+    public Job? NextPoll()
+    {
+        ObjectStoreOptions options = context.Options;
+        if (_round is not { } round) return null;
+        if (!round.Barrier.IsPollDue(options.CheckInterval / 2, options.UploadInterval / PollsInInterval)) return null;
+        return new Job(round.Barrier.IsReached) { Succeeded = () => End(round) };
+    }
+
+    private Round Begin(List<Action> releases, bool hurries, int number) =>
+        new(new BackupBarrier(context.Backups, context.Replicas, BarrierScope.Records) { Hurries = hurries }, releases, number);
+
+    /// <summary>Records that were deleted before their upload may have been replaced by later ones, so those must be copied, too.</summary>
+    private void End(Round round)
+    {
+        if (round != _round) return;
+        if (round.Barrier.HasMissedRecords && round.Number < RoundsMax)
+        {
+            _round = Begin(round.Releases, hurries: true, round.Number + 1);
+            return;
+        }
+
+        foreach (Action release in round.Releases) release();
+        _round = null;
+    }
+
+    private sealed record Round(BackupBarrier Barrier, List<Action> Releases, int Number);
+}

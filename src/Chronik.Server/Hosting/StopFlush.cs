@@ -1,0 +1,30 @@
+using System.Diagnostics;
+using Chronik.Broker;
+using Chronik.Server.Configuration;
+using Chronik.Server.Logging;
+
+namespace Chronik.Server.Hosting;
+
+/// <summary>
+/// Copies the last changes of a stopping node to its object store: before it gives its leaderships away, and again when its clients are
+/// gone. Both share chronik.remote.flush-timeout.
+/// </summary>
+/// <param name="node">Null if it has never served clients.</param>
+internal sealed class StopFlush(ChronikNode? node, ObjectStoreSettings? store, ILogger log)
+{
+    private static readonly TimeSpan SilentWait = TimeSpan.FromSeconds(1);
+
+    private readonly Stopwatch _spent = new();
+
+    public async Task RunAsync()
+    {
+        if (store is null || node is not { IsAbandoned: false, Refused.IsCompleted: false }) return;
+        _spent.Start();
+        Task<string?> flush = node.Backup.FlushNodeAsync(store.FlushTimeout - _spent.Elapsed);
+        if (await Task.WhenAny(flush, Task.Delay(SilentWait)).ConfigureAwait(false) != flush)
+            log.Say(LogLevel.Information, "stopping: copying the last records to the object store");
+        string? left = await flush.ConfigureAwait(false);
+        _spent.Stop();
+        if (left is not null) log.Say(LogLevel.Warning, $"stopping: the backup lacks the last changes, because {left}");
+    }
+}

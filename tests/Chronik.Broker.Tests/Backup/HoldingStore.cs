@@ -1,0 +1,55 @@
+using Chronik.ObjectStore;
+using Chronik.ObjectStore.Testing;
+
+namespace Chronik.Broker.Tests;
+
+/// <summary>A store in memory that does not answer the requests for some keys until a test lets it.</summary>
+internal sealed class HoldingStore : IObjectStore
+{
+    private volatile Hold? _hold;
+    private int _held;
+
+    public MemoryStore Memory { get; } = new();
+
+    public string Name => Memory.Name;
+
+    /// <summary>The requests that wait now.</summary>
+    public int Held => Volatile.Read(ref _held);
+
+    /// <summary>Makes the reads and writes of some keys wait.</summary>
+    public void HoldBack(Func<string, bool> isHeld) => _hold = new Hold(isHeld, new TaskCompletionSource());
+
+    public void Release() => _hold?.Released.TrySetResult();
+
+    public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
+        Memory.TryCreate(Await(key, cancellation), content, cancellation);
+
+    public byte[]? Read(string key, CancellationToken cancellation) => Memory.Read(Await(key, cancellation), cancellation);
+
+    public bool Exists(string key, CancellationToken cancellation) => Memory.Exists(key, cancellation);
+
+    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => Memory.List(prefix, cancellation);
+
+    public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Memory.Delete(keys, cancellation);
+
+    public void Dispose()
+    {
+    }
+
+    private string Await(string key, CancellationToken cancellation)
+    {
+        if (_hold is not { } hold || !hold.IsHeld(key)) return key;
+        Interlocked.Increment(ref _held);
+        try
+        {
+            hold.Released.Task.Wait(cancellation);
+            return key;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _held);
+        }
+    }
+
+    private sealed record Hold(Func<string, bool> IsHeld, TaskCompletionSource Released);
+}
