@@ -197,6 +197,17 @@ public sealed class DefaultIntervalTests : IDisposable
         await Eventually.TrueAsync(() => _store.Held == 4);
     }
 
+    [Fact]
+    public async Task The_status_warns_of_a_store_that_ignores_conditional_writes()
+    {
+        _store.AcceptsSecondWrites = true;
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+
+        BackupStatus status = await Eventually.GetAsync(() => StatusAsync(node), status => status.Warnings!.Count > 0);
+
+        Assert.StartsWith("memory ignores conditional writes", Assert.Single(status.Warnings!), StringComparison.Ordinal);
+    }
+
     private static async Task<BackupStatus> StatusAsync(NodeFixture node) => (await node.Node.Operator.DescribeAsync()).Backup!;
 
     /// <summary>The store has the input's one record.</summary>

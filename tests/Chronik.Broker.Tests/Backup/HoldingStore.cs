@@ -13,6 +13,9 @@ internal sealed class HoldingStore : IObjectStore
 
     public string Name => Memory.Name;
 
+    /// <summary>True to answer as a server that ignores If-None-Match.</summary>
+    public bool AcceptsSecondWrites { get; set; }
+
     /// <summary>The requests that wait now.</summary>
     public int Held => Volatile.Read(ref _held);
 
@@ -22,7 +25,7 @@ internal sealed class HoldingStore : IObjectStore
     public void Release() => _hold?.Released.TrySetResult();
 
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
-        Memory.TryCreate(Await(key, cancellation), content, cancellation);
+        Memory.TryCreate(Await(key, cancellation), content, cancellation) || AcceptsSecondWrites;
 
     public byte[]? Read(string key, CancellationToken cancellation) => Memory.Read(Await(key, cancellation), cancellation);
 

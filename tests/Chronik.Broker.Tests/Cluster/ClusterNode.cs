@@ -56,9 +56,9 @@ internal sealed class ClusterNode : IAsyncDisposable
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, Storage.Meters, options.Time, _system) : null,
         };
         _partitions = _system.ActorOf(Props.Create(() => new PartitionsActor(Context, _local)));
-        PartitionBackups backups = new(Context, _local);
-        ReplicaCalls calls = new(Context, backups, new(Context, new()));
-        if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(backups, calls, _system);
+        Backups = new PartitionBackups(Context, _local);
+        ReplicaCalls calls = new(Context, Backups, new(Context, new()));
+        if (Context.ObjectStore is not null) _worker = new ObjectStoreWorker(Backups, calls, _system);
         Storage.CheckpointWanted += partitionId => _partitions.Tell(new CheckpointNeeded(partitionId), ActorRefs.NoSender);
         _releaser = _system.ActorOf(Props.Create(() => new Releaser()));
         _system.EventStream.Subscribe(_releaser, typeof(SuppressedDeadLetter));
@@ -83,6 +83,8 @@ internal sealed class ClusterNode : IAsyncDisposable
 
     /// <summary>Shared by the node's actors.</summary>
     public NodeContext Context { get; }
+
+    public PartitionBackups Backups { get; }
 
     public LocalPartitions Replicas => _local;
 

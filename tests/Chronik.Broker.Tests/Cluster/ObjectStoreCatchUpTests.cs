@@ -99,6 +99,8 @@ public sealed class ObjectStoreCatchUpTests
         StoredTopic topic = new() { Name = "t", Id = cluster.Group.Topic.Value, Partitions = 1, ReplicationFactor = 3, Configs = [] };
         StoredCluster description = new() { ClusterId = ReplicaCluster.ClusterId, NextProducerId = 0, Topics = [topic] };
         _store.TryCreate(StoreKeys.Cluster(owner: 1, KafkaOffset.Zero), StoredJson.ToBytes(description), default);
+        // A leader copies the records of its first look at once, and these tests count full objects.
+        await Eventually.TrueAsync(() => cluster.Ids.Any(id => cluster[id].Backups.Measure().KnownPartitions > 0));
         return cluster;
     }
 }

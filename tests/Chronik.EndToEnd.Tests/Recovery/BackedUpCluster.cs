@@ -24,18 +24,14 @@ internal static class BackedUpCluster
     public static Task<string> RunAsync(this NodeProcess node, string command, string? input = null) =>
         Shell.RunAsync(Shell.Chronik, [.. command.Split(' '), "-b", $"{node.Kafka.Host}:{node.Kafka.Port}"], input);
 
-    /// <summary>
-    /// Waits until the store has all earlier changes. Nodes renew their status once a second, so one answer is not enough.
-    /// </summary>
+    /// <summary>Waits until the store has all earlier changes.</summary>
     public static async Task CopiedAsync(this NodeProcess node)
     {
         using HttpClient http = new();
-        long since = TimeProvider.System.GetTimestamp();
         await Eventually.TrueAsync(async () =>
         {
             JsonNode backup = JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{node.HttpAddress}/cluster/status")))!["backup"]!;
-            if ((long)backup["pendingBytes"]! > 0 || backup["problem"] is not null) since = TimeProvider.System.GetTimestamp();
-            return TimeProvider.System.GetElapsedTime(since) > TimeSpan.FromSeconds(3);
+            return (string?)backup["state"] == "UpToDate";
         }, "everything is copied");
     }
 }
