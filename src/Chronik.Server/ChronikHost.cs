@@ -469,7 +469,7 @@ public sealed class ChronikHost : IAsyncDisposable
         // Without a cluster, no other node can take over.
         if (_node is { Refused.IsCompleted: false } node && _options.Cluster is not null)
         {
-            await _stop.AttemptAsync(flush.RunAsync).ConfigureAwait(false); // The next leaders may be about to stop, too.
+            await _stop.AttemptAsync(flush.RunAsync).ConfigureAwait(false); // The other nodes may be about to stop, too.
             await _stop.AttemptAsync(() => _stop.TransferLeadershipsAsync(node)).ConfigureAwait(false);
         }
 

@@ -69,9 +69,9 @@ internal sealed class NodeBackup
         return (OnOwnThread(backup.Run), () => backup.Progress);
     }
 
-    /// <summary>Before a stop: copies the last changes of the partitions that this node leads.</summary>
+    /// <summary>Before a stop: copies the last changes of the partitions that have a replica on this node.</summary>
     /// <returns>What is left, for the log; null if nothing is.</returns>
-    public Task<string?> FlushNodeAsync(TimeSpan timeout) => FlushAsync(new(Backups, Replicas, BarrierScope.ThisNode), timeout);
+    public Task<string?> FlushNodeAsync(TimeSpan timeout) => FlushAsync(new(Backups, Replicas, BarrierScope.BeforeStop), timeout);
 
     /// <summary>Before their deletion: copies the last records of topics, so that an undo has them.</summary>
     /// <returns>What is left, for the log; null if nothing is.</returns>

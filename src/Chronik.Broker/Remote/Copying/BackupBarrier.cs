@@ -15,8 +15,11 @@ internal enum BarrierScope
     /// <summary>Records, positions, deletions and the metadata. Needs level 7.</summary>
     Everything,
 
-    /// <summary>Stable records, positions and the metadata, as far as this node leads them, and for as long.</summary>
-    ThisNode,
+    /// <summary>
+    /// Stable records, positions and the metadata, for the partitions that have a replica on this node and a leader. The node's stop may
+    /// end their majority, and then no leader can copy them.
+    /// </summary>
+    BeforeStop,
 }
 
 /// <summary>
@@ -58,7 +61,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     /// <summary>The last timestamp at which a partition came closer to its end.</summary>
     public long AdvancedAt { get; private set; } = local.Node.Time.GetTimestamp();
 
-    private bool IncludesState => scope is BarrierScope.Everything or BarrierScope.ThisNode;
+    private bool IncludesState => scope is BarrierScope.Everything or BarrierScope.BeforeStop;
 
     /// <summary>A barrier that has waited for long is asked seldom.</summary>
     public bool IsPollDue(TimeSpan shortest, TimeSpan longest) =>
@@ -74,7 +77,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         TimeSpan waited = _node.Time.GetElapsedTime(_began);
         foreach (BarrierMark mark in _open.Values) mark.HasLeader = false;
         foreach (CopyDescribed copy in Ask(RequestForOpen(), cancellation)) Note(copy, waited);
-        if (scope == BarrierScope.ThisNode) Drop(mark => !mark.HasLeader);
+        if (scope == BarrierScope.BeforeStop) Drop(mark => !mark.HasLeader);
         return _open.Count == 0;
     }
 
@@ -95,13 +98,14 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     private TimeSpan PauseWithin(TimeSpan shortest, TimeSpan longest) => TimeSpan.FromTicks(
         Math.Clamp(_node.Time.GetElapsedTime(_began).Ticks / PollsToDouble, shortest.Ticks, Math.Max(shortest.Ticks, longest.Ticks)));
 
+    /// <summary>Below level 6, other nodes may not know the request.</summary>
     private IReadOnlyList<CopyDescribed> Ask(DescribeCopies request, CancellationToken cancellation) =>
-        scope == BarrierScope.ThisNode ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
+        _node.Level < FeatureLevel.Recoverable ? local.Answer(request).Copies : replicas.DescribeCopies(request, cancellation);
 
     /// <summary>Lists the partitions. False while this node may not know of all topics.</summary>
     private bool TryMark(CancellationToken cancellation)
     {
-        bool asksController = Topics is null && scope != BarrierScope.ThisNode && _node.Level >= FeatureLevel.Verifiable;
+        bool asksController = Topics is null && scope != BarrierScope.BeforeStop && _node.Level >= FeatureLevel.Verifiable;
         if (asksController) _metadataEnd ??= Ask(new([TopicId.ClusterMetadata.Value]), cancellation).Max(copy => (long?)copy.End);
         (MetadataImage image, KafkaOffset end) = _node.Metadata.Latest;
         if (asksController && !(end.Value >= _metadataEnd)) return false;
@@ -116,7 +120,11 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         _hasMarks = true;
         return true;
 
-        void Mark(PartitionId id, string topic) => _open[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope);
+        void Mark(PartitionId id, string topic)
+        {
+            if (scope == BarrierScope.BeforeStop && local.Partitions.Find(id) is null) return;
+            _open[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope);
+        }
     }
 
     private bool IsCopied(MetadataImage image, TopicImage topic) => RemoteConfigs.IsCopied(image, topic, _node.Self, _node.Settings);

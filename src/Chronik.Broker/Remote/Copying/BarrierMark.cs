@@ -22,7 +22,8 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     public CopyDescribed? Last { get; private set; }
 
     /// <summary>The store must have the records before it; null until a leader has answered.</summary>
-    public long? WantedEnd => scope is BarrierScope.StableRecords or BarrierScope.ThisNode ? _first?.StableEnd ?? _first?.End : _first?.End;
+    public long? WantedEnd =>
+        scope is BarrierScope.StableRecords or BarrierScope.BeforeStop ? _first?.StableEnd ?? _first?.End : _first?.End;
 
     /// <summary>The offsets that the store still lacks.</summary>
     public long OffsetsLeft => NeedsRecords && id != PartitionId.Metadata ? Math.Max(0, WantedEnd - Last?.CopiedTo ?? 0) : 0;
@@ -52,6 +53,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
         if (!copy.IsRestoring) _first ??= copy;
         Last = copy;
         HasLeader = true;
-        _hasPositions |= copy.PositionsAge <= waited.TotalSeconds;
+        bool isOlderNode = copy is { StableEnd: null, IsRestoring: false }; // It says nothing of positions.
+        _hasPositions |= copy.PositionsAge <= waited.TotalSeconds || (isOlderNode && scope == BarrierScope.BeforeStop);
     }
 }
