@@ -77,7 +77,8 @@ public static class RemoteRanges
         ILookup<KafkaOffset, RemoteRange> byEnd = there.Where(range => range.IsRewritten)
             .OrderByDescending(range => (range.Epoch.Value, range.Rewrite)).ToLookup(range => range.Next);
         if (byEnd.Count == 0) return ordinary;
-        if (ordinary.Count == 0) ordinary = [byEnd.MaxBy(ranges => ranges.Key)!.First()];
+        RemoteRange tail = byEnd.MaxBy(ranges => ranges.Key)!.First();
+        if (ordinary.Count == 0 || (tail.First >= ordinary[0].Next && IsKept(ordinary[0]))) ordinary = [tail, .. ordinary];
         List<RemoteRange> chosen = [];
         for (int i = 0; i < ordinary.Count; i++)
         {
@@ -86,6 +87,10 @@ public static class RemoteRanges
         }
 
         return chosen;
+
+        // An erasure may have replaced only the last objects. A whole rewrite must not continue old objects: it may lack their tombstones.
+        bool IsKept(RemoteRange last) =>
+            !byEnd.SelectMany(ranges => ranges).Any(range => range.First < last.Next && range.Next > last.First);
 
         RemoteRange? Before(RemoteRange next, KafkaOffset gapStart) =>
             byEnd[next.First].Where(range => range.First >= gapStart).Select(range => (RemoteRange?)range).FirstOrDefault();

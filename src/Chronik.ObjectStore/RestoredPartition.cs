@@ -89,11 +89,16 @@ public sealed record RestoredPartition
     internal RestoredPartition FillIn(IObjectStore store, PartitionId partition, CancellationToken cancellation)
     {
         if (Chosen() is not [.., var last]) return this;
-        IEnumerable<RemoteRange> stored = StoreKeys.RangesAmong(store.List(StoreKeys.Partition(partition), cancellation), partition)
-            .Where(range => RemoteRanges.Precedes(range, last)).Append(last);
         // An earlier leader may have restored a part of this list, and no other rewrite fits that.
         List<RemoteRange> listed = List is null ? [] : RangeList.TryRead(store, List, cancellation)
             ?? throw new InvalidDataException($"{List} has left {store.Name} meanwhile. Delete the topic, and restore it again.");
+        HashSet<RemoteRange> inList = [.. listed];
+        IEnumerable<RemoteRange> stored =
+            StoreKeys.RangesAmong(store.List(StoreKeys.Partition(partition), cancellation), partition).Where(IsEarlier).Append(last);
         return With(RemoteRanges.ChooseKept(listed, stored).Where(range => range.Next > Begin));
+
+        // An erasure puts objects of a later leader before those that it keeps, so their epochs have no order.
+        bool IsEarlier(RemoteRange range) =>
+            range.IsRewritten || inList.Contains(range) ? range.Next <= last.First : RemoteRanges.Precedes(range, last);
     }
 }

@@ -33,6 +33,17 @@ public sealed class RemoteRangesTests
     }
 
     [Fact]
+    public void Without_a_list_the_objects_of_an_erasure_fill_the_gaps_and_the_end()
+    {
+        RemoteRange[] log = [Rewritten(0, 5), Range(5, 10, 1), Rewritten(10, 15), Range(15, 20, 1), Rewritten(20, 25)];
+        Assert.Equal(log, RemoteRanges.Choose(log));
+    }
+
+    [Fact]
+    public void Without_a_list_a_whole_rewrite_does_not_continue_the_objects_that_it_replaces() =>
+        Assert.Equal([Range(0, 10, 1)], RemoteRanges.Choose([Range(0, 10, 1), Rewritten(0, 10), Rewritten(10, 20)]));
+
+    [Fact]
     public void Missing_objects_are_counted() =>
         Assert.Equal(5, RemoteRanges.CountMissing(RemoteRanges.Choose([Range(10, 20, 1), Range(25, 30, 1)])));
 
@@ -70,6 +81,8 @@ public sealed class RemoteRangesTests
             content[i] ^= 0x10;
         }
     }
+
+    private static RemoteRange Rewritten(long first, long next) => StoreKeys.Parse($"{first}-{next}-2-0-1-1-{next}")!.Value;
 
     private static RemoteRange Range(long first, long next, int epoch, long logStart = 0) =>
         new(new KafkaOffset(first), new KafkaOffset(next), new LeaderEpoch(epoch), new KafkaOffset(logStart));
