@@ -17,25 +17,26 @@ public sealed class NodeStopTests
     private readonly MemoryStore _store = new();
 
     [Fact]
-    public async Task A_stop_waits_for_the_last_request_to_the_store()
+    public async Task A_stop_waits_for_the_last_requests_to_the_store()
     {
         TaskCompletionSource began = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        int answers = 0;
+        int unanswered = 0;
         await using (NodeFixture node = await StartWithAsync(Quick(_store)))
         {
             await FillAsync(node, records: 1);
             _store.NextFault = () =>
             {
+                Interlocked.Increment(ref unanswered);
                 began.TrySetResult();
                 node.Node.Restore.Workers!.Stopping.WaitHandle.WaitOne(Eventually.Timeout);
                 Thread.Sleep(SlowRequest);
-                Interlocked.Increment(ref answers);
+                Interlocked.Decrement(ref unanswered);
                 return StoreFault.None;
             };
             await began.Task.WaitAsync(Eventually.Timeout);
         }
 
-        Assert.Equal(1, answers);
+        Assert.Equal(0, unanswered);
     }
 
     [Fact]

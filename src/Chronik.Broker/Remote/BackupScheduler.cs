@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
 using Chronik.ObjectStore;
@@ -86,7 +85,7 @@ internal sealed class BackupScheduler
     private void Scan()
     {
         _isScanWanted = false;
-        _scannedAt = _node.Time.GetTimestamp();
+        _ownership.ExpireIfOld();
         List<PartitionBackup> led = [];
         List<Partition> restoring = [];
         _gate.BeginScan();
@@ -110,6 +109,7 @@ internal sealed class BackupScheduler
         foreach (JobLane lane in _restores.LanesOf(restoring).Concat(led.Select(backup => backup.Lane!))) _jobs.Offer(lane);
         _jobs.ForgetIdleProblems();
         StartNodeJobs(isRestoring: restoring.Count > 0);
+        _scannedAt = _node.Time.GetTimestamp(); // Last, so that a long scan leaves time for the jobs.
     }
 
     private void StartNodeJobs(bool isRestoring)
@@ -124,7 +124,11 @@ internal sealed class BackupScheduler
 
     private void Report(JobLane lane, Exception failure)
     {
-        if (failure is ObjectStoreException) _ownership.Invalidate(); // One request then tests the store, not one for each partition.
+        if (failure is ObjectStoreException)
+        {
+            // One request then tests the store, not one for each partition. A lane that fails again says nothing new about the store.
+            if (lane.Failures == 1 || lane == _ownership.Lane) _ownership.Invalidate();
+        }
         else if (lane.Partition is not { } partition) _context.Logger.Error(failure, "object store: {0}", failure.Message);
         else if (failure is StorageException { IsDamage: true }) _context.Replicas.ReportDamage(partition, failure.Message);
         else if (failure is InvalidDataException) _context.Logger.Error("{0}", failure.Message);

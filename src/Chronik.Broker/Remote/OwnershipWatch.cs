@@ -32,13 +32,18 @@ internal sealed class OwnershipWatch
     private TimeSpan Age => _askedAt is { } at ? _time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
     /// <summary>A confirmation lasts while the next one is under way, so a slow store does not pause the work.</summary>
+    public void ExpireIfOld()
+    {
+        if (Lane.State != LaneState.Running && Age > 3 * _context.Options.CheckInterval) _isOwner = false;
+    }
+
+    /// <summary>Call it in each scan, before the lane is asked.</summary>
     public void Observe(bool isStoreNeeded, bool isRestoring)
     {
         bool hasJustLost = _isOwner && !_context.Ownership.IsOwner; // A job has noticed it. The next confirmation reports it.
         if (hasJustLost) Invalidate();
         _isStoreNeeded = isStoreNeeded || hasJustLost;
         _isRestoring = isRestoring;
-        if (Lane.State != LaneState.Running && Age > 3 * _context.Options.CheckInterval) _isOwner = false;
     }
 
     /// <summary>Makes all further jobs wait for a new confirmation.</summary>

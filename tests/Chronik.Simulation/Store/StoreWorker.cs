@@ -1,4 +1,3 @@
-using Akka.Event;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;

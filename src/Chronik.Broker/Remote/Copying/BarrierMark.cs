@@ -22,8 +22,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     public CopyDescribed? Last { get; private set; }
 
     /// <summary>The store must have the records before it; null until a leader has answered.</summary>
-    public long? WantedEnd =>
-        scope is BarrierScope.StableRecords or BarrierScope.BeforeStop ? _first?.StableEnd ?? _first?.End : _first?.End;
+    public long? WantedEnd { get; private set; }
 
     /// <summary>The offsets that the store still lacks.</summary>
     public long OffsetsLeft => NeedsRecords && id != PartitionId.Metadata ? Math.Max(0, WantedEnd - Last?.CopiedTo ?? 0) : 0;
@@ -50,7 +49,13 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     /// <param name="waited">The barrier's age when the question was sent. Positions that are younger have all changes before it.</param>
     public void Note(CopyDescribed copy, TimeSpan waited)
     {
-        if (!copy.IsRestoring) _first ??= copy;
+        if (!copy.IsRestoring)
+        {
+            _first ??= copy;
+            long end = scope is BarrierScope.StableRecords or BarrierScope.BeforeStop ? _first.StableEnd ?? _first.End : _first.End;
+            WantedEnd = Math.Min(WantedEnd ?? end, copy.End); // With relaxed durability, a log may come back shorter.
+        }
+
         Last = copy;
         HasLeader = true;
         bool isOlderNode = copy is { StableEnd: null, IsRestoring: false }; // It says nothing of positions.

@@ -1,4 +1,3 @@
-using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
 

@@ -22,6 +22,7 @@ internal sealed class DeletionGate(BackupContext context)
     private List<Action> _waiting = [];
     private bool _isUrgent;
     private Round? _round;
+    private long? _hurriedAt; // When a round was last repeated in a hurry.
 
     public void BeginScan()
     {
@@ -71,7 +72,11 @@ internal sealed class DeletionGate(BackupContext context)
         if (round != _round) return;
         if (round.Barrier.HasMissedRecords && round.Number < RoundsMax)
         {
-            _round = Begin(round.Releases, hurries: true, round.Number + 1);
+            // A topic that is trimmed all the time must not make the cluster upload all the time.
+            TimeProvider time = context.Node.Time;
+            bool mayHurry = _hurriedAt is not { } at || time.GetElapsedTime(at) >= context.Options.UploadInterval;
+            if (mayHurry) _hurriedAt = time.GetTimestamp();
+            _round = Begin(round.Releases, hurries: mayHurry || round.Barrier.Hurries, round.Number + 1);
             return;
         }
 
