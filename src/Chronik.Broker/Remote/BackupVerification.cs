@@ -70,7 +70,7 @@ internal sealed class BackupVerification(
     {
         MetadataImage image = _node.Metadata.Image;
         int owner = NodeBackup.RequireOwner(_store, image.ClusterId, cancellation);
-        AwaitUploads();
+        IReadOnlyCollection<BarrierMark> uncopied = AwaitUploads();
         RestorePlanner planner = new(_store, owner, options.Transfers, cancellation);
         List<TopicImage> topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
         List<TopicImage> doubtful = topics;
@@ -91,6 +91,8 @@ internal sealed class BackupVerification(
         }
 
         _faults.AddRange(faults);
+        HashSet<string> named = [.. faults.Select(fault => fault.Split(':')[0])];
+        _faults.AddRange(uncopied.Where(mark => !named.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
         _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
     }
 
@@ -133,14 +135,14 @@ internal sealed class BackupVerification(
     private ILookup<int, CopyDescribed> AskLeaders(TopicImage topic) =>
         replicas.DescribeCopies(new DescribeCopies([topic.Id.Value]), cancellation).ToLookup(copy => copy.Partition);
 
-    /// <summary>Waits as long as the uploads advance. The comparison of each topic names the partitions without a leader.</summary>
-    private void AwaitUploads()
+    /// <summary>Waits as long as the uploads advance. Returns the partitions whose last records the store lacks.</summary>
+    private IReadOnlyCollection<BarrierMark> AwaitUploads()
     {
         BackupBarrier barrier = new(backups, replicas, BarrierScope.StableRecords);
         barrier.Await(options.CheckInterval, GoesOn, cancellation);
         _progress = _progress with { Copying = 0 };
         if (barrier.AwaitsMetadata) _faults.Add("no controller answers, so it is unknown which topics the backup must have");
-        _faults.AddRange(barrier.Open.Where(mark => mark.HasLeader).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
+        return barrier.Open;
 
         bool GoesOn()
         {

@@ -52,6 +52,9 @@ internal sealed record VerifyAnswer
     /// <summary>The partitions that are copying their last records before the check.</summary>
     public int Copying { get; init; }
 
+    /// <summary>In the progress: why the node cannot use the store now; null if it can.</summary>
+    public string? Problem { get; init; }
+
     public int Topics { get; init; }
 
     public int TopicsDone { get; init; }

@@ -151,6 +151,22 @@ public sealed class DefaultIntervalTests : IDisposable
     }
 
     [Fact]
+    public async Task The_status_is_not_up_to_date_after_a_verification_has_missed_an_object()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        (Partition input, _) = await CreateBothAsync(node);
+        _store.HoldBack(key => StoreKeys.RangeOf(input.Id, key) is not null);
+        _store.Delete(RangeKeys(_store, input), default);
+
+        Assert.Equal(1, (await VerifyAsync(node)).FaultCount);
+
+        Assert.True(node.Node.Backup.Status!.PendingBytes > 0);
+        _store.Release();
+        await BackUpAsync(node);
+        Assert.Single(RangeKeys(_store, input));
+    }
+
+    [Fact]
     public async Task A_backup_on_demand_waits_for_an_open_transaction_and_names_it()
     {
         await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);

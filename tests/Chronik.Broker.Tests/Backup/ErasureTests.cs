@@ -128,6 +128,49 @@ public sealed class ErasureTests : IDisposable
     }
 
     [Fact]
+    public async Task An_undo_gets_an_object_that_a_later_leader_has_put_before_older_ones()
+    {
+        NodeFixture first = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await first.CreateAsync("orders", 1, [.. Versioned, Copied, new("key.erase.ms", "1000000000000")]);
+        await AppendAsync(first, partition, Batch(("anna", 1, "secret"), ("bert", 1, "kept")));
+        await AppendAsync(first, partition, Marks(("unknown", 1))); // The only round of this leader.
+        await BackUpAsync(first);
+        await Eventually.TrueAsync(() => partition.Erasure.CleanedTo.Value == 3);
+        await AppendAsync(first, partition, Marks(("anna", 1)));
+        await BackUpAsync(first);
+        await using NodeFixture node = await first.CrashAsync(objectStore: Options);
+        partition = await ServedAsync(node);
+        await Eventually.TrueAsync(() => partition.View.Remote.ErasedTo.Value == 4);
+        await BackUpAsync(node);
+        Assert.True(partition.View.Remote.Ranges[0].Epoch.Value > partition.View.Remote.Ranges[^1].Epoch.Value);
+
+        await node.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone"), default);
+
+        Assert.Equal([1, 2, 3], OffsetsOf(await ServedAsync(node, "undone")));
+    }
+
+    [Fact]
+    public async Task An_erasure_is_overdue_while_a_new_leader_cannot_look_for_old_objects()
+    {
+        using HoldingStore store = new();
+        NodeFixture first = await NodeFixture.StartAsync(objectStore: Quick(store));
+        Partition partition = await first.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+        await AppendAsync(first, partition, Batch(("anna", 1, "secret")));
+        await AppendAsync(first, partition, Marks(("anna", 1)));
+        await Eventually.TrueAsync(() => partition.Erasure is { CleanedTo.Value: 2, IsPending: false });
+        store.HoldBack(_ => true);
+
+        await using NodeFixture node = await first.CrashAsync(objectStore: Quick(store));
+        partition = await ServedAsync(node);
+
+        await Eventually.TrueAsync(() => partition.Erasure is { CleanedTo.Value: 2, IsPending: false } && IsOverdue());
+        store.Release();
+        await Eventually.TrueAsync(() => !IsOverdue());
+
+        bool IsOverdue() => partition.Erasure.IsOverdue(node.Node.Backup.Backups.Node.Time, partition.View);
+    }
+
+    [Fact]
     public async Task A_round_that_erases_nothing_uploads_nothing_also_after_a_restart()
     {
         NodeFixture first = await NodeFixture.StartAsync(objectStore: Options);

@@ -62,7 +62,7 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
     public long WholeAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = createdAt;
 
     /// <summary>The timestamp at which the last check began.</summary>
-    public long CheckedAt { get; private set; }
+    public long CheckedAt { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Ranges whose objects are gone, and which the local log has.</summary>
     public ImmutableList<RemoteRange> Missing => _missing;
@@ -168,10 +168,10 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
 
     public void Checked(long began, ImmutableList<RemoteRange> missing, ImmutableList<RemoteRange> lost)
     {
-        CheckedAt = began;
-        IsStartKnown = true;
         _missing = missing;
         _lost = lost;
+        CheckedAt = began;
+        IsStartKnown = true;
         _phase = BackupPhase.Checked;
     }
 

@@ -31,6 +31,12 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
 
     public static bool IsLed(PartitionView view) => view is { IsLeader: true, Failure: null };
 
+    /// <summary>True from a verification that has found a fault until this partition is checked again.</summary>
+    public bool IsInDoubt(PartitionBackup backup, PartitionView view) =>
+        backup.CheckedAt < CheckWantedAt && view.Remote.End > KafkaOffset.Zero;
+
+    public bool IsWhole(PartitionBackup? backup, PartitionView view) => backup is not null && !IsInDoubt(backup, view) && backup.IsWhole;
+
     /// <summary>Only the scheduler calls this.</summary>
     public PartitionBackup Of(Partition partition, PartitionView view) =>
         Find(partition, view) ?? (_backups[partition.Id] = new PartitionBackup(partition, view.Epoch, node.Time.GetTimestamp()));
@@ -76,7 +82,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             PartitionBackup? backup = Find(partition, view);
             if (request.Flushes) backup?.Flush = new FlushRequest(node.Time.GetTimestamp(), view.LogStartOffset);
             if (request.Hurries) isHurried |= backup?.Hurry(new KafkaOffset(Math.Min(end, view.HighWatermark.Value))) != false;
-            copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view));
+            copies.Add(id == PartitionId.Metadata ? DescribeMetadata(view) : Describe(id, backup, view, request));
         }
 
         if (isHurried) Hurried?.Invoke();
@@ -94,13 +100,15 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         return Enumerable.Range(0, count).Select(number => new PartitionId(id, number));
     }
 
-    private CopyDescribed Describe(PartitionId id, PartitionBackup? backup, PartitionView view)
+    private CopyDescribed Describe(PartitionId id, PartitionBackup? backup, PartitionView view, DescribeCopies request)
     {
+        // A barrier needs no gaps. It asks often, and a partition may have thousands of ranges.
+        long gaps = request.Ends is null ? RemoteRanges.CountMissing([.. view.Remote.Ranges]) : 0;
         KafkaOffset copiedTo = view.Remote.Ranges.IsEmpty ? view.LogStartOffset : PartitionBackup.EndOf(view);
         bool isStartStored = backup?.HasPendingDeletion(view) == false;
         return new CopyDescribed(
             id.Topic.Value, id.Partition, view.LogStartOffset.Value, view.LocalStartOffset.Value, copiedTo.Value, view.HighWatermark.Value,
-            RemoteRanges.CountMissing(view.Remote.Ranges), backup is { IsWhole: true }, Measure(backup, view).Age.TotalSeconds)
+            gaps, IsWhole(backup, view), Measure(backup, view).Age.TotalSeconds)
         {
             StableEnd = view.LastStableOffset.Value,
             StoredStart = isStartStored ? view.LogStartOffset.Value : backup?.StoredStart.Value ?? 0,
@@ -126,7 +134,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
         Backlog backlog = backup.Backlog;
         KafkaOffset from = PartitionBackup.UncopiedFrom(view);
         bool hasBacklog = view.Config.IsCopied && from < view.HighWatermark;
-        bool isUnchecked = PartitionBackup.HasCopy(view) && backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing;
+        bool isUnchecked = PartitionBackup.HasCopy(view)
+            && (IsInDoubt(backup, view) || backup.Phase is BackupPhase.Unchecked or BackupPhase.Replacing);
         TimeSpan? positionsAge = PositionsAgeOf(backup, view);
         bool isKnown = !isUnchecked && positionsAge is not null;
         bool isWhole = isKnown && backup.Missing.IsEmpty;

@@ -22,7 +22,7 @@ internal enum BackupStep
     /// <summary>Deletes objects that are no longer needed.</summary>
     Clean,
 
-    /// <summary>Compares the store with the log again, once an hour.</summary>
+    /// <summary>Compares the store with the log again: once an hour, and after a verification has found a fault.</summary>
     Recheck,
 }
 
@@ -55,8 +55,11 @@ internal sealed class PartitionSteps
         long now = _context.Node.Time.GetTimestamp();
         backup.MeasureBacklog(view, now);
         _positions.Observe(backup, view);
+        // An earlier leader may have left erased records in old objects. Only this leader's first cleaning shows that.
+        bool mayHaveOldObjects = !backup.IsStartKnown && PartitionBackup.HasCopy(view) && view.Remote.End > KafkaOffset.Zero;
+        if (mayHaveOldObjects && view.Config.EraseMs is not null) backup.Partition.Erasure.ExpectDeletion(_context.Node.Time);
         bool hasPositions = _context.Node.Level < FeatureLevel.Recoverable || backup.Positions.IsKnown;
-        if (hasPositions && (backup.IsWhole || !PartitionBackup.HasCopy(view))) backup.WholeAt = now;
+        if (hasPositions && (_context.Backups.IsWhole(backup, view) || !PartitionBackup.HasCopy(view))) backup.WholeAt = now;
     }
 
     /// <summary>Null if nothing is due, or if the leadership has ended.</summary>
@@ -90,15 +93,18 @@ internal sealed class PartitionSteps
         if (backup.Phase == BackupPhase.Unchecked) return _described.Contains(backup.Partition.Id) ? BackupStep.Reconcile : null;
         if (backup.StoredStart < backup.Settled.Start) return BackupStep.NoteDeletion;
         if (backup.Phase != BackupPhase.Checked) return BackupStep.Rewrite;
+        if (_context.Backups.IsInDoubt(backup, view) && MayRecheck(backup, view)) return BackupStep.Recheck;
         // On a busy topic, uploads and rewrites could keep erased records in the store for ever.
         bool cleansFirst = view.Config.EraseMs is not null && backup.IsWhole && backup.LastStep != BackupStep.Clean;
         if (cleansFirst && CleaningOf(backup, view) is { } cleaning) return cleaning;
         if (_rewrite.IsDue(backup, view)) return BackupStep.Rewrite;
         if (_upload.IsDue(backup, view)) return BackupStep.Upload;
         if (!backup.Missing.IsEmpty) return BackupStep.Repair;
-        bool isRecheckDue = backup.CheckedAt < _context.CheckedSince && view.Remote.End > KafkaOffset.Zero;
-        return isRecheckDue && _described.Contains(backup.Partition.Id) ? BackupStep.Recheck : CleaningOf(backup, view);
+        return MayRecheck(backup, view) ? BackupStep.Recheck : CleaningOf(backup, view);
     }
+
+    private bool MayRecheck(PartitionBackup backup, PartitionView view) =>
+        backup.CheckedAt < _context.CheckedSince && view.Remote.End > KafkaOffset.Zero && _described.Contains(backup.Partition.Id);
 
     private BackupStep? CleaningOf(PartitionBackup backup, PartitionView view) => _cleaner.IsDue(backup, view) ? BackupStep.Clean : null;
 
