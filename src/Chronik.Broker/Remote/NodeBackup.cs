@@ -59,7 +59,8 @@ internal sealed class NodeBackup
     public (Task<VerifyAnswer> Result, Func<VerifyAnswer> Progress) Verify(bool readsRecords, CancellationToken cancellation)
     {
         BackupVerification verification = new(Backups, Replicas, OptionsFor("To verify the backup"), cancellation);
-        return (OnOwnThread(() => verification.Run(readsRecords)), () => verification.Progress);
+        Task<VerifyAnswer> result = OnOwnThread(() => verification.Run(readsRecords));
+        return (result, () => verification.Progress with { Problem = _node.ObjectStore!.Status.Problem });
     }
 
     /// <summary>Copies all that is acknowledged now. Returns the result, and a function for the progress until then.</summary>
@@ -122,16 +123,20 @@ internal sealed class NodeBackup
         {
             await OnOwnThread(() => barrier.Await(store.Options.CheckInterval, () => store.Status.IsOwner, limit.Token))
                 .ConfigureAwait(false);
-            return null;
+            List<TopicPartition> left = [.. barrier.Leaderless.Where(HasBacklog).Select(mark => mark.Name)];
+            return left.Count == 0 ? null : $"partitions with uncopied records have no leader. They are {left.Count}, such as {left[0]}";
         }
         catch (OperationCanceledException)
         {
             if (barrier.Open.FirstOrDefault() is not { } first) return null;
-            string seconds = store.Options.FlushTimeout.TotalSeconds.ToString("0.#", CultureInfo.InvariantCulture);
+            string seconds = store.Options.FlushTimeout.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
             return $"the time for copying has run out (chronik.remote.flush-timeout: {seconds} s). Partitions left: {barrier.Open.Count}, "
                 + $"such as {first.Name}: {store.Status.Problem ?? first.Obstacle}";
         }
     }
+
+    private bool HasBacklog(BarrierMark mark) => Backups.Partitions.Find(mark.Id)?.Published is { Config.IsCopied: true } view
+        && PartitionBackup.UncopiedFrom(view) < view.HighWatermark;
 
     private TopicRestore Topics(CancellationToken cancellation)
     {

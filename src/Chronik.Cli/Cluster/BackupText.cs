@@ -65,12 +65,16 @@ internal static class BackupText
         if (result.Fault is { } fault) return $"the backup is not complete: {fault}";
         return result.Uncopied.Count == 0
             ? "the backup has everything that was acknowledged before this command"
-            : $"{Uncopied(result.Uncopied, result.Uncopied.Count)}\nthe backup has all else that was acknowledged before this command";
+            : $"{Uncopied(result.Uncopied, result.Uncopied.Count)}\nof the other topics, the backup has everything that was acknowledged";
     }
 
-    public static string Progress(VerifyAnswer line) => line.Copying > 0
-        ? $"copying the last records of {Words.Count(line.Copying, "partition")}"
-        : $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}";
+    public static string Progress(VerifyAnswer line)
+    {
+        string work = line.Copying > 0
+            ? $"copying the last records of {Words.Count(line.Copying, "partition")}"
+            : $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}";
+        return line.Problem is { } problem ? $"{work}; {problem}" : work;
+    }
 
     public static string Of(VerifyAnswer result)
     {
@@ -101,7 +105,7 @@ internal static class BackupText
         string latest = topic.LatestUpload is { } at
             ? $"{topic.Records} records, the last ones copied at {at.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC"
             : "no records: they are lost";
-        string missing = topic.Missing > 0 ? $"; {topic.Missing} earlier ones are missing" : "";
+        string missing = topic.Missing > 0 ? $"; {topic.Missing} more are missing" : "";
         return $"{topic.Name}, {topic.Partitions} partitions: {latest}{missing}";
     }
 }

@@ -95,12 +95,24 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         return IsDry ? ExitCodes.Done : await Follow.RestoreAsync(answer.Topics[0].Name);
     }
 
-    public Task<List<KeptTopicAnswer>> KeptTopicsAsync(string? topic) => AwaitStoreAsync(client.KeptTopicsAsync(topic, stop));
+    public async Task<List<KeptTopicAnswer>> KeptTopicsAsync(string? topic)
+    {
+        try
+        {
+            TimeSpan limit = Timeout ?? System.Threading.Timeout.InfiniteTimeSpan;
+            return await AwaitStoreAsync(client.KeptTopicsAsync(topic, stop)).WaitAsync(limit, stop);
+        }
+        catch (TimeoutException)
+        {
+            throw new CommandException($"the store was not read within {Timeout?.TotalSeconds} s (--timeout)");
+        }
+    }
 
     public async Task<int> BackUpAsync()
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
         if (Timeout is { } timeout) limit.CancelAfter(timeout);
+        BackupAnswer last = new();
         string? shown = null;
         try
         {
@@ -111,12 +123,14 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new CommandException(
-                $"the backup is not complete after {Timeout?.TotalSeconds} s (--timeout); the brokers continue to copy", ExitCodes.NotDone);
+            string fault = $"the backup is not complete after {Timeout?.TotalSeconds} s (--timeout); the brokers continue to copy";
+            if (IsJson) await ShowAsync(last with { Fault = fault }, ClusterJson.Default.BackupAnswer, BackupText.Of);
+            throw new CommandException(fault, ExitCodes.NotDone);
         }
 
         Task ShowProgressAsync(BackupAnswer line)
         {
+            last = line;
             string text = BackupText.Progress(line);
             if (text == shown) return Task.CompletedTask;
             shown = text;

@@ -330,7 +330,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
             KeepDeleted = DurationOrZero("chronik.remote.keep-deleted", TimeSpan.FromDays(3650)),
             Transfers = Int("chronik.remote.transfers", 1, 1_024),
             TransferBytes = Size("chronik.remote.transfer-memory", 0),
-            FlushTimeout = DurationOrZero("chronik.remote.flush-timeout", TimeSpan.FromHours(1)),
+            FlushTimeout = DurationOrZero("chronik.remote.flush-timeout", TimeSpan.FromDays(24)),
         };
         if (store.Length > 0 && StoreLocation.Refusal(store) is { } refusal) throw Wrong(StoreKey, refusal);
         return store.Length > 0 ? settings : null;
@@ -441,7 +441,7 @@ internal sealed class OptionsReader(ConfigurationLayers layers)
     private TimeSpan DurationOrZero(string key, TimeSpan most) =>
         HoconUnits.Duration(layers.Get(key).Text) is { } value && value >= TimeSpan.Zero && value <= most
             ? value
-            : throw Wrong(key, $"must be a duration such as 0, 12 h or 7 d, and at most {most.TotalDays:0} days");
+            : throw Wrong(key, $"must be a duration such as 0, 10 s or 7 d, and at most {most.TotalDays:0} days");
 
     private int Milliseconds(string key) =>
         layers.Get(key).Text.Trim() is "0" or "0s" or "0 s" or "0 ms" ? Named(key, 0) : (int)Duration(key).TotalMilliseconds;

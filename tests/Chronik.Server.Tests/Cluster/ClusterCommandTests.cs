@@ -112,7 +112,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [InlineData("restore --dry-run", "POST /cluster/restore?dry-run=true", """
         The object store has these topics of the cluster old:
 
-          t, 2 partitions: 9 records, the last ones copied at 2026-12-24 18:00:00 UTC; 1 earlier ones are missing
+          t, 2 partitions: 9 records, the last ones copied at 2026-12-24 18:00:00 UTC; 1 more are missing
           u, 1 partitions: no records: they are lost
 
         Later records are lost. Transactions that were still open are aborted.

@@ -52,6 +52,9 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     /// <summary>The partitions that the barrier still waits for.</summary>
     public IReadOnlyCollection<BarrierMark> Open => _open.Values;
 
+    /// <summary>The partitions that a stop does not wait for, because no leader has answered.</summary>
+    public List<BarrierMark> Leaderless { get; } = [];
+
     /// <summary>True while the barrier cannot tell which topics exist, because no controller has answered, or this node lags.</summary>
     public bool AwaitsMetadata => !_hasMarks;
 
@@ -77,7 +80,7 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         TimeSpan waited = _node.Time.GetElapsedTime(_began);
         foreach (BarrierMark mark in _open.Values) mark.HasLeader = false;
         foreach (CopyDescribed copy in Ask(RequestForOpen(), cancellation)) Note(copy, waited);
-        if (scope == BarrierScope.BeforeStop) Drop(mark => !mark.HasLeader);
+        if (scope == BarrierScope.BeforeStop) DropLeaderless();
         return _open.Count == 0;
     }
 
@@ -145,9 +148,11 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         }
     }
 
-    private void Drop(Func<BarrierMark, bool> isOver)
+    private void DropLeaderless()
     {
-        foreach (BarrierMark mark in _open.Values.Where(isOver).ToList()) _open.Remove(mark.Id);
+        List<BarrierMark> dropped = [.. _open.Values.Where(mark => !mark.HasLeader)];
+        foreach (BarrierMark mark in dropped) _open.Remove(mark.Id);
+        Leaderless.AddRange(dropped);
     }
 
     private DescribeCopies RequestForOpen()
