@@ -32,7 +32,8 @@ public static class StoreKeys
     internal static string HeartbeatsOf(int owner) => $"alive/{Format(owner)}/";
 
     /// <summary>The empty object with which the controller of an epoch shows that its cluster runs.</summary>
-    internal static string Heartbeat(int owner, LeaderEpoch epoch, long count) => $"{HeartbeatsOf(owner)}{Format(epoch.Value)}-{Format(count)}";
+    internal static string Heartbeat(int owner, LeaderEpoch epoch, long count) =>
+        $"{HeartbeatsOf(owner)}{Format(epoch.Value)}-{Format(count)}";
 
     /// <summary>The prefix of all objects of a topic.</summary>
     public static string Topic(TopicId topic) => $"{Topics}{topic}/";

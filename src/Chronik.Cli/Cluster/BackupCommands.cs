@@ -27,7 +27,7 @@ internal sealed class BackupCommands(ClusterCommands cluster, Terminal terminal)
     public Command Verify()
     {
         Option<bool> quick = new("--quick") { Description = "Only look for missing objects; do not read the records" };
-        Command command = new("verify", "Copies the last records, and checks that chronik.remote.store has all, undamaged; else ends with 1")
+        Command command = new("verify", "Copies the last records, and checks that chronik.remote.store has all undamaged; else ends with 1")
         {
             quick,
         };
