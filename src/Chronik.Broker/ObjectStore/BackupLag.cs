@@ -21,6 +21,9 @@ internal readonly record struct BackupLag
 
     public int UnknownPartitions { get; init; }
 
+    /// <summary>From the controller: the partitions of the whole cluster.</summary>
+    public int AllPartitions { get; init; }
+
     public BackupLag Plus(BackupLag other) => new()
     {
         Bytes = Bytes + other.Bytes,
@@ -29,5 +32,6 @@ internal readonly record struct BackupLag
         LostObjects = LostObjects + other.LostObjects,
         KnownPartitions = KnownPartitions + other.KnownPartitions,
         UnknownPartitions = UnknownPartitions + other.UnknownPartitions,
+        AllPartitions = Math.Max(AllPartitions, other.AllPartitions),
     };
 }

@@ -78,6 +78,7 @@ internal sealed class ObjectStoreStatus : IDisposable
             HasUnknownAge = lag.HasUnknownAge,
             KnownPartitions = lag.KnownPartitions,
             UnknownPartitions = lag.UnknownPartitions,
+            AllPartitions = lag.AllPartitions,
             Warnings = Warnings,
         };
     }

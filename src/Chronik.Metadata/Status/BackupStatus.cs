@@ -27,6 +27,9 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
     /// <summary>The others. In the cluster's status, they include those for which no leader has answered.</summary>
     public int UnknownPartitions { get; init; }
 
+    /// <summary>In the status of the controller: all partitions that it knows of. Otherwise 0.</summary>
+    public int AllPartitions { get; init; }
+
     /// <summary>What operators should know about the store; null from a node before level 7.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
@@ -39,14 +42,20 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
         _ => BackupState.UpToDate,
     };
 
+    /// <summary>The metadata count as one partition.</summary>
+    internal static int CountPartitions(MetadataImage image) => 1 + image.Topics.Values.Sum(topic => topic.Partitions.Length);
+
     /// <summary>Sums up the answers of the nodes; null if none has a store.</summary>
     internal static BackupStatus? Of(IEnumerable<BackupStatus?> answers, MetadataImage image, IEnumerable<TopicImage> uncopied)
     {
         List<BackupStatus> nodes = [.. answers.OfType<BackupStatus>()];
         if (nodes.Count == 0) return null;
         List<string> names = [.. uncopied.Select(topic => topic.Name).Order(StringComparer.Ordinal)];
-        int partitions = 1 + image.Topics.Values.Sum(topic => topic.Partitions.Length);
+        // The image of a node that starts or lags may lack topics, so the controller's count matters, too.
+        int ofController = nodes.Max(node => node.AllPartitions);
+        int partitions = Math.Max(CountPartitions(image), ofController);
         int known = nodes.Sum(node => node.KnownPartitions);
+        int unknown = Math.Max(nodes.Sum(node => node.UnknownPartitions), ofController == 0 ? 1 : 0);
         return new BackupStatus(
             nodes[0].Store, nodes.Max(node => node.SecondsBehind), nodes.Sum(node => node.PendingBytes),
             nodes.Sum(node => node.LostObjects), nodes.Find(node => node.Problem is not null)?.Problem)
@@ -56,7 +65,7 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
             HasUnknownAge = nodes.Exists(node => node.HasUnknownAge),
             KnownPartitions = known,
             // Too many partitions mean that the nodes disagree. That could hide one without a leader.
-            UnknownPartitions = Math.Max(Math.Abs(partitions - known), nodes.Sum(node => node.UnknownPartitions)),
+            UnknownPartitions = Math.Max(Math.Abs(partitions - known), unknown),
             Warnings = [.. nodes.SelectMany(node => node.Warnings ?? []).Distinct()],
         };
     }

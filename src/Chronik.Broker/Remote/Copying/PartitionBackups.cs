@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Replication;
@@ -157,9 +158,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     private BackupLag MeasureMetadata(PartitionView view)
     {
         if (Described is not { } described || described.Epoch != view.Epoch) return BackupLag.Unknown;
-        return described.End >= view.HighWatermark
-            ? new BackupLag { KnownPartitions = 1 }
-            : new BackupLag { KnownPartitions = 1, Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
+        BackupLag none = new() { KnownPartitions = 1, AllPartitions = BackupStatus.CountPartitions(node.Metadata.Image) };
+        return described.End >= view.HighWatermark ? none : none with { Bytes = 1, Age = node.Time.GetElapsedTime(described.CurrentAt) };
     }
 
     /// <summary>Below level 6, the store has no positions.</summary>
