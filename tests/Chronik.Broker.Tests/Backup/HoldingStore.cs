@@ -16,6 +16,9 @@ internal sealed class HoldingStore : IObjectStore
     /// <summary>True to answer as a server that ignores If-None-Match.</summary>
     public bool AcceptsSecondWrites { get; set; }
 
+    /// <summary>Chooses the objects that listings do not show yet.</summary>
+    public Func<string, bool> IsUnlisted { get; set; } = _ => false;
+
     /// <summary>The requests that wait now.</summary>
     public int Held => Volatile.Read(ref _held);
 
@@ -31,7 +34,8 @@ internal sealed class HoldingStore : IObjectStore
 
     public bool Exists(string key, CancellationToken cancellation) => Memory.Exists(key, cancellation);
 
-    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) => Memory.List(prefix, cancellation);
+    public IEnumerable<StoredObject> List(string prefix, CancellationToken cancellation) =>
+        Memory.List(prefix, cancellation).Where(found => !IsUnlisted(found.Key));
 
     public void Delete(IReadOnlyCollection<string> keys, CancellationToken cancellation) => Memory.Delete(keys, cancellation);
 

@@ -136,6 +136,21 @@ public sealed class TopicRestoreTests
     }
 
     [Fact]
+    public async Task Old_records_of_a_tiered_topic_come_back_although_listings_lack_their_new_objects()
+    {
+        HoldingStore store = new();
+        await using NodeFixture node = await StartAsOwnerAsync(Quick(store));
+        Partition partition = await FillAsync(node, records: 30, new KeyValuePair<string, string?>("local.retention.bytes", "1"));
+        string source = StoreKeys.Topic(partition.Id.Topic);
+        store.IsUnlisted = key => key.StartsWith("topics/", StringComparison.Ordinal) && !key.StartsWith(source, StringComparison.Ordinal);
+
+        Partition undone = await UndoAsync(node, _request);
+
+        Assert.Equal(KafkaOffset.Zero, undone.View.Remote.Ranges.FirstOrDefault().First);
+        Assert.InRange(undone.View.LocalStartOffset.Value, 24, 29);
+    }
+
+    [Fact]
     public async Task The_objects_do_not_expire_while_they_are_being_restored()
     {
         await using NodeFixture node = await StartAsOwnerAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero });
