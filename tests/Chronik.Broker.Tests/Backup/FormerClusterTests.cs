@@ -4,6 +4,7 @@ using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
 using Chronik.Persistence;
+using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Storage;
 using Chronik.Storage.Testing;
@@ -26,7 +27,7 @@ public sealed class FormerClusterTests
     {
         (MemoryDisk disk, Partition lost) = await RunFirstClusterAsync();
         List<string> only = RangeKeys(_store, lost);
-        TakeOverWithout(disk, lost.Id);
+        TakeOverOn(disk, lacked: lost.Id);
         await using NodeFixture heir = await NodeFixture.StartAsync(disk, objectStore: KeepsNothing);
         Partition empty = await ServedAsync(heir);
         await UploadEachAsync(heir, empty, "new", "newer");
@@ -34,6 +35,25 @@ public sealed class FormerClusterTests
         await DeleteFirstObjectAsync(empty);
 
         Assert.Subset(RangeKeys(_store, empty).ToHashSet(), only.ToHashSet());
+    }
+
+    [Fact]
+    public async Task A_take_over_keeps_the_records_that_a_later_leader_wrote_in_place_of_those_of_the_survivor()
+    {
+        (MemoryDisk disk, Partition lost) = await RunFirstClusterAsync();
+        RemoteRange last = lost.View.Remote.Ranges[^1];
+        RemoteRange other = last with { Epoch = new LeaderEpoch(last.Epoch.Value + 1) };
+        byte[] content = [.. _store.Objects[StoreKeys.Range(lost.Id, last)]];
+        RecordBatchStamp.Place(content, other.First, other.Epoch);
+        RangeObject.Seal(content, lost.Id, other, []);
+        _store.TryCreate(StoreKeys.Range(lost.Id, other), content, default);
+        TakeOverOn(disk);
+        await using NodeFixture heir = await NodeFixture.StartAsync(disk, objectStore: KeepsNothing);
+        Partition partition = await ServedAsync(heir);
+
+        await DeleteFirstObjectAsync(partition);
+
+        Assert.Contains(StoreKeys.Range(lost.Id, other), RangeKeys(_store, partition));
     }
 
     [Fact]
@@ -106,10 +126,11 @@ public sealed class FormerClusterTests
         }
     }
 
-    /// <summary>As the program does at its first start after a take-over, on a node that has nothing of a partition.</summary>
-    private static void TakeOverWithout(MemoryDisk disk, PartitionId lacked)
+    /// <summary>As the program does at its first start after a take-over.</summary>
+    /// <param name="lacked">A partition of which the node has nothing.</param>
+    private static void TakeOverOn(MemoryDisk disk, PartitionId? lacked = null)
     {
-        Change(storage => storage.DeleteGroup(lacked, Assert.Null));
+        if (lacked is { } partition) Change(storage => storage.DeleteGroup(partition, Assert.Null));
         using (StandbyDirectory directory = StandbyDirectory.Open(disk, "/data", Self)) directory.TakeOver();
         Change(storage =>
         {
