@@ -35,6 +35,25 @@ public sealed class StoreCheckTests
     }
 
     [Fact]
+    public async Task A_deletion_still_waits_if_a_new_leader_gets_a_listing_without_the_deleted_objects()
+    {
+        HoldingStore store = new();
+        await using NodeFixture old = await StartWithAsync(Quick(store));
+        Partition deleted = await FillAsync(old, records: 3);
+        Partition open = await old.CreateAsync("open", 1, Copied);
+        await AppendInTransactionAsync(old, open, producer: 1, sequence: 0); // The store cannot get this record yet.
+        await deleted.DeleteRecordsAsync(KafkaOffset.Unknown);
+        store.IsUnlisted = key => StoreKeys.RangeOf(deleted.Id, key) is not null;
+
+        await using NodeFixture node = await old.CrashAsync(objectStore: Quick(store));
+        Partition partition = await ServedAsync(node);
+        await node.AppendAsync(partition, "new");
+        await UploadedAsync(partition);
+
+        Assert.Equal(KafkaOffset.Zero, Assert.Single(partition.View.Remote.Ranges).LogStart);
+    }
+
+    [Fact]
     public async Task A_damaged_object_is_a_fault_and_a_topic_without_a_copy_is_named()
     {
         await using NodeFixture node = await StartWithAsync(Quick(_store));

@@ -59,7 +59,7 @@ internal sealed class Reconciler(BackupContext context)
         IEnumerable<RemoteRange> damaged = backup.Suspects.Select(key => StoreKeys.RangeOf(id, key)).OfType<RemoteRange>()
             .Where(range => FindDamage(_store, id, range, cancellation) is not null);
         ImmutableList<RemoteRange> lost = [.. isRepairable[false], .. damaged];
-        backup.HasFoundRanges = there.Count > 0 || !view.Remote.Ranges.IsEmpty;
+        backup.HasFoundRanges = there.Count > 0 || view.Remote.End > KafkaOffset.Zero; // A listing may lack the last objects.
         backup.Stored(StartIn(objects, id, view));
         backup.Checked(began, [.. isRepairable[true]], lost);
         return true;
