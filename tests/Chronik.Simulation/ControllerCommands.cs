@@ -32,7 +32,7 @@ internal sealed class ControllerCommands(ReplicaHost host)
         if (host.Sim.Trace.IsOn) host.Line($"balances: {string.Join(", ", moves)}");
         Submit(new AlterReassignments([.. moves.Select(move => new Reassignment(move.Topic, move.Partition, move.To))]));
         // Topics that clients create exist only in the metadata, so their moves are complete at once.
-        foreach (BalancerMove move in moves.Where(move => !host.Sim.Topics.First.Topics.ContainsKey(move.Topic)))
+        foreach (BalancerMove move in moves.Where(move => !host.Sim.Groups.Exists(group => group.Topic == move.Topic)))
         {
             TopicId topic = image.Topics[move.Topic].Id;
             Submit(new CompleteReassignment(topic, move.Partition, host.Core.Term.ToLeaderEpoch(), move.To));

@@ -262,8 +262,7 @@ internal sealed class Faults(Simulation sim, SimRandom random)
     /// <summary>Makes the object store unreachable for a while.</summary>
     private void LoseStore(StoreParameters store)
     {
-        sim.Store!.IsAway = true;
-        sim.After(random.Between(100_000, store.AwayMax), () => sim.Store.IsAway = false);
+        if (sim.Store!.AwayUntil < sim.Now) sim.Store.AwayUntil = sim.Now + random.Between(100_000, store.AwayMax);
     }
 
     private void StopAsPlanned()

@@ -32,6 +32,12 @@ internal sealed class Group(int index, PartitionId id, string topic, RaftGroupCh
 
     public bool IsDeleted => DeletedAt is not null;
 
+    /// <summary>The highest watermark that a leader has shown. A leader with a full disk shows and acknowledges commits late.</summary>
+    public long ShownEnd { get; set; }
+
+    /// <summary>The same for the start of the log.</summary>
+    public long ShownStart { get; set; }
+
     /// <summary>An operator has asked to delete the records before this offset.</summary>
     public long GivenUpTo { get; set; }
 

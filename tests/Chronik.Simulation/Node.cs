@@ -124,7 +124,7 @@ internal sealed class Node
                 Standby.Finish(_sim, Storage);
                 Storage.Dispose();
                 Storage = Open();
-                Storage.Owner.EndTakeOver();
+                if (_sim.Store is null) Storage.Owner.EndTakeOver();
             }
 
             if (_sim.Standby is { IsAlone: false } other && other.Node == this) Storage.Owner.StandBy(true);
@@ -133,6 +133,7 @@ internal sealed class Node
             Services = new NodeServices(_sim, this, Storage);
             Context = NodeSettings.ContextOf(_sim, this, Services.Context);
             if (_sim.Store is not null) Store = new StoreWorker(_sim, this, _random.Fork());
+            if (Storage.Identity.IsTakingOver) Plan(0, Storage.Owner.EndTakeOver); // The store's worker must see the take-over.
             Contacts.Start();
             Metadata.Start();
             Hosted.Start();

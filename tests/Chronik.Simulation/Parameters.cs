@@ -158,10 +158,13 @@ internal sealed record Parameters
     /// True if replicas get their settings from their node's metadata, as in production. Otherwise they know them from the start, and so
     /// also work while the metadata have no leader.
     /// </summary>
-    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters;
+    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters || HasUndo;
 
     /// <summary>Null without an object store.</summary>
     public StoreParameters? Store { get; init; }
+
+    /// <summary>The controller of the simulator knows no standbys, and would give one a vote in the new topic.</summary>
+    public bool HasUndo => Store is { HasUndo: true } && !HasStandby;
 
     /// <summary>True when the last node is a standby, which takes over at the end.</summary>
     public bool HasStandby { get; init; }
@@ -350,6 +353,17 @@ internal sealed record Parameters
         RetentionEvery = RetentionEvery > 0 ? RetentionEvery : 1_000_000,
         Store = StoreParameters.Draw(Seed),
         ProgressWithin = 5 * ProgressWithin, // A slow store needs minutes to copy or restore hundreds of small ranges.
+    };
+
+    /// <summary>Adds a store from which an operator restores a topic.</summary>
+    public Parameters WithUndo() => WithStore() with { Store = StoreParameters.Draw(Seed) with { HasUndo = true } };
+
+    /// <summary>Adds a store that the standby takes over.</summary>
+    public Parameters WithStoreTakenOver() => WithStandby().WithStore() with
+    {
+        Store = StoreParameters.Draw(Seed) with { LosesAllAtOnce = false },
+        VoterSurvives = Seed % 2 == 0,
+        Duration = Math.Min(Duration, 10_000_000),
     };
 
     /// <summary>Adds a store for one log that is compacted often. It has so many keys that some stay deleted.</summary>

@@ -72,6 +72,18 @@ internal enum ShellFault
 
     /// <summary>A position is stored without waiting for the copies of its deliveries and letters.</summary>
     PositionBeforeCopy,
+
+    /// <summary>'cluster backup' does not wait for the records.</summary>
+    EndBackupEarly,
+
+    /// <summary>The cluster's status counts only the partitions for which a leader answers.</summary>
+    OverlookLeaderless,
+
+    /// <summary>An undo begins where the log of its source begins.</summary>
+    UndoWithoutDeleted,
+
+    /// <summary>After a take-over, the new owner does not note which objects are those of the old cluster.</summary>
+    InheritWithoutPlan,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -103,6 +115,9 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
 
     /// <summary>The kind of run that shows the fault.</summary>
     public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == CopyFault.CopyCompactedAgain ? RunKind.Compacted
+        : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
+        : Store is CopyFault.DeleteBeforeCopy or CopyFault.DropTopicBeforeCopy ? RunKind.Undo
+        : Shell == ShellFault.InheritWithoutPlan ? RunKind.Heir
         : Store != CopyFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups

@@ -332,6 +332,8 @@ internal sealed class ReplicaHost : IReplicaEffects, IWalCompletion
     void IReplicaEffects.Publish(PartitionView view)
     {
         Observe();
+        if (view.IsLeader) Group.ShownEnd = Math.Max(Group.ShownEnd, view.HighWatermark.Value);
+        if (view.IsLeader) Group.ShownStart = Math.Max(Group.ShownStart, view.LogStartOffset.Value);
         _partition?.Publish(view);
     }
 

@@ -66,6 +66,7 @@ internal sealed class Simulation
         Leases = new LeaseChecker(this);
         if (parameters.HasStandby) Standby = new Standby(this, RandomOf(0x5B));
         if (parameters.OperatorEvery > 0 || (parameters.HasSchedule && former is not null)) Operator = new Operator(this, RandomOf(0x65));
+        if (parameters.HasUndo) Undo = new OperatorUndo(this, RandomOf(0x67));
         if (parameters.HasTransactions) Workloads.Add(Transactions = new TransactionClient(this, RandomOf(0x7A)));
         if (parameters.HasMembers) Workloads.Add(Members = new GroupClients(this, RandomOf(0x5E)));
         if (parameters.HasSchedule) Workloads.Add(new ScheduleClient(this, RandomOf(0x63)));
@@ -147,6 +148,9 @@ internal sealed class Simulation
     /// <summary>Null if the topics never change.</summary>
     public Operator? Operator { get; }
 
+    /// <summary>Null if no topic is restored within this cluster.</summary>
+    public OperatorUndo? Undo { get; }
+
     public NodeCalls Calls { get; }
 
     public MoveTraffic Moves { get; }
@@ -193,25 +197,29 @@ internal sealed class Simulation
         foreach (IWorkload workload in Workloads) workload.Begin();
         Operator?.Begin();
         Standby?.Begin();
-        RunFor(Parameters.Duration);
+        Store?.Backup.Begin();
+        Undo?.Begin();
         if (Parameters.Store is { LosesAllAtOnce: true } store)
         {
-            if (!store.GoesOn) return;
-            Successor = LostCluster.Of(this);
-            RunFor(Random.Between(0, 5_000_000));
+            RunUntilLoss(store);
             return;
         }
 
+        RunFor(Parameters.Duration);
         Faults.Stop();
 
-        // The checks of the object store cannot follow a take-over. So with a store, the standby only follows.
-        if (Store is null && Standby?.TryTakeOver() == false) return;
+        // The checks follow either a restore or a take-over. So the standby of a restored cluster only follows.
+        if (Former is null && Standby?.TryTakeOver() == false) return;
         StopClients();
         Heal();
         Operator?.Repair();
-        if (Store is not null) (Store.IsAway, Store.IsCalm) = (Store.Check.IsWhole, true); // Clients do not notice when the store is away.
+        Store?.IsCalm = true;
+        Store?.AwayUntil = 0;
+        Undo?.Stop();
+        if (Store is not null && Standby is { IsAlone: true }) OperatorRestore.FollowTakeOver(this);
+        if (Store is { Check.IsWhole: true }) Store.AwayUntil = long.MaxValue; // Clients do not notice when the store is away.
         Recovery.RequireProgress("after all faults have stopped");
-        if (Store is not null) Store.IsAway = false;
+        Store?.AwayUntil = 0;
         Recovery.RestartOnFullDisks(); // Checks the state on the disks alone.
         Recovery.RequireProgress("after a crash of all nodes");
         Recovery.Finish();
@@ -317,6 +325,17 @@ internal sealed class Simulation
 
         foreach (BufferSlice slice in _kept) slice.Release();
         _kept.Clear();
+    }
+
+    /// <summary>All disks are lost at any moment, and often between two steps of the backup.</summary>
+    private void RunUntilLoss(StoreParameters store)
+    {
+        RunFor(Random.Between(Former is null ? Parameters.Duration / 2 : 0, Parameters.Duration));
+        long changes = Store!.Bucket.Changes;
+        if (Random.Chance(0.5)) RunUntil(() => Store.Bucket.Changes > changes, within: 2_000_000);
+        if (!store.GoesOn) return;
+        Successor = LostCluster.Of(this);
+        RunFor(Random.Between(0, 5_000_000));
     }
 
     private void Step()

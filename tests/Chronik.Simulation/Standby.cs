@@ -31,27 +31,32 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         sim.After(CheckMicros, Look);
     }
 
-    /// <summary>Loses all other nodes, and takes over. False when the standby has nothing of a group yet.</summary>
+    /// <summary>Loses all other nodes, and takes over. False when the standby lacks so much that the checks cannot follow.</summary>
     public bool TryTakeOver()
     {
         bool isAll = random.Chance(0.3); // Then no record may be lost.
-        if (isAll || sim.Topics.Living.Exists(MustBeWhole)) AwaitCopies(isAll);
-        if (sim.Parameters.VoterSurvives && sim.Nodes.Where(node => MaySurvive(node, isAll)).ToArray() is [_, ..] voters)
-            _voter = random.Pick(voters);
+        bool mayLag = !isAll && !sim.Topics.Living.Exists(MustBeWhole);
+        if (!mayLag) AwaitCopies(isAll);
+        Node[] voters = sim.Parameters.VoterSurvives ? [.. sim.Nodes.Where(node => MaySurvive(node, isAll))] : [];
+        Node? voter = voters.Length > 0 ? random.Pick(voters) : null;
+        if (mayLag && sim.Store is not null) FallBehindStore(voter ?? Node);
+        _voter = voter;
         IsAlone = true;
         Node.Disk.Space.Free(); // A real take-over blocks until its writes have space.
         foreach (Node node in sim.Nodes) node.Crash(random.Chance(0.5) ? CrashKind.PowerLoss : CrashKind.Kill);
+        sim.Store?.DropsBefore = sim.Now + 1; // An operator takes longer than any request.
         if (!TryLookAtCopies(isAll)) return false;
         while (!TryClaim())
         {
             // The command was interrupted, and the operator repeats it.
         }
 
+        bool isDisturbed = sim.Store is null || random.Chance(0.5); // After a restart, only an operator can give the node the store.
         Node.Start();
         for (long end = sim.Now + GoesWrongFor; sim.Now < end; sim.RunFor(random.Between(10_000, 1_000_000)))
         {
             Node.Start();
-            Node.Disk.TearWrite(random.Between(1, 60));
+            if (isDisturbed) Node.Disk.TearWrite(random.Between(1, 60));
         }
 
         return true;
@@ -76,7 +81,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         if (sim.Plant.Shell == ShellFault.AbortTransactions)
             transactions = transactions with { Open = [.. transactions.Open.Select(one => one with { IsCommitted = false })] };
         Func<PartitionId, int> gapsOf = sim.Plant.Shell == ShellFault.ReuseOffsets ? _ => 0 : new TakeOverPlan(storage).GapsOf;
-        foreach (WalWrite write in Replication.TakeOver.Writes(storage, _ => true, transactions, nowMs: 0, gapsOf))
+        foreach (WalWrite write in Replication.TakeOver.Writes(storage, _ => true, transactions, sim.Clocks.TrueMs, gapsOf))
         {
             write.Completion = written;
             storage.Wal.Append(write);
@@ -92,6 +97,13 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         Topics.GroupLog => true,
         _ => group.IsMetadata && sim.Parameters is { OperatorEvery: > 0 } or { HasAcls: true } or { HasMembers: true },
     };
+
+    /// <summary>The store gets records that the surviving node lacks.</summary>
+    private void FallBehindStore(Node survivor)
+    {
+        survivor.Pause();
+        sim.RunFor(random.Between(0, 5_000_000));
+    }
 
     private void AwaitCopies(bool isAll)
     {
@@ -135,6 +147,7 @@ internal sealed class Standby(Simulation sim, SimRandom random)
     private bool TryLookAtCopies(bool isAll)
     {
         Node.Disk.Start();
+        Dictionary<Group, (LogIndex Last, KafkaOffset Start)> logs = [];
         using (NodeStorage storage = Open())
         {
             if (!Replication.TakeOver.IsPossible(storage)) return false;
@@ -155,6 +168,8 @@ internal sealed class Standby(Simulation sim, SimRandom random)
 
                 IReadOnlyList<LogEntry> entries = [.. (found?.Entries ?? []).Where(entry => entry.Index > first)];
                 check.TakenOver(first, entries, readsOn: group > 0 ? end : 0);
+                LogIndex last = covering is null ? new LogIndex(check.CommittedIndex) : found!.Checkpoint!.Index;
+                logs[sim.Groups[group]] = (last, found?.Checkpoint?.LogStartOffset ?? KafkaOffset.Zero);
                 long lost = end - check.CommittedEnd;
                 if (sim.Trace.IsOn) Node.Log($"has {sim.Groups[group].Check.Name} but for {lost} records");
                 if (isAll && lost > 0 && !sim.Groups[group].IsDeleted)
@@ -163,8 +178,9 @@ internal sealed class Standby(Simulation sim, SimRandom random)
         }
 
         foreach (IWorkload workload in sim.Workloads) workload.TakenOver(hasLostRecords: !isAll);
+        sim.Store?.Check.TakenOver(logs);
         Node.Disk.Crash(CrashKind.Kill);
-        return true;
+        return sim.Store?.Check.CanFollow != false;
     }
 
     private bool TryClaim()

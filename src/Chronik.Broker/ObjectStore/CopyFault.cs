@@ -13,4 +13,7 @@ internal enum CopyFault
 
     /// <summary>A new start of the log counts for a restore before the store has the records that were written earlier.</summary>
     DeleteBeforeCopy,
+
+    /// <summary>The same for the deletion of a topic.</summary>
+    DropTopicBeforeCopy,
 }

@@ -115,7 +115,7 @@ internal sealed class ErasureChecker(Simulation sim, SimRandom random) : IWorklo
         foreach (StoredObject found in sim.Store?.Bucket.List(StoreKeys.Partition(group.Id), late: 0) ?? [])
         {
             if (StoreKeys.RangeOf(group.Id, found.Key) is not { } range) continue;
-            if (group.Check.Records.Former?.IsLeftBehind(range) == true) continue;
+            if (group.Check.Records.IsLeftBehind(range)) continue;
             if (Find(sim.Store!.Bucket.Read(found.Key)) is { } offset) return $"{found.Key} has the erased value at {offset}";
         }
 

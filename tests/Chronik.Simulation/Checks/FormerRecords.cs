@@ -5,7 +5,8 @@ namespace Chronik.Simulation.Checks;
 /// <summary>The records of a cluster that has lost its disks. Its successor restores those in the object store.</summary>
 internal sealed class FormerRecords
 {
-    private readonly FormerRecords? _before;
+    private readonly RecordChecker _lost;
+    private readonly Func<KafkaOffset> _start;
     private readonly HashSet<long> _aborted;
     private readonly long[] _offsetOf; // -1 for records that may be missing.
 
@@ -15,17 +16,17 @@ internal sealed class FormerRecords
     /// <param name="start">
     /// The final start of the lost log. The old cluster may have run on, and deleted records that were to be restored.
     /// </param>
-    public FormerRecords(RaftGroupChecker lost, int epoch, KafkaOffset end, KafkaOffset start)
+    public FormerRecords(RaftGroupChecker lost, int epoch, KafkaOffset end, Func<KafkaOffset> start)
     {
-        Start = start.Value;
+        _lost = lost.Records;
+        _start = start;
         Epoch = epoch;
         HighestTerm = Math.Max(lost.Elections.HighestTerm, lost.Records.Former?.HighestTerm ?? 0);
         End = end.Value;
         _offsetOf = [.. lost.Records.Offsets];
         _aborted = [.. lost.Records.Aborted];
-        _before = lost.Records.Former;
-        UsedEnd = Math.Max(lost.CommittedEnd, _before?.UsedEnd ?? 0);
-        if (_before is not { } before) return;
+        UsedEnd = Math.Max(lost.CommittedEnd, _lost.Former?.UsedEnd ?? 0);
+        if (_lost.Former is not { } before) return;
         // The lost cluster may itself have been a restored one, and incomplete.
         _aborted.UnionWith(before._aborted.Where(offset => offset < before.End));
         for (int record = 0; record < before._offsetOf.Length; record++)
@@ -37,10 +38,10 @@ internal sealed class FormerRecords
     /// <summary>The last term in which the lost cluster may have had a leader.</summary>
     public long HighestTerm { get; }
 
-    public long Start { get; }
+    public long Start => _start().Value;
 
     /// <summary>This or an earlier lost cluster has deleted the records before it.</summary>
-    public long DeletedTo => Math.Max(Start, _before?.DeletedTo ?? 0);
+    public long DeletedTo => Math.Max(Start, _lost.Former?.DeletedTo ?? 0);
 
     public long End { get; }
 
@@ -58,5 +59,5 @@ internal sealed class FormerRecords
 
     /// <summary>True for a lost cluster's object with records that were not restored.</summary>
     public bool IsLeftBehind(RemoteRange range) =>
-        range.Epoch.Value <= Epoch && (range.Next.Value > End || _before?.IsLeftBehind(range) == true);
+        range.Epoch.Value <= Epoch && (range.Next.Value > End || _lost.IsLeftBehind(range));
 }

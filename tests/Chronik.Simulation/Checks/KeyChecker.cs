@@ -28,7 +28,7 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
 
     public void Check()
     {
-        if (!sim.RunUntil(() => Hosts().All(IsComplete), sim.Parameters.ProgressWithin) || !Hosts().All(TryCompare))
+        if (!sim.RunUntil(() => Members().All(IsComplete), sim.Parameters.ProgressWithin) || !Members().All(TryCompare))
         {
             string problems = string.Join("; ", Hosts().Select(host => host.View.Keys!.Problem).OfType<string>());
             throw new SimulationFailure($"a key index does not reach the end of its log: {problems}");
@@ -82,6 +82,10 @@ internal sealed class KeyChecker(Simulation sim, SimRandom random) : IWorkload
 
     private IEnumerable<ReplicaHost> Hosts() => sim.Nodes.Where(node => !node.Disk.IsSuspect).SelectMany(node => node.Replicas)
         .OfType<ReplicaHost>().Where(host => host is { HasEnded: false, Group.IsDeleted: false, IsAhead: false, View.Keys: not null });
+
+    /// <summary>A former member gets no more entries. Its log may begin after a deletion that it never hears of.</summary>
+    private IEnumerable<ReplicaHost> Members() =>
+        Hosts().Where(host => (host.Check.Members ?? host.Group.First).Contains(host.Node.Self));
 
     private bool TryCompare(ReplicaHost host)
     {

@@ -31,6 +31,13 @@ internal sealed class PositionChecker
         foreach (Work work in _firstArrivals.Keys.Where(work => work.Source == source)) Require(work);
     }
 
+    /// <summary>The surviving node may lack deliveries and letters.</summary>
+    public void TakenOver()
+    {
+        _firstArrivals.Clear();
+        _stored.Clear();
+    }
+
     private void Arrives(Group source, Group target, in RecordBatchView batch)
     {
         bool isLetter = target.Topic != Topics.Data;
@@ -39,6 +46,7 @@ internal sealed class PositionChecker
             string? origin = Batches.Header(copy, isLetter ? DeadLetterHeaders.Offset : ScheduleHeaders.Source);
             // The work for a restored record may be a repetition.
             if (!long.TryParse(origin?.Split('@')[^1], out long offset) || offset < source.Check.Records.Former?.End) continue;
+            if (offset < source.Check.Records.LostEnd) continue;
             Work work = new(source, offset, isLetter);
             if (_firstArrivals.TryAdd(work, (target, copy.Offset.Value))) Require(work);
         }

@@ -235,7 +235,7 @@ internal sealed class RaftGroupChecker
             if (entry.Index.Value == kept + 1 && kept < _committed.Count && _committed[kept].Term == entry.Term.Value) kept++;
         _committed.RemoveRange(kept, _committed.Count - kept);
         _committedIn.RemoveRange(kept, _committedIn.Count - kept);
-        Records.TakenOver(CommittedEnd, readsOn, entries.Count > 0 ? entries[^1].Index : checkpoint);
+        Records.TakenOver(CommittedEnd, readsOn, entries.Count > 0 ? entries[^1].Index : checkpoint, Elections.HighestTerm);
         _acknowledgedEnd = Math.Min(_acknowledgedEnd, CommittedEnd);
         _readEnd = Math.Min(_readEnd, CommittedEnd);
         _deletedEnd = 0;

@@ -16,6 +16,7 @@ internal sealed class RecordChecker
     private long _nextKey;
     private LogIndex _takenAt = new(long.MaxValue); // The last entry of that standby.
     private readonly List<int> _lostBehind = []; // Records after the part that the last node was restored with.
+    private (long End, long Term)? _survived; // The end of the log that has taken over, and the old cluster's last term.
     private long _filledTo; // The end of that part.
 
     public RecordChecker(string name, FormerRecords? former)
@@ -140,8 +141,10 @@ internal sealed class RecordChecker
     /// <param name="kept">The end of its committed records.</param>
     /// <param name="lost">The end of the lost cluster's log.</param>
     /// <param name="last">The standby's last entry.</param>
-    public void TakenOver(long kept, long lost, LogIndex last)
+    /// <param name="term">The lost cluster's last term.</param>
+    public void TakenOver(long kept, long lost, LogIndex last, long term)
     {
+        _survived = (kept, term);
         LostEnd = lost;
         _takenAt = last;
         _transactions.Lose(kept);
@@ -150,6 +153,10 @@ internal sealed class RecordChecker
         for (int record = 0; record < _offsetOf.Count; record++)
             if (_offsetOf[record] >= kept || _offsetOf[record] == -2) _offsetOf[record] = -1;
     }
+
+    /// <summary>True for a former cluster's object with records that a restore or a take-over did not bring into this log.</summary>
+    public bool IsLeftBehind(RemoteRange range) =>
+        Former?.IsLeftBehind(range) == true || (range.Epoch.Value <= _survived?.Term && range.Next.Value > _survived?.End);
 
     /// <summary>Checks that the transactions in a restored log have ended as in the lost one.</summary>
     public void RequireRestored(long begin)

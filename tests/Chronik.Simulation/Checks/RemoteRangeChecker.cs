@@ -20,6 +20,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     private readonly List<RemoteRange> _replaced = []; // A restore takes them until the store has the list of their rewrite.
     private readonly HashSet<RemoteRange> _lost = [];
     private readonly HashSet<long> _restored = [];
+    private readonly List<(LogIndex Index, RemoteRange[] Ranges, KafkaOffset End, KafkaOffset LogStart)> _past = []; // For a take-over.
     private (RemoteRange Last, KafkaOffset EndBefore)? _unlisted;
 
     public RecordHistory History { get; } = new(group.MayBeCompacted);
@@ -37,6 +38,12 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
 
     public IReadOnlyList<RemoteRange> Ranges => _ranges;
 
+    /// <summary>All ranges that the log has named, also deleted and replaced ones.</summary>
+    public List<RemoteRange> EverNamed { get; } = [];
+
+    /// <summary>True while an object is gone that the log names.</summary>
+    public bool HasLost => _lost.Count > 0;
+
     /// <summary>True when all records that the partition should start with are restored.</summary>
     public bool IsRestored { get; private set; }
 
@@ -50,7 +57,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     {
         if (StoreKeys.RangeOf(group.Id, key) is not { } range) return false;
         if (_ranges.Contains(range) || (!IsRestored && restores.Chosen().Contains(range))) return true;
-        bool isOnlyCopy = Records.Former?.IsLeftBehind(range) == true;
+        bool isOnlyCopy = Records.IsLeftBehind(range);
         return range.Next > LogStart && (isOnlyCopy || _replaced.Contains(range));
     }
 
@@ -60,6 +67,8 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     /// <summary>Checks a committed entry.</summary>
     public void Apply(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
+        bool mayBeTakenBack = sim.Parameters.HasStandby && entry.Kind is EntryKind.LogStart or EntryKind.Remote;
+        if (mayBeTakenBack) _past.Add((entry.Index, [.. _ranges], End, LogStart));
         if (entry.Kind == EntryKind.LogStart) MoveLogStart(new KafkaOffset(BinaryPrimitives.ReadInt64LittleEndian(payload)));
         if (entry.Kind == EntryKind.Batch && Records.Former?.Includes(payload) == true) RecordHistory.AddOffsets(new(payload), _restored);
         else if (entry.Kind == EntryKind.Batch) History.Add(new(payload));
@@ -76,6 +85,29 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         _ranges.RemoveAll(range => range.Next <= LogStart); // Records that were deleted while they were copied.
         if (isRewrite) RequireRecords();
         if (change.CompletesRestore && !IsRestored) CompleteRestore();
+    }
+
+    /// <summary>
+    /// Goes back to what the surviving node knows. The old cluster may have deleted some of these objects since, so the new one must
+    /// copy them again.
+    /// </summary>
+    /// <param name="last">The last committed entry that the node has.</param>
+    /// <param name="localStart">The start of its own log, which an unfinished snapshot may have moved.</param>
+    public void TakenOver(LogIndex last, KafkaOffset localStart)
+    {
+        History.LoseFrom(group.Check.CommittedEnd);
+        _replaced.Clear();
+        if (_past.Find(before => before.Index > last) is (_, { } ranges, var end, var start))
+        {
+            _ranges.Clear();
+            _ranges.AddRange(ranges);
+            End = end;
+            LogStart = start;
+            _unlisted = null;
+        }
+
+        if (End == KafkaOffset.Zero) MoveLogStart(localStart);
+        foreach (RemoteRange range in _ranges.Where(range => bucket.Read(StoreKeys.Range(group.Id, range)) is null)) Lose(range);
     }
 
     public void Lose(RemoteRange range)
@@ -127,6 +159,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         FormerRecords former = Records.Former!;
         if (History.FindFault(_restored, Math.Max(LogStart.Value, former.Start), former.End, former.IsAborted) is { } fault)
             throw Violation($"the restore {fault}");
+        if (group.Topic == Topics.Undone) sim.Undo!.RequireKept(group, _restored);
         History.KeepOnly(_restored);
         Records.RequireRestored(LogStart.Value);
         if (restores.LocalStart is not null) sim.Used.Add(Feature.LocalParts);
@@ -169,6 +202,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         if (isAfterGap) throw Violation($"there is a gap between the ranges up to {end} and that from {range.First} to {range.Next}");
         RequireCommitted(range);
         _ranges.Add(range);
+        EverNamed.Add(range);
     }
 
     private void RequireCommitted(RemoteRange range)

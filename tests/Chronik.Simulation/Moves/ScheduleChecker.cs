@@ -99,7 +99,7 @@ internal sealed class ScheduleChecker
 
     /// <summary>True if a restored cursor may pass a record. <see cref="PositionChecker"/> looks for the delivery in the store.</summary>
     private bool IsDone(long offset) => _byOffset.GetValueOrDefault(offset) is { IsCancelled: true } or { Arrivals.Count: > 0 }
-        || offset < _group.GivenUpTo || Former?.IsDone(offset) == true;
+        || offset < _uncertainTo || offset < _group.GivenUpTo || Former?.IsDone(offset) == true;
 
     private void Waits(in RecordBatchView batch)
     {

@@ -1,9 +1,12 @@
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Store;
+using Chronik.Simulation.World;
 using Chronik.Storage;
 using Xunit;
 
@@ -12,6 +15,8 @@ namespace Chronik.Simulation.Scenarios;
 /// <summary>Node 0 compacts a log that the object store or another replica copies.</summary>
 public sealed class CompactedLogTests
 {
+    public static readonly string[] OwnPlants = [nameof(CopyFault.CopyCompactedAgain)];
+
     private const long SlowStoreBound = 600_000_000;
 
     [Fact]
@@ -45,9 +50,9 @@ public sealed class CompactedLogTests
         using Scenario scenario = Start(nodes: 3, new StoreParameters());
         ReplicaHost first = scenario.Replica(0);
         RemoteRangeChecker copy = scenario.Sim.Store!.Check.Of(first.Group);
-        first.Node.Do(() => first.Configure(first.Group.FirstConfig with { IsCopyDisabled = true })); // Compaction need not wait.
+        PauseCopy(scenario, isPaused: true); // Compaction need not wait.
         BeginInsideHole(scenario);
-        first.Node.Do(() => first.Configure(first.Group.FirstConfig));
+        PauseCopy(scenario, isPaused: false);
         scenario.Until(() => copy.Reaches(first.View.HighWatermark), "copy");
         RemoteRange lost = copy.Ranges[0];
         Assert.Equal(1, lost.First.Value);
@@ -58,6 +63,13 @@ public sealed class CompactedLogTests
         scenario.Until(() => Stored(scenario).Contains(lost), "second copy");
         copy.RequireRecords();
     }
+
+    [Fact]
+    public void A_lost_object_whose_tombstone_has_left_the_log_brings_no_value_back() => LoseTombstone(plant: null);
+
+    [Fact]
+    public void A_leader_that_makes_such_an_object_again_is_found() => Assert.Contains(
+        "brings back the value", Assert.Throws<SimulationFailure>(() => LoseTombstone(Plant.Find(OwnPlants[0]))).Message);
 
     /// <summary>A log that began inside the batch of the other replicas could not be continued from them.</summary>
     [Fact]
@@ -75,13 +87,39 @@ public sealed class CompactedLogTests
         Assert.Equal((0, true), FirstBatch(scenario.Replica(2)));
     }
 
-    private static Scenario Start(int nodes, StoreParameters? store)
+    private static void LoseTombstone(Plant? plant)
     {
-        Scenario scenario = new(Parameters.Calm(1, nodes).WithCompaction() with { Store = store });
+        using Scenario scenario = Start(nodes: 1, new StoreParameters(), plant);
+        ReplicaHost leader = scenario.Replica(0);
+        RemoteRangeChecker copy = scenario.Sim.Store!.Check.Of(leader.Group);
+        Put(scenario, "abcd"); // The other keys keep the log so large that no rewrite is due.
+        scenario.Until(() => copy.End.Value == 4, "copy of the values");
+        Put(scenario, "a", isTombstone: true);
+        scenario.Until(() => leader.View.Remote.End.Value == 5, "copy of the tombstone");
+        leader.Node.Do(() => leader.Input(leader.Replica.CloseSegment));
+        CompactUntil(scenario, () => leader.Log.Cleaning.TombstonesTo.Value == 5);
+        leader.Node.Do(leader.StartCheckpoint);
+        scenario.Sim.RunFor(1_000_000);
+
+        copy.Lose(copy.Ranges[^1]);
+        leader.Node.Crash(CrashKind.Kill);
+        leader.Node.Start();
+
+        scenario.Until(() => copy.IsWhole, "whole copy");
+        copy.RequireRecords();
+    }
+
+    private static Scenario Start(int nodes, StoreParameters? store, Plant? plant = null)
+    {
+        Scenario scenario = new(Parameters.Calm(1, nodes).WithCompaction().WithOperator() with { Store = store }, plant);
         scenario.Lead(0);
         scenario.Sim.RunFor(1_000_000);
         return scenario;
     }
+
+    private static void PauseCopy(Scenario scenario, bool isPaused) => scenario.Ask(
+        Operator.Setting(ConfigResource.OfTopic(Topics.Data), TopicConfigs.RemoteCopyDisable, isPaused ? "true" : null),
+        _ => scenario.Replica(0).View.Config.IsCopyDisabled == isPaused);
 
     /// <summary>The log begins at offset 1, inside a batch that only node 0 has compacted away.</summary>
     private static void BeginInsideHole(Scenario scenario)

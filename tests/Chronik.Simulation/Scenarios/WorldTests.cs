@@ -31,9 +31,19 @@ public sealed class WorldTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_default_seed_restores_only_the_records_that_the_disks_are_to_keep() => Assert.Contains(
-        Enumerable.Sequence(1UL, 400UL, 1UL).Select(WorldRun.Draw).Where(run => run.Store is { LocalBytes: >= 0 }),
-        run => Runner.Run(run) is { Failure: null } outcome && outcome.Used.Contains(Feature.LocalParts));
+    public void A_default_seed_restores_only_the_records_that_the_disks_are_to_keep() =>
+        RequireSeedWith(Feature.LocalParts, run => run.Store is { LocalBytes: >= 0 });
+
+    [Fact]
+    public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
+
+    [Fact]
+    public void A_default_seed_takes_the_store_over() =>
+        RequireSeedWith(Feature.StoreTakenOver, run => run is { HasStandby: true, Store.LosesAllAtOnce: false });
+
+    [Fact]
+    public void A_default_seed_waits_for_the_real_upload_interval() =>
+        RequireSeedWith(Feature.Store, run => run.Store is { AwaitsInterval: true, LosesAllAtOnce: false, UploadMicros: >= 600_000_000 });
 
     [Fact]
     public void Asynchronous_production_code_runs_the_same_way_each_time()
@@ -44,5 +54,17 @@ public sealed class WorldTests(ITestOutputHelper output)
 
         Assert.Superset(new HashSet<Feature> { Feature.Schedule, Feature.Schemas, Feature.Versions }, first.Used);
         Assert.Equal(first.Fingerprint, Runner.Run(run).Fingerprint);
+    }
+
+    private static void RequireSeedWith(Feature feature, Func<Parameters, bool> mayHaveIt)
+    {
+        foreach (Parameters run in Enumerable.Sequence(1UL, 2_000UL, 1UL).Select(WorldRun.Draw).Where(mayHaveIt).Take(40))
+        {
+            Outcome outcome = Runner.Run(run);
+            Assert.True(outcome.Failure is null, outcome.Describe(run.Seed));
+            if (outcome.Used.Contains(feature)) return;
+        }
+
+        Assert.Fail($"no seed has {feature}");
     }
 }

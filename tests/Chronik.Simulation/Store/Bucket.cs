@@ -17,6 +17,12 @@ internal sealed class Bucket
     /// <summary>Called before an object is deleted.</summary>
     public Action<string> Deletes { get; set; } = _ => { };
 
+    /// <summary>Called after an object is deleted.</summary>
+    public Action<string> Deleted { get; set; } = _ => { };
+
+    /// <summary>The number of objects that were created or deleted.</summary>
+    public long Changes { get; private set; }
+
     /// <summary>Called after an object is created.</summary>
     public Action<string, byte[]> Created { get; set; } = (_, _) => { };
 
@@ -36,6 +42,7 @@ internal sealed class Bucket
         _objects.Add(key, content);
         _writtenAt[key] = Clock();
         _changes.Add((key, true));
+        Changes++;
         Created(key, content);
         return true;
     }
@@ -48,6 +55,8 @@ internal sealed class Bucket
             Deletes(key);
             _objects.Remove(key);
             _changes.Add((key, false));
+            Changes++;
+            Deleted(key);
         }
     }
 

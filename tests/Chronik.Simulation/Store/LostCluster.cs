@@ -21,9 +21,9 @@ internal sealed class LostCluster
         RequirePlanned(lost);
     }
 
-    /// <summary>Null when the cluster was lost before it wrote anything to restore.</summary>
+    /// <summary>Null when the cluster was lost before it wrote anything to restore, or the checks have ended.</summary>
     public static LostCluster? Of(Simulation lost) =>
-        lost.Store!.Bucket.List("cluster/", late: 0).Count > 0 ? new LostCluster(lost) : null;
+        lost.Store!.Check.CanFollow && lost.Store.Bucket.List("cluster/", late: 0).Count > 0 ? new LostCluster(lost) : null;
 
     public Bucket Bucket { get; }
 
@@ -39,7 +39,11 @@ internal sealed class LostCluster
     public FormerRecords RecordsOf(PartitionId id)
     {
         Group group = _lost.Topics.Find(id)!;
-        return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, _lost.Store!.Check.Of(group).LogStart);
+        RemoteRangeChecker copy = _lost.Store!.Check.Of(group);
+        return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, Start);
+
+        // A partition that was lost during its own restore has no start yet.
+        KafkaOffset Start() => !copy.IsRestored && group.Check.Records.Former is { } former ? new KafkaOffset(former.Start) : copy.LogStart;
     }
 
     public RecordHistory HistoryOf(PartitionId id) => _lost.Store!.Check.Of(_lost.Topics.Find(id)!).History;

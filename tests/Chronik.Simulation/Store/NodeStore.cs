@@ -10,6 +10,9 @@ internal sealed class NodeStore(Simulation sim, SimRandom random) : IObjectStore
 {
     private const int LateMax = 5;
 
+    /// <summary>How often a request is tried. A command needs dozens of requests, and begins again if one fails.</summary>
+    public int Tries { get; init; } = 1;
+
     public string Name => "the bucket";
 
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation)
@@ -18,7 +21,8 @@ internal sealed class NodeStore(Simulation sim, SimRandom random) : IObjectStore
         return Ask($"create {key}", () => sim.Store!.Bucket.TryCreate(key, bytes));
     }
 
-    public byte[]? Read(string key, CancellationToken cancellation) => Ask($"read {key}", () => sim.Store!.Bucket.Read(key));
+    public byte[]? Read(string key, CancellationToken cancellation) =>
+        Ask($"read {key}", () => sim.Store!.Bucket.Read(key)?.ToArray()); // An undo changes the bytes.
 
     public bool Exists(string key, CancellationToken cancellation) =>
         Ask($"look for {key}", () => sim.Store!.Bucket.Read(key) is not null || sim.Plant.Shell == ShellFault.TrustStore);
@@ -41,23 +45,52 @@ internal sealed class NodeStore(Simulation sim, SimRandom random) : IObjectStore
 
     private T Ask<T>(string what, Func<T> request)
     {
-        StoreParameters p = sim.Parameters.Store!;
-        T result = default!;
-        long arrives = random.Between(p.DelayMicros / 10, p.DelayMicros);
-        if (sim.Store!.IsAway || (!sim.Store.IsCalm && random.Chance(p.Refusals)))
+        for (int tries = 1; ; tries++)
         {
-            NodeThread.Current.Pause(sim.Store.IsAway ? p.DeadlineMicros : arrives);
+            try
+            {
+                return AskOnce(what, request);
+            }
+            catch (ObjectStoreException) when (tries < Tries)
+            {
+                // The client of a real store tries again, too.
+            }
+        }
+    }
+
+    private T AskOnce<T>(string what, Func<T> request)
+    {
+        StoreParameters p = sim.Parameters.Store!;
+        SimulatedStore store = sim.Store!;
+        long sentAt = sim.Now;
+        T result = default!;
+        bool isAway = store.AwayUntil > sim.Now;
+        long arrives = Delay();
+        if (isAway && p.Hangs && store.AwayUntil - sim.Now < p.DeadlineMicros)
+        {
+            arrives += store.AwayUntil - sim.Now;
+        }
+        else if (isAway || Happens(p.Refusals))
+        {
+            NodeThread.Current.Pause(isAway ? p.DeadlineMicros : arrives);
             throw new ObjectStoreException("slow down") { IsTransient = true };
         }
 
-        bool isLost = !sim.Store.IsCalm && random.Chance(p.Losses);
+        bool isLost = Happens(p.Losses);
         Send(isLost ? random.Between(arrives, 3 * p.DeadlineMicros) : arrives);
-        if (!sim.Store.IsCalm && random.Chance(p.Repetitions)) Send(random.Between(arrives, 3 * p.DeadlineMicros));
-        NodeThread.Current.Pause(isLost ? p.DeadlineMicros : 2 * arrives);
+        if (Happens(p.Repetitions)) Send(random.Between(arrives, 3 * p.DeadlineMicros));
+        long answered = arrives + Delay();
+        isLost |= isAway && answered > p.DeadlineMicros;
+        NodeThread.Current.Pause(isLost ? p.DeadlineMicros : answered);
         return isLost ? throw new ObjectStoreException("no answer came") { IsTransient = true } : result;
+
+        bool Happens(double chance) => !store.IsCalm && random.Chance(chance);
+
+        long Delay() => Happens(p.Delays) ? random.Between(1, p.DeadlineMicros / 2) : random.Between(p.DelayMicros / 10, p.DelayMicros);
 
         void Send(long delay) => sim.After(delay, () =>
         {
+            if (sentAt < store.DropsBefore) return;
             if (sim.Trace.IsOn) sim.Trace.Line(sim.Now, $"store: {what}");
             result = request();
         });

@@ -4,6 +4,8 @@ using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
+using Chronik.Simulation.World;
+using Chronik.Storage;
 
 namespace Chronik.Simulation.Store;
 
@@ -34,6 +36,35 @@ internal sealed class OperatorRestore(Simulation lost, string clusterId)
         RestorePlan plan = Repeat(new RestoreRequest(IsForced: true), isReadOnly: false);
         foreach (RestoredTopic topic in plan.Topics) RequireAsBefore(topic.Topic);
         return plan;
+    }
+
+    /// <summary>Called without faults. Gives the store to a node that has taken over, unless that node takes it by itself.</summary>
+    public static void FollowTakeOver(Simulation sim)
+    {
+        Node heir = sim.Standby!.Node;
+        OperatorStore store = new(sim.Store!.Bucket, random: null, isReadOnly: false);
+        sim.Recovery.RequireProgress(sim.Groups[0], "after the take-over");
+        if (sim.Plant.Shell != ShellFault.InheritWithoutPlan) sim.RunFor(5 * sim.Parameters.Store!.SignMicros);
+        sim.Heal();
+        sim.Recovery.RequireProgress(sim.Groups[0], "after the take-over");
+        NodeIdentity identity = heir.Storage!.Identity;
+        if (StoreKeys.LatestOwner(store, default) == 0) return;
+        LastOwner last = LastOwner.Of(store, default);
+        sim.Used.Add(Feature.StoreTakenOver);
+        if (last.Owner.ClusterId == identity.ClusterId) return;
+        if (sim.Plant.Shell == ShellFault.InheritWithoutPlan)
+        {
+            last.Replace(identity.ClusterId, sim.Parameters.Level, plan: null, default);
+            return;
+        }
+
+        ClusterRestore restore = new(new ObjectStoreOptions(store) { Transfers = 1 }, heir.Services!.Context.Metadata, submit: null!)
+        {
+            Predecessor = identity.Predecessor,
+        };
+        if (!sim.RunUntil(() => heir.Services.Context.Metadata.Image.ClusterId == identity.ClusterId, sim.Parameters.ProgressWithin))
+            throw new SimulationFailure("the node that has taken over does not learn its new cluster");
+        restore.Restore(new RestoreRequest(IsForced: true)).GetAwaiter().GetResult();
     }
 
     private static MetadataImage Formed(string id, int level) =>

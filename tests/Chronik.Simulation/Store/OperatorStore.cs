@@ -3,7 +3,8 @@ using Chronik.ObjectStore;
 namespace Chronik.Simulation.Store;
 
 /// <summary>The bucket for an operator's command: some requests are refused, or get no answer.</summary>
-internal sealed class OperatorStore(Bucket bucket, SimRandom random, bool isReadOnly) : IObjectStore
+/// <param name="random">Null if no request fails.</param>
+internal sealed class OperatorStore(Bucket bucket, SimRandom? random, bool isReadOnly) : IObjectStore
 {
     private const double WriteFailures = 0.3;
     private const double ReadFailures = 0.01; // A command needs dozens of reads, and begins again after each failure.
@@ -29,6 +30,7 @@ internal sealed class OperatorStore(Bucket bucket, SimRandom random, bool isRead
 
     private T Ask<T>(Func<T> request, double failures = ReadFailures)
     {
+        if (random is null) return request();
         T result = random.Chance(failures) ? throw new ObjectStoreException("slow down") { IsTransient = true } : request();
         return random.Chance(failures) ? throw new ObjectStoreException("no answer came") { IsTransient = true } : result;
     }

@@ -9,9 +9,14 @@ internal sealed class SimulatedStore(Simulation sim, Bucket bucket, RestorePlan?
 
     public StoreChecker Check { get; } = new(sim, bucket, plan);
 
-    /// <summary>True while no request is answered.</summary>
-    public bool IsAway { get; set; }
+    public OperatorBackup Backup { get; } = new(sim, new SimRandom(sim.Parameters.Seed ^ 0xBAC));
+
+    /// <summary>No request is answered before this time.</summary>
+    public long AwayUntil { get; set; }
 
     /// <summary>True when all requests are answered from now on.</summary>
     public bool IsCalm { get; set; }
+
+    /// <summary>Requests that were sent before this time never arrive.</summary>
+    public long DropsBefore { get; set; }
 }

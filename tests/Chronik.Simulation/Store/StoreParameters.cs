@@ -1,8 +1,13 @@
+using Chronik.Broker.Partitions;
+
 namespace Chronik.Simulation.Store;
 
 /// <summary>The nodes' settings for the object store, and its faults. Times are in microseconds.</summary>
 internal sealed record StoreParameters
 {
+    /// <summary>Only for its defaults, which users have.</summary>
+    private static readonly ObjectStoreOptions Production = new(null!);
+
     /// <summary>How long committed records may wait before they are copied.</summary>
     public long UploadMicros { get; init; } = 500_000;
 
@@ -36,10 +41,25 @@ internal sealed record StoreParameters
     /// <summary>The chance that a request is carried out twice.</summary>
     public double Repetitions { get; init; }
 
+    /// <summary>The chance that a request or its answer takes up to the timeout, so that later ones overtake it.</summary>
+    public double Delays { get; init; }
+
     /// <summary>Mean time between outages of the store.</summary>
     public long AwayEvery { get; init; }
 
     public long AwayMax { get; init; } = 5_000_000;
+
+    /// <summary>True if the requests of an outage are carried out after it, in any order. Otherwise they are lost.</summary>
+    public bool Hangs { get; init; }
+
+    /// <summary>Mean time between an operator's runs of 'cluster backup'.</summary>
+    public long BackupEvery { get; init; }
+
+    /// <summary>True if the run ends by waiting for the upload interval. Otherwise the operator runs 'cluster backup'.</summary>
+    public bool AwaitsInterval { get; init; } = true;
+
+    /// <summary>True if an operator runs 'topic restore'.</summary>
+    public bool HasUndo { get; init; }
 
     /// <summary>True when all disks are lost while faults continue.</summary>
     public bool LosesAllAtOnce { get; init; }
@@ -53,13 +73,16 @@ internal sealed record StoreParameters
     /// <summary>How long the store keeps objects that are no longer needed.</summary>
     public long KeepMicros { get; init; }
 
+    /// <summary>True if these objects outlast the run.</summary>
+    public bool KeepsDeleted => KeepMicros >= TimeSpan.MicrosecondsPerDay;
+
     /// <summary>How often the controller writes a sign of life.</summary>
     public long SignMicros { get; init; } = 2_000_000;
 
     public static StoreParameters Draw(ulong seed)
     {
         SimRandom random = new(seed ^ 0x570E);
-        return new StoreParameters
+        StoreParameters quick = new()
         {
             UploadMicros = random.Logarithmic(50_000, 3_000_000),
             RangeBytes = (int)random.Logarithmic(500, 30_000),
@@ -70,12 +93,26 @@ internal sealed record StoreParameters
             Losses = random.Chance(0.6) ? random.Unit() * 0.2 : 0,
             Repetitions = random.Chance(0.4) ? random.Unit() * 0.1 : 0,
             AwayEvery = random.Chance(0.4) ? random.Logarithmic(2_000_000, 10_000_000) : 0,
-            LosesAllAtOnce = random.Chance(0.5),
+            LosesAllAtOnce = random.Chance(0.6),
             LocalBytes = random.Chance(0.5) ? random.Logarithmic(1 << 10, 32 << 10) : -1,
             GoesOn = random.Chance(0.6),
             KeepMicros = random.Chance(0.7) ? random.Logarithmic(500_000, 20_000_000) : 0,
             Transfers = (int)random.Between(1, 6),
             TransferBytes = random.Logarithmic(1_000, 100_000),
+            Delays = random.Chance(0.5) ? random.Unit() : 0,
+            AwayMax = random.Logarithmic(2_000_000, 60_000_000),
+            Hangs = random.Chance(0.5),
+            BackupEvery = random.Chance(0.5) ? random.Logarithmic(1_000_000, 10_000_000) : 0,
+            HasUndo = random.Chance(0.5),
+        };
+        if (random.Chance(0.2)) quick = quick with { DeadlineMicros = random.Between(2_000_000, 15_000_000), Delays = quick.Delays / 10 };
+        if (random.Chance(0.3)) quick = quick with { KeepMicros = (long)Production.KeepDeleted.TotalMicroseconds };
+        if (random.Chance(0.5)) return quick;
+        return quick with
+        {
+            UploadMicros = (long)Production.UploadInterval.TotalMicroseconds,
+            RangeBytes = random.Chance(0.4) ? Production.RangeBytes : quick.RangeBytes,
+            AwaitsInterval = random.Chance(0.05), // Idle minutes cost as much time as a whole run.
         };
     }
 }

@@ -27,10 +27,13 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
         _node = node;
         _random = random;
         Options = OptionsOf(sim, random);
-        PlanRun(sim.Parameters.Store!.CheckMicros);
+        PlanRun(node.Storage!.Identity.IsTakingOver ? 0 : sim.Parameters.Store!.CheckMicros);
     }
 
     public ObjectStoreOptions Options { get; }
+
+    /// <summary>For an operator's command. Only the simulation's own threads may use the store, so its requests do not overlap.</summary>
+    public ObjectStoreOptions CommandOptions => Options with { Store = new NodeStore(_sim, _random) { Tries = 5 }, Transfers = 1 };
 
     /// <summary>Null until the scheduler has started.</summary>
     public ObjectStoreStatus? Status { get; private set; }
@@ -88,11 +91,19 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
         NodeThread.Current.Pause(_random.Between(0, MailboxMicros));
         IEnumerable<Node> answering = _sim.Nodes.Where(node => node.Store is not null && _random.Chance(0.9));
         IEnumerable<CopyDescribed> copies = answering.SelectMany(node => node.Services!.Backups.Answer(request).Copies);
-        return [.. copies.Select(copy => _sim.Plant.Shell == ShellFault.PositionBeforeCopy ? copy with { CopiedTo = copy.End } : copy)];
+        bool lies = _sim.Plant.Shell == (request.Flushes ? ShellFault.EndBackupEarly : ShellFault.PositionBeforeCopy)
+            && (request.Flushes || request is { Hurries: true, Topics.Count: 1 });
+        return [.. copies.Select(copy => lies ? copy with { CopiedTo = copy.End } : copy), .. DescribeEmpty(request)];
     }
 
     void IReplicaCalls.ReportDamage(Partition partition, string reason) => _node.Plan(
         _random.Between(0, MailboxMicros), () => _node.Replicas[_sim.IndexOf(partition.Id)]?.Suspect(reason));
+
+    /// <summary>Answers for the partitions that exist only in the metadata.</summary>
+    private IEnumerable<CopyDescribed> DescribeEmpty(DescribeCopies request) =>
+        from id in _sim.Topics.WithoutReplicas(_node.Services!.Context.Metadata.Image)
+        where request.Topics.Contains(id.Topic.Value)
+        select new CopyDescribed(id.Topic.Value, id.Partition, 0, 0, 0, 0, 0, IsWhole: true, 0) { StoredStart = 0, PositionsAge = 0 };
 
     private T Ask<T>(Partition partition, Func<Replica, T> request)
     {
@@ -121,7 +132,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
             HeartbeatInterval = TimeSpan.FromMicroseconds(p.SignMicros),
             PlantedFault = sim.Plant.Store,
             RangeBytes = p.RangeBytes,
-            Transfers = p.Transfers,
+            Transfers = sim.Standby is { IsAlone: true } ? 1 : p.Transfers, // The plan of a take-over would start threads of its own.
             TransferBytes = p.TransferBytes,
             PauseAfterFailure = TimeSpan.FromMicroseconds(p.CheckMicros),
             CheckInterval = TimeSpan.FromMicroseconds(p.CheckMicros),
@@ -157,7 +168,9 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
         _scheduler ??= CreateScheduler();
         PlanRun((long)Math.Ceiling(_scheduler.Run().TotalMicroseconds) + 1);
         HasNothingPending = _node.Services!.Context.Level >= FeatureLevel.Recoverable && Status!.Measure().Bytes == 0;
-        if (HasNothingPending) _sim.Store!.Check.ShowsNothingPending(_node);
+        if (!HasNothingPending) return;
+        _sim.Store!.Check.ShowsNothingPending(_node);
+        _sim.Store.Backup.CheckStatus(_node);
     }
 
     private BackupScheduler CreateScheduler()

@@ -30,4 +30,8 @@ internal enum Feature
     Rewrites,
     LocalParts,
     Positions,
+    Backups,
+    UpToDate,
+    Undo,
+    StoreTakenOver,
 }

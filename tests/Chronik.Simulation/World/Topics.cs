@@ -14,6 +14,9 @@ internal sealed class Topics
 {
     /// <summary>The topic of ordinary clients, and the target of the schedule.</summary>
     public const string Data = "data";
+
+    /// <summary>The topic that an undo makes of <see cref="Data"/>.</summary>
+    public const string Undone = "undone";
     public const string Events = "events";
     public const string Later = "later";
     public const string TransactionLog = "transaction-log";
@@ -22,6 +25,7 @@ internal sealed class Topics
     public static readonly string[] Letters = ["dlq.a", "dlq.b"];
 
     private const int LaterGroupsMax = 40;
+    private const int UndoneGroupsMax = 4;
 
     private readonly Simulation _sim;
     private readonly Dictionary<PartitionId, Group> _byId = [];
@@ -37,12 +41,15 @@ internal sealed class Topics
         Add(new Group(0, PartitionId.Metadata, "meta", new RaftGroupChecker("meta", sim.Parameters.Nodes), voters, config));
         foreach (TopicCreated topic in FirstRecords.OfType<TopicCreated>()) AddGroups(topic.Id);
         FirstGroups = All.Count;
-        GroupsMax = FirstGroups + (sim.Parameters.OperatorEvery > 0 ? LaterGroupsMax : 0);
+        GroupsMax = FirstGroups + (sim.Parameters.OperatorEvery > 0 ? LaterGroupsMax : 0) + (sim.Parameters.HasUndo ? UndoneGroupsMax : 0);
         All[0].Check.Records.Committed += Follow;
     }
 
     /// <summary>Raised when a change of a setting is committed.</summary>
     public event Action<ConfigChanged>? Configured;
+
+    /// <summary>Raised for each partition when the deletion of its topic is committed.</summary>
+    public event Action<Group>? Deleted;
 
     public IReadOnlyList<MetadataRecord> FirstRecords { get; }
 
@@ -68,6 +75,10 @@ internal sealed class Topics
     public Group? Find(PartitionId id) => _byId.GetValueOrDefault(id);
 
     public List<Group> Of(string topic) => Living.FindAll(group => group.Topic == topic);
+
+    /// <summary>The partitions that exist only in the metadata.</summary>
+    public IEnumerable<PartitionId> WithoutReplicas(MetadataImage image) => image.Topics.Values
+        .SelectMany(topic => topic.Partitions.Select((_, partition) => new PartitionId(topic.Id, partition))).Where(id => Find(id) is null);
 
     /// <summary>Calls an action for each partition, now and whenever one is added.</summary>
     public void ForEach(Action<Group> action)
@@ -98,6 +109,13 @@ internal sealed class Topics
                 Apply(Feature.RecreatedTopics);
                 AddGroups(created.Id);
                 break;
+            case TopicCreated { Name: Undone }:
+                Committed = Committed.Apply(record, at);
+                break;
+            case TopicRestored restored when Committed.TopicsById.ContainsKey(restored.Id):
+                Committed = Committed.Apply(record, at);
+                AddGroups(restored.Id);
+                break;
             case PartitionsAdded added when Committed.TopicsById.ContainsKey(added.Id):
                 Apply(Feature.AddedPartitions);
                 AddGroups(added.Id);
@@ -105,6 +123,7 @@ internal sealed class Topics
             case TopicDeleted deleted when Committed.TopicsById.ContainsKey(deleted.Id):
                 Apply(Feature.Deletion);
                 foreach (Group group in Living.Where(group => group.Id.Topic == deleted.Id)) group.DeletedAt = at;
+                foreach (Group group in Living.Where(group => group.IsDeleted)) Deleted?.Invoke(group);
                 Living.RemoveAll(group => group.IsDeleted);
                 OfClients.RemoveAll(group => group.IsDeleted);
                 break;
@@ -126,12 +145,15 @@ internal sealed class Topics
     {
         TopicImage topic = Committed.TopicsById[topicId];
         TopicConfig config = ConfigOf(Committed, topic);
-        bool compacts = ConfigOf(First, First.Topics[topic.Name]).IsCompacted; // The operator may switch that off and on.
-        int keys = compacts && topic.Name == Data ? _sim.Parameters.Keys : 0;
+        string origin = topic.Name == Undone ? Data : topic.Name;
+        bool compacts = ConfigOf(First, First.Topics[origin]).IsCompacted; // The operator may switch that off and on.
+        int keys = compacts && origin == Data ? _sim.Parameters.Keys : 0;
         for (int partition = Of(topic.Name).Count; partition < topic.Partitions.Length; partition++)
         {
             PartitionId id = new(topicId, partition);
-            FormerRecords? former = partition < topic.RestoredPartitions ? _sim.Former!.RecordsOf(id) : null;
+            FormerRecords? former = partition >= topic.RestoredPartitions ? null
+                : topic.Name == Undone ? _sim.Undo!.RecordsOf(partition)
+                : _sim.Former!.RecordsOf(id);
             RaftGroupChecker check = new($"{topic.Name}-{partition}#{All.Count}", _sim.Parameters.Nodes, former);
             check.Records.HasOwnFormat = topic.Name == TopicNames.Schemas;
             Membership first = new(topic.Partitions[partition].Replicas);
@@ -144,7 +166,7 @@ internal sealed class Topics
         _byId.Add(group.Id, group);
         All.Add(group);
         Living.Add(group);
-        if (!group.IsMetadata && group.Topic is not (TransactionLog or GroupLog or TopicNames.Schemas)) OfClients.Add(group);
+        if (!group.IsMetadata && group.Topic is not (TransactionLog or GroupLog or TopicNames.Schemas or Undone)) OfClients.Add(group);
         _added?.Invoke(group);
     }
 }

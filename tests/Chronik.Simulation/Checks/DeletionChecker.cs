@@ -1,0 +1,63 @@
+using Chronik.Model;
+using Chronik.ObjectStore;
+
+namespace Chronik.Simulation.Checks;
+
+/// <summary>
+/// A backup never gets worse by running. Deleted records may have been replaced by others, in any partition. So a restore may leave them
+/// out only if it brings all records that were committed before their deletion.
+/// </summary>
+internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
+{
+    private readonly List<Deletion> _waiting = []; // These do not count for a restore yet.
+
+    /// <summary>A new start of a log is committed.</summary>
+    public void RecordsDeleted(Group group, KafkaOffset from, KafkaOffset to) =>
+        _waiting.Add(new Deletion(group, from, to, restore.Committed()));
+
+    public void TopicDeleted(Group group) => _waiting.Add(new Deletion(group, KafkaOffset.Zero, To: null, restore.Committed()));
+
+    /// <summary>The surviving node may not know of a deletion, or lack records before it.</summary>
+    public void TakenOver() => _waiting.Clear();
+
+    /// <summary>Call it after an object is created or deleted. All disks may be lost at this moment.</summary>
+    public void StoreChanged(string key, bool isDeleted)
+    {
+        if (sim.Successor is not null || !_waiting.Exists(deletion => MayCount(deletion, key, isDeleted))) return;
+        if (restore.Plan() is not { } plan) return;
+        foreach (Deletion deletion in _waiting.FindAll(deletion => Counts(deletion, plan)))
+        {
+            _waiting.Remove(deletion);
+            if (!TakesRecords(deletion, plan)) continue;
+            string what = deletion.To is { } to ? $"of {deletion.From} to {to}" : "of the topic";
+            restore.Require(plan, deletion.Before, $"group {deletion.Group.Check.Name}: with {key}, the deletion {what} counts");
+        }
+    }
+
+    /// <summary>A plan costs too much to be made for each object.</summary>
+    private static bool MayCount(Deletion deletion, string key, bool isDeleted)
+    {
+        if (deletion.To is null) return !isDeleted && key.StartsWith(StoreKeys.Clusters, StringComparison.Ordinal);
+        PartitionId id = deletion.Group.Id;
+        if (StoreKeys.RangeOf(id, key) is { } range) return isDeleted || range.LogStart > deletion.From;
+        return !isDeleted && key.StartsWith(StoreKeys.Partition(id), StringComparison.Ordinal);
+    }
+
+    private static bool Counts(Deletion deletion, RestorePlan plan)
+    {
+        RestoredPartition? planned = plan.TryFind(deletion.Group.Id);
+        return deletion.To is null ? planned is null : planned?.Begin > deletion.From;
+    }
+
+    /// <summary>False if the backup never had the deleted records, or if a new topic needs the name of the deleted one.</summary>
+    private bool TakesRecords(Deletion deletion, RestorePlan plan)
+    {
+        RemoteRangeChecker copy = sim.Store!.Check.Of(deletion.Group);
+        if (deletion.To is { } to) return copy.EverNamed.Any(range => range.Next > deletion.From && range.First < to);
+        return copy.Ranges.Count > 0 && !plan.Topics.Any(topic => topic.Topic.Name == deletion.Group.Topic);
+    }
+
+    /// <param name="To">Null if the partition's topic is deleted.</param>
+    /// <param name="Before">The ends of all partitions at that moment.</param>
+    private sealed record Deletion(Group Group, KafkaOffset From, KafkaOffset? To, Dictionary<Group, long> Before);
+}
