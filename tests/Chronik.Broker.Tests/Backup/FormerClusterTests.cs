@@ -175,5 +175,9 @@ public sealed class FormerClusterTests
         RemoteRange first = partition.View.Remote.Ranges[0];
         await partition.DeleteRecordsAsync(first.Next);
         await Eventually.TrueAsync(() => !_store.Exists(StoreKeys.Range(partition.Id, first), default));
+
+        // Objects after the log's start first get a note, which is deleted with them.
+        await Eventually.TrueAsync(
+            () => DeletionNote.Among(_store.List("topics/", default), partition.Id).All(note => note.LogStart is not null));
     }
 }
