@@ -158,7 +158,10 @@ internal sealed record Parameters
     /// True if replicas get their settings from their node's metadata, as in production. Otherwise they know them from the start, and so
     /// also work while the metadata have no leader.
     /// </summary>
-    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters || HasUndo;
+    public bool FollowsSettings => OperatorEvery > 0 || HasSchedule || HasLetters || HasUndo || CopiesSchemas;
+
+    /// <summary>The topic of the schemas is copied only at a level that the first settings do not know.</summary>
+    private bool CopiesSchemas => HasSchemas && Store is not null;
 
     /// <summary>Null without an object store.</summary>
     public StoreParameters? Store { get; init; }

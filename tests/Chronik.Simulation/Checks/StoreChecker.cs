@@ -186,6 +186,7 @@ internal sealed class StoreChecker
 
         string ranges = string.Join("; ", Partitions.Select(group => $"{group.Check.Name} up to {Of(group).End}"));
         throw new SimulationFailure(
-            $"{problem} within {_sim.Parameters.ProgressWithin / 1e6} s: {ranges}; unnamed {string.Join(' ', Unnamed())}");
+            $"{problem} within {_sim.Parameters.ProgressWithin / 1e6} s: {ranges}; unnamed {string.Join(' ', Unnamed())}; "
+            + $"the last backup waits: {_sim.Store!.Backup.Waiting}");
     }
 }

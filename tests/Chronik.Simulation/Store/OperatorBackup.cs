@@ -9,11 +9,15 @@ namespace Chronik.Simulation.Store;
 /// <summary>Runs the production 'cluster backup' and 'cluster status', and compares their answers with what a restore brings.</summary>
 internal sealed class OperatorBackup(Simulation sim, SimRandom random)
 {
+    private ImmediateBackup? _last;
     private StoreWorker? _running; // The node on which a backup runs.
     private (long Changes, long Entries) _compared; // The state of the store and of the logs at the last "up to date".
 
     /// <summary>The number of backups that have ended without a fault.</summary>
     public int Finished { get; private set; }
+
+    /// <summary>What the last backup waits for.</summary>
+    public string? Waiting => _last?.Progress.Waiting;
 
     private RestoreChecker Restore => sim.Store!.Check.Restore;
 
@@ -29,7 +33,8 @@ internal sealed class OperatorBackup(Simulation sim, SimRandom random)
         _running = node.Store!;
         _running.Start(stopped =>
         {
-            BackupAnswer answer = new ImmediateBackup(node.Services.Backups, _running, _running.CommandOptions, stopped).Run();
+            _last = new ImmediateBackup(node.Services.Backups, _running, _running.CommandOptions, stopped);
+            BackupAnswer answer = _last.Run();
             _running = null;
             if (sim.Trace.IsOn) node.Log($"the backup has ended: {answer.Fault ?? "complete"}");
             if (answer.Fault is not null || sim.Successor is not null) return;
