@@ -45,6 +45,28 @@ public sealed class CompactedLogTests
     }
 
     [Fact]
+    public void A_rewrite_loses_no_key_that_is_written_again_after_copying_was_paused()
+    {
+        StoreParameters slow = new() { RangeBytes = 500, DelayMicros = 10_000_000, SignMicros = SlowStoreBound };
+        using Scenario scenario = Start(nodes: 1, slow);
+        ReplicaHost leader = scenario.Replica(0);
+        RemoteRangeChecker copy = scenario.Sim.Store!.Check.Of(leader.Group);
+        foreach (char key in "abbbbbbbbc") Put(scenario, $"{key}");
+        leader.Node.Do(() => leader.Input(leader.Replica.CloseSegment));
+        scenario.Until(() => leader.View.Remote.End == leader.View.HighWatermark, "copy", SlowStoreBound);
+        CompactUntil(scenario, () => leader.Log.Cleaning.CleanedTo == leader.View.HighWatermark);
+        scenario.Until(() => Stored(scenario).Any(range => range.IsRewritten), "first object of a rewrite", SlowStoreBound);
+
+        PauseCopy(scenario, isPaused: true);
+        Put(scenario, "c");
+        leader.Node.Do(() => leader.Input(leader.Replica.CloseSegment));
+        CompactUntil(scenario, () => leader.Log.Cleaning.CleanedTo == leader.View.HighWatermark);
+
+        scenario.Sim.RunFor(SlowStoreBound);
+        copy.RequireRecords();
+    }
+
+    [Fact]
     public void A_lost_object_that_begins_inside_a_batch_of_the_next_leader_is_copied_again()
     {
         using Scenario scenario = Start(nodes: 3, new StoreParameters());
