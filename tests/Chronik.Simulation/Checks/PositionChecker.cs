@@ -3,6 +3,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Simulation.Moves;
 using Chronik.Simulation.World;
 
 namespace Chronik.Simulation.Checks;
@@ -57,6 +58,8 @@ internal sealed class PositionChecker
         StoredPositions? stored = _stored.GetValueOrDefault(work.Source);
         long position = (work.IsLetter ? stored?.ShareStarts?.GetValueOrDefault(ShareClient.GroupId) : stored?.Schedule?.Oldest) ?? 0;
         if (work.Offset >= position || work.Offset < work.Source.GivenUpTo || work.Source.IsDeleted) return;
+        // A position may pass a record that was cancelled after its time. A later schedule.resume.at still delivers it.
+        if (!work.IsLetter && _sim.Workloads.OfType<ScheduleClient>().Any(client => client.IsCancelled(work.Source, work.Offset))) return;
         (Group target, long offset) = _firstArrivals[work];
         if (target.IsDeleted || !target.FirstConfig.IsRemote || _paused.Contains(target.Topic)) return;
         if (_sim.Store!.Check.Of(target).Reaches(new KafkaOffset(offset + 1))) return;

@@ -46,6 +46,8 @@ internal sealed class ScheduleChecker
 
     public void TakenOver() => _uncertainTo = _byOffset.Keys.DefaultIfEmpty(-1).Max() + 1;
 
+    public bool IsCancelled(long offset) => _byOffset.GetValueOrDefault(offset) is { IsCancelled: true };
+
     public void Resumes(long timeMs)
     {
         _resumedAtMs.Add(timeMs);

@@ -64,6 +64,8 @@ internal sealed class ScheduleClient(Simulation sim, SimRandom random) : IWorklo
     private static void Append(ReplicaHost leader) =>
         leader.AppendBuilt(_ => { }, (bytes, sink) => new BatchAppend(bytes, RequiredAcks.All, sink, 0));
 
+    public bool IsCancelled(Group group, long offset) => _checkers.GetValueOrDefault(group)?.IsCancelled(offset) == true;
+
     private ScheduleChecker? FormerOf(Group group) => group.Check.Records.Former is null
         ? null
         : sim.Former!.Clients<ScheduleClient>()._checkers.Single(one => one.Key.Id == group.Id).Value;
