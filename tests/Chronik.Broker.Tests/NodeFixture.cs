@@ -79,12 +79,13 @@ internal sealed class NodeFixture : IAsyncDisposable
     }
 
     /// <summary>Simulates a power failure, and restarts the node with the synced writes.</summary>
-    public async Task<NodeFixture> CrashAsync(Action<MemoryDisk>? meanwhile = null, ObjectStoreOptions? objectStore = null)
+    public async Task<NodeFixture> CrashAsync(
+        Action<MemoryDisk>? meanwhile = null, ObjectStoreOptions? objectStore = null, PartitionLimits? limits = null)
     {
         MemoryDisk left = Disk.Crash();
         await DisposeAsync();
         meanwhile?.Invoke(left);
-        return await StartAsync(left, objectStore: objectStore);
+        return await StartAsync(left, limits, objectStore: objectStore);
     }
 
     public async Task<Partition> CreateAsync(string topic, int partitions = 1, params KeyValuePair<string, string?>[] configs)

@@ -6,6 +6,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
 using Chronik.Storage;
 using Xunit;
 using static Chronik.Broker.Tests.BackupSteps;
@@ -130,7 +131,8 @@ public sealed class ErasureTests : IDisposable
     [Fact]
     public async Task An_undo_gets_an_object_that_a_later_leader_has_put_before_older_ones()
     {
-        NodeFixture first = await NodeFixture.StartAsync(objectStore: Options);
+        PartitionLimits quick = new() { CompactionInterval = TimeSpan.FromMilliseconds(20) }; // Each step of a round waits so long.
+        NodeFixture first = await NodeFixture.StartAsync(limits: quick, objectStore: Options);
         Partition partition = await first.CreateAsync("orders", 1, [.. Versioned, Copied, new("key.erase.ms", "1000000000000")]);
         await AppendAsync(first, partition, Batch(("anna", 1, "secret"), ("bert", 1, "kept")));
         await AppendAsync(first, partition, Marks(("unknown", 1))); // The only round of this leader.
@@ -138,7 +140,7 @@ public sealed class ErasureTests : IDisposable
         await Eventually.TrueAsync(() => partition.Erasure.CleanedTo.Value == 3);
         await AppendAsync(first, partition, Marks(("anna", 1)));
         await BackUpAsync(first);
-        await using NodeFixture node = await first.CrashAsync(objectStore: Options);
+        await using NodeFixture node = await first.CrashAsync(objectStore: Options, limits: quick);
         partition = await ServedAsync(node);
         await Eventually.TrueAsync(() => partition.View.Remote.ErasedTo.Value == 4);
         await BackUpAsync(node);
