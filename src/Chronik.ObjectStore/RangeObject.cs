@@ -74,7 +74,7 @@ public static class RangeObject
         return end == 0 ? aborts : throw new InvalidDataException($"it has {end} bytes between its batches and its footer");
     }
 
-    /// <summary>True if these are the last bytes of an object of that name without aborted transactions, whatever its checksum.</summary>
+    /// <summary>True if these are the last bytes of an object of that name without aborted transactions. Ignores the checksum.</summary>
     internal static bool IsPlainFooter(ReadOnlySpan<byte> footer, PartitionId partition, RemoteRange range)
     {
         Span<byte> plain = stackalloc byte[FooterBytes(0)];

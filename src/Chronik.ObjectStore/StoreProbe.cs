@@ -32,7 +32,7 @@ internal static class StoreProbe
         }
         catch (ObjectStoreException)
         {
-            // The store may forbid deletions. The object harms nobody, and the next probe tries again.
+            // The store may forbid deletions. The object does no harm, and the next probe tries again.
         }
 
         return new StoreTraits(HonoursConditionalWrites: !replaces, KeepsVersions: hasVersion);

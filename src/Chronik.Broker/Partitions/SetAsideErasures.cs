@@ -28,7 +28,7 @@ internal sealed class SetAsideErasures(NodeContext node, LocalPartitions partiti
         return [.. found.Select(one => one.Id).Distinct()];
     }
 
-    /// <summary>A node that no longer has the partition cannot know what was erased, so it assumes an erasure.</summary>
+    /// <summary>A node that no longer has the partition cannot know its erasures, so it assumes one.</summary>
     private bool MayHaveErased(MetadataImage image, PartitionId id)
     {
         if (!image.TopicsById.TryGetValue(id.Topic, out TopicImage? topic)) return false;

@@ -41,8 +41,8 @@ internal sealed class BackupContext
     public StoreOwnership Ownership { get; }
 
     /// <summary>
-    /// What was read from the store before this timestamp is out of date: objects may have been deleted by hand. It moves on once an hour,
-    /// and after a verification that has found a fault.
+    /// The store's answers from before this timestamp are out of date: an operator may have deleted objects. The timestamp moves on once an
+    /// hour, and after a verification that has found a fault.
     /// </summary>
     public long CheckedSince { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 }

@@ -71,11 +71,11 @@ internal sealed class NodeBackup
     }
 
     /// <summary>Before a stop: copies the last changes of the partitions that have a replica on this node.</summary>
-    /// <returns>What is left, for the log; null if nothing is.</returns>
+    /// <returns>A text for the log about the uncopied partitions; null if there are none.</returns>
     public Task<string?> FlushNodeAsync(TimeSpan timeout) => FlushAsync(new(Backups, Replicas, BarrierScope.BeforeStop), timeout);
 
     /// <summary>Before their deletion: copies the last records of topics, so that an undo has them.</summary>
-    /// <returns>What is left, for the log; null if nothing is.</returns>
+    /// <returns>A text for the log about the uncopied partitions; null if there are none.</returns>
     public Task<string?> FlushTopicsAsync(IEnumerable<TopicReference> topics, TimeSpan timeout)
     {
         MetadataImage image = _node.Metadata.Image;
