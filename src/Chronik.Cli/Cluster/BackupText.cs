@@ -70,9 +70,12 @@ internal static class BackupText
 
     public static string Progress(VerifyAnswer line)
     {
-        string work = line.Copying > 0
-            ? $"copying the last records of {Words.Count(line.Copying, "partition")}"
-            : $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}";
+        string work = line switch
+        {
+            { Copying: > 0 } => $"copying the last records of {Words.Count(line.Copying, "partition")}",
+            { Topics: 0 } => "waiting for the store",
+            _ => $"{line.TopicsDone} of {line.Topics} topics are checked: {Amount(line)}",
+        };
         return line.Problem is { } problem ? $"{work}; {problem}" : work;
     }
 
