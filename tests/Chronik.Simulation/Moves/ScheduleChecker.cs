@@ -17,6 +17,7 @@ internal sealed class ScheduleChecker
     private readonly Dictionary<long, Scheduled> _byOffset = [];
     private readonly Dictionary<string, Scheduled> _byId = [];
     private readonly Dictionary<string, long> _namedAtMs = []; // The latest timestamp with each id.
+    private readonly Dictionary<string, long> _lastNamedAt = []; // The virtual time of the last commit with each id.
     private readonly List<long> _resumedAtMs = [];
     private long _uncertainTo; // After a take-over, the records before this offset may be missing or repeated.
 
@@ -120,7 +121,7 @@ internal sealed class ScheduleChecker
             if (cancelled is not null) continue;
             bool hasTime = long.TryParse(Batches.Header(record, ScheduleHeaders.DeliverAt), out long atMs);
             long dueMs = hasTime ? Math.Max(atMs, batch.MaxTimestamp) : batch.MaxTimestamp + _group.FirstConfig.Schedule!.DelayMs;
-            Scheduled added = _byOffset[record.Offset.Value] = new(dueMs, [.. record.Key], id, batch.MaxTimestamp);
+            Scheduled added = _byOffset[record.Offset.Value] = new(dueMs, [.. record.Key], id, batch.MaxTimestamp, _sim.Now);
             if (id is not null) _byId[id] = added;
         }
     }
@@ -128,6 +129,7 @@ internal sealed class ScheduleChecker
     private void Name(string id, long appendedMs, bool isReplacement)
     {
         _namedAtMs[id] = Math.Max(appendedMs, _namedAtMs.GetValueOrDefault(id));
+        _lastNamedAt[id] = _sim.Now;
         if (!_byId.Remove(id, out Scheduled? old)) return;
         bool mayBeRepeated = isReplacement && old.DueMs <= appendedMs;
         bool isOnlyReused = mayBeRepeated && old.Arrivals.Count >= old.Owed && _sim.Parameters.Level >= FeatureLevel.Recoverable;
@@ -138,7 +140,11 @@ internal sealed class ScheduleChecker
     private void CancelForOtherPartition(long offset)
     {
         if (!_byOffset.TryGetValue(offset, out Scheduled? record)) return;
-        bool hasCause = record.Id is { } id && Siblings().Any(other => other._namedAtMs.GetValueOrDefault(id) >= record.AppendedMs);
+
+        // An open move outlasts the deletion of its record, but not its timestamp. If a clock was set back, only the order shows the cause.
+        bool isDeleted = offset < _group.ProposedStart;
+        bool hasCause = record.Id is { } id && Siblings().Any(other => other._namedAtMs.GetValueOrDefault(id) >= record.AppendedMs
+            || (isDeleted && other._lastNamedAt.GetValueOrDefault(id) >= record.CommittedAt));
         bool isUncertain = Former is not null || record.AppendedMs > _sim.Clocks.TrueMs + ClusterClock.ToleranceMs;
         if (!hasCause && !isUncertain) throw Violation(offset, "is cancelled, although no newer record has its id");
         Cancel(record, isCertain: true);
@@ -152,7 +158,7 @@ internal sealed class ScheduleChecker
 
     private SimulationFailure Violation(long offset, string what) => new($"group {_group.Check.Name}: the record at {offset} {what}");
 
-    private sealed record Scheduled(long DueMs, byte[] Key, string? Id, long AppendedMs)
+    private sealed record Scheduled(long DueMs, byte[] Key, string? Id, long AppendedMs, long CommittedAt)
     {
         public bool IsCancelled { get; set; }
 
