@@ -9,7 +9,7 @@ using Chronik.Protocol;
 namespace Chronik.ObjectStore;
 
 /// <summary>A bucket in S3, or in a compatible server. Credentials come from the SDK's usual places.</summary>
-internal sealed class S3Store : IObjectStore
+internal sealed class S3Store : IVersionedStore
 {
     private const string ChecksumName = "chronik-crc32c";
     private const int MostDeletedAtOnce = 1000;
@@ -62,8 +62,6 @@ internal sealed class S3Store : IObjectStore
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
         TryCreate(key, content, out _, cancellation);
 
-    /// <inheritdoc cref="IObjectStore.TryCreate"/>
-    /// <param name="hasVersion">True if the bucket keeps versions of the object.</param>
     public bool TryCreate(string key, ReadOnlyMemory<byte> content, out bool hasVersion, CancellationToken cancellation)
     {
         string checksum = Crc32C.Compute(content.Span).ToString("x8", CultureInfo.InvariantCulture);
@@ -201,7 +199,7 @@ internal sealed class S3Store : IObjectStore
         }
         catch (TimeoutException late)
         {
-            throw new ObjectStoreException($"{Name} did not answer within {_timeout.TotalSeconds:0.#} s", late) { IsTransient = true };
+            throw ConnectionErrors.Late(Name, _timeout, late);
         }
         catch (AmazonClientException failure)
         {
@@ -210,20 +208,9 @@ internal sealed class S3Store : IObjectStore
                 + "the machine's role.",
                 failure);
         }
-        catch (HttpRequestException failure) when (failure.GetBaseException() is StoreCertificate.RefusedException refused)
-        {
-            throw new ObjectStoreException($"{Name} cannot be used with TLS. {refused.Message}", failure);
-        }
-        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
-        {
-            throw new ObjectStoreException(
-                $"{Name}: the TLS handshake failed: {failure.GetBaseException().Message.TrimEnd('.')}. If the server has no TLS on this "
-                + "port, begin its address with http://.",
-                failure);
-        }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {
-            throw new ObjectStoreException($"{Name} cannot be reached: {failure.Message}", failure) { IsTransient = true };
+            throw ConnectionErrors.Explain(Name, failure);
         }
     }
 

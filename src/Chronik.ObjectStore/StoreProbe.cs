@@ -3,7 +3,8 @@ namespace Chronik.ObjectStore;
 /// <summary>How a store behaves, where that matters for the backup's promises.</summary>
 /// <param name="HonoursConditionalWrites">False if a second write replaces an object. Then two clusters can both own the store.</param>
 /// <param name="KeepsVersions">True if deleted objects stay readable as old versions, and with them erased values.</param>
-internal sealed record StoreTraits(bool HonoursConditionalWrites, bool KeepsVersions);
+/// <param name="DeletesSoftly">True if the store can undo a deletion for some time.</param>
+internal sealed record StoreTraits(bool HonoursConditionalWrites, bool KeepsVersions, bool DeletesSoftly = false);
 
 /// <summary>Finds out how a store behaves, by trying it. Needs only the permissions that the backup needs.</summary>
 internal static class StoreProbe
@@ -18,8 +19,8 @@ internal static class StoreProbe
     {
         string key = Prefix + name;
         bool hasVersion = false;
-        bool isCreated = store is S3Store bucket
-            ? bucket.TryCreate(key, "1"u8.ToArray(), out hasVersion, cancellation)
+        bool isCreated = store is IVersionedStore versioned
+            ? versioned.TryCreate(key, "1"u8.ToArray(), out hasVersion, cancellation)
             : store.TryCreate(key, "1"u8.ToArray(), cancellation);
 
         // One more successful write proves nothing: another node's probe may just have deleted the object.
@@ -35,6 +36,7 @@ internal static class StoreProbe
             // The store may forbid deletions. The object does no harm, and the next probe tries again.
         }
 
-        return new StoreTraits(HonoursConditionalWrites: !replaces, KeepsVersions: hasVersion);
+        bool deletesSoftly = store is IVersionedStore { WasDeletionSoft: true };
+        return new StoreTraits(HonoursConditionalWrites: !replaces, KeepsVersions: hasVersion, DeletesSoftly: deletesSoftly);
     }
 }

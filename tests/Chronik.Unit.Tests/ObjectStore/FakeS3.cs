@@ -1,54 +1,29 @@
 using System.Net;
-using System.Text;
 
 namespace Chronik.ObjectStore.Tests;
 
-/// <summary>A server with prepared answers.</summary>
+/// <summary>An S3 server with prepared answers. The body of an answer to HEAD becomes the checksum of an object with 8 bytes.</summary>
 internal sealed class FakeS3 : IDisposable
 {
-    private readonly HttpListener _listener = new();
+    private readonly FakeHttpServer _server;
 
     public FakeS3(Func<HttpListenerRequest, (int Status, string Body)> answer)
     {
         MinioServer.UseCredentials();
-        Address = new Uri($"http://localhost:{FreePort.Next()}/"); // Windows lets every user listen under this name.
-        _listener.Prefixes.Add(Address.ToString());
-        _listener.Start();
-        _ = RunAsync(answer);
-    }
-
-    public Uri Address { get; }
-
-    public void Dispose() => _listener.Close();
-
-    private async Task RunAsync(Func<HttpListenerRequest, (int Status, string Body)> answer)
-    {
-        while (_listener.IsListening)
+        _server = new FakeHttpServer(context =>
         {
-            HttpListenerContext context;
-            try
-            {
-                context = await _listener.GetContextAsync();
-            }
-            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
-            {
-                return;
-            }
-
-            await context.Request.InputStream.CopyToAsync(Stream.Null);
             (int status, string body) = answer(context.Request);
-            context.Response.StatusCode = status;
             if (context.Request.HttpMethod == "HEAD")
             {
                 context.Response.Headers["x-amz-meta-chronik-crc32c"] = body;
                 context.Response.ContentLength64 = 8;
             }
-            else
-            {
-                await context.Response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes(body));
-            }
 
-            context.Response.Close();
-        }
+            return (status, body);
+        });
     }
+
+    public Uri Address => _server.Address;
+
+    public void Dispose() => _server.Dispose();
 }

@@ -16,7 +16,7 @@ public sealed class StoreTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void A_folder_keeps_what_was_written_first() => Check(StoreLocation.Open(_folder));
+    public void A_folder_keeps_what_was_written_first() => StoreDuties.Check(StoreLocation.Open(_folder));
 
     [LinuxFact]
     [System.Runtime.Versioning.SupportedOSPlatform("linux")]
@@ -32,7 +32,7 @@ public sealed class StoreTests : IDisposable
     public async Task A_bucket_keeps_what_was_written_first()
     {
         using MinioServer server = await MinioServer.StartAsync();
-        Check(StoreLocation.Open($"{server.Address}{MinioServer.Bucket}/some/prefix"));
+        StoreDuties.Check(StoreLocation.Open($"{server.Address}{MinioServer.Bucket}/some/prefix"));
         using IObjectStore missing = StoreLocation.Open($"{server.Address}none/prefix");
         ObjectStoreException refused = Assert.Throws<ObjectStoreException>(() => missing.TryCreate("a", new byte[1], default));
         Assert.Contains("there is no bucket none. Create it", refused.Message);
@@ -52,7 +52,7 @@ public sealed class StoreTests : IDisposable
             BucketName = "locked",
             ObjectLockConfiguration = new() { ObjectLockEnabled = ObjectLockEnabled.Enabled, Rule = rule },
         });
-        Check(StoreLocation.Open($"{server.Address}locked/prefix"));
+        StoreDuties.Check(StoreLocation.Open($"{server.Address}locked/prefix"));
         using IObjectStore store = StoreLocation.Open($"{server.Address}locked/prefix");
         Assert.Equal(new StoreTraits(HonoursConditionalWrites: true, KeepsVersions: true), StoreProbe.Run(store, "a", default));
     }
@@ -250,57 +250,11 @@ public sealed class StoreTests : IDisposable
     public void A_setting_names_a_bucket_or_a_folder(string location, bool isRight) =>
         Assert.Equal(isRight, StoreLocation.Refusal(location) is null);
 
-    private static void Check(IObjectStore store)
-    {
-        using (store)
-        {
-            byte[] large = new byte[3 << 20];
-            new Random(1).NextBytes(large);
-            Assert.True(store.TryCreate("a/1", large, default));
-            Assert.True(store.TryCreate("a/1", large, default));
-            Assert.False(store.TryCreate("a/1", "other"u8.ToArray(), default));
-            Assert.False(store.TryCreate("a/1", large.AsMemory(0, 2 << 20), default)); // It is refused while it is being sent.
-            Assert.True(store.TryCreate("a/b/2", "two"u8.ToArray(), default));
-            Assert.True(store.TryCreate("ab", Array.Empty<byte>(), default));
-            Assert.Equal(large, store.Read("a/1", default));
-            Assert.Equal([], store.Read("ab", default)!);
-            CheckParts(store, "a/1", large);
-            CheckParts(store, "ab", []);
-            Assert.Null(store.ReadPart("c/d/e", 0, new byte[1], default));
-            Assert.Null(store.Read("a/2", default));
-            Assert.Null(store.Read("c/d/e", default));
-            Assert.Equal(["a/1", "a/b/2"], store.List("a/", default).Select(found => found.Key));
-            Assert.Equal(["a/1", "a/b/2", "ab"], store.List("a", default).Select(found => found.Key));
-            Assert.Empty(store.List("c/", default));
-            DateTimeOffset earliest = DateTimeOffset.UtcNow.AddHours(-1);
-            Assert.All(store.List("a", default), found => Assert.True(found.Written > earliest));
-            store.Delete(["a/1", "never"], default);
-            Assert.Null(store.Read("a/1", default));
-            CancellationToken cancelled = new(canceled: true);
-            Assert.ThrowsAny<OperationCanceledException>(() => store.TryCreate("a/1", large, cancelled));
-            Assert.ThrowsAny<OperationCanceledException>(() => store.Delete(["ab"], cancelled));
-            Assert.Equal(["a/b/2", "ab"], store.List("a", default).Select(found => found.Key));
-        }
-    }
-
-    private static void CheckParts(IObjectStore store, string key, byte[] content)
-    {
-        foreach (int position in (int[])[0, 1, content.Length / 2, Math.Max(0, content.Length - 1), content.Length, content.Length + 9])
-        {
-            foreach (int length in (int[])[0, 1, 100_000])
-            {
-                byte[] part = new byte[length];
-                int? count = store.ReadPart(key, position, part, default);
-                Assert.Equal(content.Skip(position).Take(length), part[..count!.Value]);
-            }
-        }
-    }
-
     private IEnumerable<string> Files() => Directory.GetFiles(_folder, "*", SearchOption.AllDirectories)
         .Select(file => Path.GetRelativePath(_folder, file).WithSlashes()).Order(StringComparer.Ordinal);
 
     /// <summary>Promises 16 bytes to each request, and sends 8.</summary>
-    private static async Task AnswerInPartAsync(TcpListener server)
+    internal static async Task AnswerInPartAsync(TcpListener server)
     {
         List<TcpClient> held = [];
         try
