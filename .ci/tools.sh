@@ -41,4 +41,10 @@ fi
 if command -v npm >/dev/null; then
   npm install --silent --no-audit --no-fund --prefix "$work" kafkajs@2.2.4 axe-core@4.14.1 >"$work/npm.log" 2>&1 || tail -3 "$work/npm.log"
   export NODE_PATH="$work/node_modules${NODE_PATH:+:$NODE_PATH}"
+  # The tests start Azure's emulator themselves: on loopback, and without telemetry.
+  if ! command -v azurite-blob >/dev/null; then
+    npm install --silent --no-audit --no-fund --ignore-scripts --prefix "$work/azurite" azurite@3.37.0 >"$work/azurite.log" 2>&1 \
+      || failed_steps+=("installing azurite")
+    export PATH="$PATH:$work/azurite/node_modules/.bin"
+  fi
 fi

@@ -8,13 +8,17 @@ namespace Chronik.ObjectStore;
 /// </summary>
 internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
+    /// <summary>True if the address of an object may have a query, such as Azure's shared access signature.</summary>
+    public bool DownloadsHaveQueries { get; init; }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         HttpResponseMessage answer = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         try
         {
-            // The SDK's own requests, such as for a session or a region, have a query or another method.
-            bool isObject = answer.IsSuccessStatusCode && request.Method == HttpMethod.Get && request.RequestUri?.Query is "";
+            // The AWS SDK's own requests, such as for a session or a region, have a query or another method.
+            bool isObject = answer.IsSuccessStatusCode && request.Method == HttpMethod.Get
+                && (DownloadsHaveQueries || request.RequestUri?.Query is "");
             if (isObject && Download.Current is { } download)
             {
                 await download.ReceiveAsync(answer, cancellationToken).ConfigureAwait(false);

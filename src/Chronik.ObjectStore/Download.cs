@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 
 namespace Chronik.ObjectStore;
 
@@ -49,6 +50,9 @@ internal sealed class Download
             return;
         }
 
+        Count = 0;
+        if (EndsAtPosition(answer.Content)) return;
+
         // A server that ignores Range sends the whole object.
         long? first = answer.StatusCode == HttpStatusCode.PartialContent ? answer.Content.Headers.ContentRange?.From : 0;
         if (first is null || first > _position) throw new IOException($"it did not send the bytes from {_position} on, but others");
@@ -58,6 +62,11 @@ internal sealed class Download
         bool endsEarly = Count < part.Length && _position + Count < answer.Content.Headers.ContentRange?.Length;
         if (endsEarly) throw new IOException($"it sent {Count} of {part.Length} bytes, although the object has more");
     }
+
+    /// <summary>For a range at an object's very end, Azure's emulator sends no status 416, but a range that .NET cannot parse.</summary>
+    private bool EndsAtPosition(HttpContent content) =>
+        content.Headers.NonValidated.TryGetValues("Content-Range", out HeaderStringValues range)
+        && range.ToString() == $"bytes {_position}-{_position - 1}/{_position}";
 
     private static async Task<byte[]> ReadAllAsync(HttpContent content, CancellationToken cancellation)
     {

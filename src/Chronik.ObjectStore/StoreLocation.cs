@@ -3,7 +3,8 @@ using Chronik.Storage;
 namespace Chronik.ObjectStore;
 
 /// <summary>
-/// Opens the store that a setting names: s3://bucket/prefix at Amazon, http://host:port/bucket/prefix at a compatible server, or a folder.
+/// Opens the store that a setting names: s3://bucket/prefix at Amazon, http://host:port/bucket/prefix at a compatible server,
+/// azure://account/container/prefix?credentials=kind, or a folder.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreLocation
@@ -13,16 +14,31 @@ public static class StoreLocation
     /// <summary>Why a setting names no store; null if it does.</summary>
     public static string? Refusal(string location)
     {
+        if (AzureLocation.IsPasted(location)) return $"is an address or a connection string of Azure: {AzureLocation.Advice}";
+        if (AzureLocation.Parse(location) is { } azure) return azure.Refusal();
         if (Parse(location) is var (_, bucket, _)) return bucket.Length > 0 ? null : "names no bucket: it ends with BUCKET/PREFIX";
         if (location.Contains("://", StringComparison.Ordinal))
-            return "is none of s3://BUCKET/PREFIX, http://HOST:PORT/BUCKET/PREFIX and a folder";
+            return $"is none of s3://BUCKET/PREFIX, http://HOST:PORT/BUCKET/PREFIX, {AzureLocation.Form} and a folder";
         return Path.IsPathRooted(location) ? null : "is a relative path: use an absolute one";
     }
 
     /// <summary>Opens the store. Nothing is read or written before the first call.</summary>
-    public static IObjectStore Open(string location) => Parse(location) is var (endpoint, bucket, prefix)
-        ? new S3Store(bucket, prefix, endpoint)
-        : new FolderStore(location, new FileDisk());
+    public static IObjectStore Open(string location)
+    {
+        if (AzureLocation.Parse(location) is { } azure) return AzureStore.Open(azure);
+        return Parse(location) is var (endpoint, bucket, prefix)
+            ? new S3Store(bucket, prefix, endpoint)
+            : new FolderStore(location, new FileDisk());
+    }
+
+    /// <summary>A refused location for messages, without the key or signature that was pasted with it.</summary>
+    internal static string WithoutSecrets(string location)
+    {
+        if (AzureLocation.HasAccountSecret(location) || location.Contains('@')) return "(hidden)";
+        string[] parts = location.Split('?', 2);
+        if (parts[0].Contains("sig=", StringComparison.Ordinal)) return "(hidden)";
+        return parts.Length > 1 ? $"{parts[0]}?(hidden)" : location;
+    }
 
     /// <summary>The parts of a bucket's address; null if the location is no bucket. Without an endpoint, the bucket is at Amazon.</summary>
     private static (Uri? Endpoint, string Bucket, string Prefix)? Parse(string location)

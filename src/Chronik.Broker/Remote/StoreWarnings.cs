@@ -57,6 +57,11 @@ internal sealed class StoreWarnings(BackupContext context)
             yield return $"{context.Store.Name} keeps old versions of objects, so records that key.erase.ms has erased stay readable "
                 + "there. Turn versioning off, or let a lifecycle rule delete old versions in time.";
         }
+        else if (traits.DeletesSoftly && context.Node.Metadata.Image.Topics.Values.Any(Erases))
+        {
+            yield return $"{context.Store.Name} has soft delete, so records that key.erase.ms has erased can be recovered there until "
+                + "its retention ends. Turn soft delete for blobs off, or add its days to the time that an erasure takes.";
+        }
     }
 
     private bool Erases(TopicImage topic) => KeyIndexConfigs.EraseMsOf(topic.Configs) is not null

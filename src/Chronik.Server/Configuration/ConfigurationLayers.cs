@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Configuration;
 using Chronik.Model;
+using Chronik.ObjectStore;
 using Chronik.Server.Configuration.Hocon;
 
 namespace Chronik.Server.Configuration;
@@ -113,7 +114,7 @@ internal sealed class ConfigurationLayers
         }
         catch (Exception e) when (e is FormatException or ConfigurationException)
         {
-            throw new ChronikStartException($"{option} {key}={(IsSecret(key) ? Hidden : value)}: {OneLine(e)}", e);
+            throw new ChronikStartException($"{option} {key}={Shown(key, value)}: {OneLine(e)}", e);
         }
     }
 
@@ -130,7 +131,7 @@ internal sealed class ConfigurationLayers
     public string? Variable(string name) => _environment(name)?.Trim() is { Length: > 0 } value ? value : null;
 
     /// <summary>A value for messages. Passwords are hidden, also under a misspelt key.</summary>
-    public static string Shown(string key, Entry entry) => IsSecret(key) ? Hidden : entry.Text;
+    public static string Shown(string key, Entry entry) => Shown(key, entry.Text);
 
     /// <summary>The value of a key that the reference may lack, such as those of Kafka; null if it was not set.</summary>
     public Entry? Find(string key) => _values.TryGetValue(key, out Entry entry) ? entry : null;
@@ -147,6 +148,12 @@ internal sealed class ConfigurationLayers
         from pair in _values
         where pair.Key.StartsWith(section + ".", StringComparison.Ordinal) && !pair.Value.IsDefault
         select (pair.Key[(section.Length + 1)..], pair.Value);
+
+    private static string Shown(string key, string value)
+    {
+        if (IsSecret(key)) return Hidden;
+        return key.StartsWith("chronik.remote.", StringComparison.Ordinal) ? StoreLocation.WithoutSecrets(value) : value;
+    }
 
     private static bool IsSecret(string key) =>
         Secrets.Any(part => key.Contains(part, StringComparison.OrdinalIgnoreCase));

@@ -2,7 +2,8 @@ namespace Chronik.Server.Configuration;
 
 /// <summary>The object store that a node copies committed records to.</summary>
 /// <param name="Location">
-/// s3://bucket/prefix, http://host:port/bucket/prefix, or a folder. Key: <c>chronik.remote.store</c>.
+/// s3://bucket/prefix, http://host:port/bucket/prefix, azure://account/container/prefix?credentials=kind, or a folder.
+/// Key: <c>chronik.remote.store</c>.
 /// </param>
 /// <param name="UploadInterval">How long a record may wait to be copied. Key: <c>chronik.remote.upload-interval</c>.</param>
 /// <param name="CacheBytes">Memory for records that clients read from the store. Key: <c>chronik.remote.cache</c>.</param>

@@ -21,7 +21,8 @@ public sealed partial class LayeringTests
         ["Chronik.Groups"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Transactions"] = ["Chronik.Model", "Chronik.Protocol"],
         ["Chronik.Storage"] = ["Chronik.Model", "Chronik.Protocol"],
-        ["Chronik.ObjectStore"] = ["Chronik.Model", "Chronik.Protocol", "Chronik.Storage", "AWSSDK.S3", "AWSSDK.SecurityToken"],
+        ["Chronik.ObjectStore"] =
+            ["Chronik.Model", "Chronik.Protocol", "Chronik.Storage", "AWSSDK.S3", "AWSSDK.SecurityToken", "Azure.Storage.Blobs"],
         ["Chronik.Replication"] = ["Chronik.Model", "Chronik.Protocol", "Chronik.Raft", "Chronik.Storage"],
         ["Chronik.Persistence"] = ["Chronik.Model", "Chronik.Storage", "Akka", "Akka.Persistence"],
         ["Chronik.Broker"] =
@@ -48,7 +49,7 @@ public sealed partial class LayeringTests
         [
             "Chronik.Server", "Akka", "Akka.Cluster", "Akka.Hosting", "Akka.Persistence", "Akka.Remote", "AWSSDK.S3",
             "AWSSDK.SecurityToken", "DnsClient", "K4os.Compression.LZ4.Streams", "Microsoft.IdentityModel.JsonWebTokens", "OpenTelemetry",
-            "OpenTelemetry.Exporter.OpenTelemetryProtocol",
+            "OpenTelemetry.Exporter.OpenTelemetryProtocol", "Azure.Storage.Blobs",
             "OpenTelemetry.Exporter.Prometheus.AspNetCore", "DiffPlex", "protobuf-net.Reflection", "Snappier", "ZstdSharp.Port",
         ],
         ["Chronik.Hosting"] = ["Chronik.Server", "Chronik.Akka", "System.IO.Hashing"],
