@@ -144,6 +144,19 @@ public sealed class KubernetesTests
         Assert.Contains($"chronik.broker.log.remote.storage.enable={expected}", BrokerOf(objects).Args);
     }
 
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData("workload-identity", true)]
+    [InlineData("sas", false)]
+    public void Pods_ask_for_an_identity_of_Azure_only_if_the_store_uses_it(string kind, bool asks)
+    {
+        string store = $"azure://shop/backups?credentials={kind}";
+        List<object> objects = Render([$"backup.store={store}"]);
+        Assert.Equal(store, OptionsOf(objects, pod: 0).ObjectStore!.Location);
+        IDictionary<string, string> labels = objects.OfType<V1StatefulSet>().Single().Spec.Template.Metadata.Labels;
+        Assert.Equal(asks, labels.ContainsKey("azure.workload.identity/use"));
+    }
+
     /// <summary>For users without Helm. CHRONIK_UPDATE_DOCS=1 writes the manifest.</summary>
     [HelmFact]
     [Trait("Tier", "2")]

@@ -30,6 +30,7 @@ registry:
   hosts: [] # Host names that clients use besides those of the service, such as that of an Ingress. They replace chronik.http-hosts.
 
 # The continuous backup. Give it credentials with `envFrom` or `serviceAccountName`.
+# For Azure, the store is azure://ACCOUNT/CONTAINER/PREFIX?credentials=KIND (docs/azure.md).
 backup:
   store: ""       # s3://BUCKET/PREFIX, or http(s)://HOST:PORT/BUCKET/PREFIX for another server with the S3 API. Empty: no backup.
   allTopics: true # false: only the records of topics with remote.storage.enable=true are copied.

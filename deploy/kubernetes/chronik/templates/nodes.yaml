@@ -17,6 +17,9 @@ spec:
   template:
     metadata:
       labels: {{- include "chronik.labels" . | nindent 8 }}
+        {{- if (.Values.backup).store | default "" | hasSuffix "?credentials=workload-identity" }}
+        azure.workload.identity/use: "true"
+        {{- end }}
     spec:
       automountServiceAccountToken: false
       {{- with .Values.serviceAccountName }}
