@@ -45,18 +45,26 @@ public sealed class RangeContent
     /// <summary>Returns whole batches from an offset on, as <see cref="Storage.LogReading.Read"/> does for a segment.</summary>
     /// <param name="atLeastOneBatch">True if the first batch is returned even if it is larger.</param>
     /// <param name="next">The offset after the returned batches.</param>
-    public ReadOnlyMemory<byte> Read(KafkaOffset from, int maxBytes, bool atLeastOneBatch, out KafkaOffset next)
+    public ReadOnlyMemory<byte> Read(KafkaOffset from, int maxBytes, bool atLeastOneBatch, out KafkaOffset next) =>
+        Read(from, new KafkaOffset(long.MaxValue), maxBytes, atLeastOneBatch, out next);
+
+    /// <summary>Returns only batches that begin before a limit.</summary>
+    internal ReadOnlyMemory<byte> Read(KafkaOffset from, KafkaOffset limit, int maxBytes, bool atLeastOneBatch, out KafkaOffset next)
     {
         next = from;
         int begin = PositionOf(from);
         int end = begin;
-        while (end < Batches.Length)
+        bool followsEmpty = false;
+        while (end < Batches.Length && next < limit)
         {
             RecordBatchView batch = new(Batches.Span[end..]);
             int behind = end + (int)batch.Size;
-            // Some clients stop at an answer that begins with an empty batch.
-            if (end == begin && batch.RecordCount == 0 && behind < Batches.Length) begin = behind;
+            bool isEmpty = batch.RecordCount == 0;
+            // Some clients stop at an answer that begins with an empty batch, or has two in a row.
+            if (end == begin && isEmpty && behind < Batches.Length && batch.NextOffset < limit) begin = behind;
+            else if (end > begin && isEmpty && followsEmpty) break;
             else if (behind - begin > maxBytes && (end > begin || !atLeastOneBatch)) break;
+            followsEmpty = isEmpty;
             end = behind;
             next = batch.NextOffset;
         }

@@ -15,7 +15,7 @@ public static class LogReading
     /// <remarks>
     /// Compaction leaves batches without records. The result starts at the next batch with records, because some clients stop at a response
     /// that starts with an empty batch. If no batch has records, it starts at the last one below the limit, which still moves the client
-    /// forward.
+    /// forward. The result never has two empty batches in a row.
     /// </remarks>
     /// <exception cref="StorageException">The first batch is damaged, or a batch on the way to it.</exception>
     public static FileRecords? Read(this PartitionLog log, KafkaOffset from, KafkaOffset limit, int maxBytes, bool atLeastOneBatch)
@@ -30,6 +30,7 @@ public static class LogReading
         try
         {
             records?.KeepIntact(log.Pool);
+            records?.EndAtEmptyRun();
             return records;
         }
         catch

@@ -10,6 +10,7 @@ public sealed class FileRecords : Records
 {
     private Segment? _segment;
     private int _length;
+    private bool _hasMore;
 
     internal FileRecords(Segment segment, long position, int length)
     {
@@ -26,7 +27,7 @@ public sealed class FileRecords : Records
     public SafeFileHandle? Handle => Segment.Log.Handle;
 
     /// <summary>True if more batches may be read: they did not fit, or are in the next segment.</summary>
-    public bool HasMore { get; init; }
+    public bool HasMore { get => _hasMore; init => _hasMore = value; }
 
     internal bool BeginsEmpty { get; init; }
 
@@ -54,6 +55,14 @@ public sealed class FileRecords : Records
     /// <summary>Drops the first damaged batch and all after it.</summary>
     /// <exception cref="StorageException">The first batch is damaged.</exception>
     internal void KeepIntact(BufferPool pool) => _length = (int)(Segment.Intact.EndWithin(Position, Position + _length, pool) - Position);
+
+    /// <summary>Ends before the second empty batch in a row. Follows <see cref="KeepIntact"/>, which finds those in old bytes.</summary>
+    internal void EndAtEmptyRun()
+    {
+        int length = (int)(Segment.EmptyRuns.EndWithin(Position, Position + _length) - Position);
+        _hasMore |= length < _length;
+        _length = length;
+    }
 
     protected override void Dispose(bool disposing) => Interlocked.Exchange(ref _segment, null)?.Release();
 }

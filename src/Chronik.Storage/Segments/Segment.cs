@@ -24,6 +24,7 @@ internal sealed class Segment
     private long _writtenBackTo;
     private long _coldFrom;
     private long _coldTo;
+    private bool _endsWithRecords; // False if the last batch is empty or unknown.
     private long? _firstTimestamp; // Read from the file when first needed.
 
     private Segment(IDisk disk, string directory, SegmentInfo info)
@@ -51,6 +52,8 @@ internal sealed class Segment
     public SegmentName Name => new(BaseOffset, Rewritten);
 
     public SegmentSync Sync { get; }
+
+    public EmptyRuns EmptyRuns { get; } = new();
 
     /// <summary>The end of the last placed batch (<see cref="PlacedBatches"/>); 0 if none was placed here.</summary>
     public long PlacedTo => Volatile.Read(ref _placedTo);
@@ -238,6 +241,8 @@ internal sealed class Segment
             IndexedTo = position;
         }
 
+        if (!batch.HasRecords && !_endsWithRecords) EmptyRuns.Add(position);
+        _endsWithRecords = batch.HasRecords;
         if (batch.MaxTimestamp <= MaxTimestamp) return;
         MaxTimestampPosition = (int)position;
         MaxTimestamp = batch.MaxTimestamp;

@@ -8,7 +8,7 @@ internal static class SegmentWalk
 {
     private const int WalkBytes = 64 << 10; // Bytes to read at a time. Small, because searches usually end after a few batches.
 
-    /// <summary>Reads one piece and checks its batches. Returns the size of the intact ones. Thread-safe.</summary>
+    /// <summary>Reads one piece, checks its batches, and notes empty ones. Returns the size of the intact ones. Thread-safe.</summary>
     /// <param name="file">The segment's own file, or a separate handle.</param>
     /// <param name="bytes">Bytes to read. A larger first batch is read as a whole.</param>
     /// <param name="next">The offset of the first batch, or unknown. On return, the offset after the last one.</param>
@@ -21,8 +21,12 @@ internal static class SegmentWalk
         try
         {
             BatchWalk walk = new(piece.Span, next);
+            bool followsRecords = false;
             while (walk.MoveNext())
             {
+                bool hasRecords = walk.Current.RecordCount > 0;
+                if (!hasRecords && !followsRecords) segment.EmptyRuns.Add(position + walk.Bytes - walk.Current.Size);
+                followsRecords = hasRecords;
             }
 
             damage = segment.DamageMetBy(walk, position);

@@ -344,10 +344,13 @@ internal sealed class CompactedLog : IDisposable
             records.CopyTo(bytes);
             RecordBatchView first = new(bytes);
             if (first.RecordCount == 0) Assert.Equal(Log.NextOffset, first.NextOffset); // There is nothing else.
+            bool followsEmpty = false;
             for (int at = 0; at < bytes.Length;)
             {
                 RecordBatchView batch = new(bytes.AsSpan(at));
                 Assert.True(batch.IsIntact && batch.LastOffset >= position);
+                Assert.False(followsEmpty && batch.RecordCount == 0, "a response has two empty batches in a row");
+                followsEmpty = batch.RecordCount == 0;
                 foreach (RecordView record in batch.Records())
                     if (record.Offset >= position && !batch.IsControl) consumer(record);
                 position = batch.NextOffset;
