@@ -62,7 +62,7 @@ public sealed class StandbyTests
             await Eventually.TrueAsync(() => PartitionOn(heir, topic) is { View.IsLeader: true });
             using KafkaClient client = await KafkaClient.ConnectAsync(heir.KafkaEndpoints[0]);
             FetchResponse.PartitionData found = (await client.CallAsync(KafkaClient.Fetch(topic, 0), 11)).Responses[0].Partitions[0];
-            Assert.Equal((0, count + (long)TakeOver.OffsetsLeftOut), (found.ErrorCode, found.HighWatermark));
+            Assert.Equal((0, (long)count), (found.ErrorCode, found.HighWatermark));
             ProduceResponse answer = await client.CallAsync(KafkaClient.Produce(topic, KafkaClient.Batch("new")), 9);
             ProduceResponse.PartitionProduceResponse written = answer.Responses[0].PartitionResponses[0];
             Assert.Equal((0, count + (long)TakeOver.OffsetsLeftOut), (written.ErrorCode, written.BaseOffset));

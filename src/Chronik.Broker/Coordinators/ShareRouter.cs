@@ -82,7 +82,8 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         PartitionView view = partition.View;
         if (view.Shares.Find(request.GroupId) is not { } state) return new ShareStateResult(error, -1, view.Epoch.Value, -1);
         KafkaOffset start = state.Start > view.LogStartOffset ? state.Start : view.LogStartOffset;
-        return new ShareStateResult(error, start.Value, view.Epoch.Value, state.CountOpen(view.LogStartOffset, view.HighWatermark));
+        long open = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(view.ShownEnd(), view.HighWatermark);
+        return new ShareStateResult(error, start.Value, view.Epoch.Value, open);
     }
 
     /// <summary>Records that are only in the object store are found by object: some may be older than wanted.</summary>

@@ -7,6 +7,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Chronik.Storage;
 
@@ -16,13 +17,15 @@ namespace Chronik.Gateway.Fetch;
 internal sealed class FetchReader(FetchOperation operation)
 {
     private const short FirstVersionWithRacks = 11; // Older consumers cannot be sent to a follower.
+    private const short FirstVersionPastEmptyBatches = 12; // kafkajs and kafka-go use older ones.
+    private const short JournalVersion = 13;
 
     private Confirmation?[]? _confirmations; // By index in Items. Created for the first partition that is not led here.
     private ForwardedFetch? _forwarded;
     private RemoteFetch? _remote;
 
     /// <summary>Bytes of records that were found.</summary>
-    public int Bytes { get; set; }
+    public int Bytes { get; private set; }
 
     /// <summary>True when the client must get an answer now, even if it allows a longer wait.</summary>
     public bool MustAnswer { get; set; }
@@ -64,6 +67,17 @@ internal sealed class FetchReader(FetchOperation operation)
         for (int i = 0; i < Items.Count; i++) results.Add(ReadOrRefuse(i, Items[i]));
         _remote?.Finish();
         _forwarded?.Send();
+    }
+
+    /// <summary>
+    /// Adds a partition's batches to <see cref="Bytes"/>. A lone empty batch does not count for older clients: some do not move past it,
+    /// and would ask again without a pause.
+    /// </summary>
+    public bool TryCount(Records records)
+    {
+        if (records.Length == EmptyBatch.Bytes && Request.Version < FirstVersionPastEmptyBatches) return false;
+        Bytes += records.Length;
+        return true;
     }
 
     // An error in one partition, such as an unreadable file, does not affect the others.
@@ -111,13 +125,15 @@ internal sealed class FetchReader(FetchOperation operation)
                 return AwaitConfirmation(index, item, data, partition, isConfirmed);
         }
 
-        Describe(view, data);
+        Describe(item, view, data);
+        KafkaOffset from = MaySkipToStart(item, view) ? view.LogStartOffset : item.Offset;
         bool canCompareEpochs = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0;
         bool diverges = canCompareEpochs && Diverges(item, view, data, out error);
-        if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
+        if (error == KafkaError.None && !diverges) error = CheckRange(from, view);
         if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (diverges) MustAnswer = true;
-        else ReadRecords(index, item, partition, view, data);
+        else if (from > item.Offset && from == view.ShownEnd()) MoveToStart(view, data);
+        else ReadRecords(index, from, partition, view, data);
         return new FetchResult(item, data, partition, view.HighWatermark)
         {
             Diverges = diverges,
@@ -125,11 +141,30 @@ internal sealed class FetchReader(FetchOperation operation)
         };
     }
 
-    private static void Describe(PartitionView view, FetchResponse.PartitionData data)
+    // The journal, also that of earlier releases, fetches until it has reached the real end, which a read by key has told it.
+    private bool ShowsJump(PartitionView view) => view.Keys is not null && Request.Version == JournalVersion && Body.SessionEpoch < 0;
+
+    // For a consumer inside a hidden jump, the partition ends at its position. Clients report the end only if the two are equal.
+    private void Describe(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
     {
-        data.HighWatermark = view.HighWatermark.Value;
-        data.LastStableOffset = view.LastStableOffset.Value;
+        long reached = ShowsJump(view) ? long.MaxValue : item.Offset.Value;
+        data.HighWatermark = Math.Clamp(reached, view.ShownEnd().Value, view.HighWatermark.Value);
+        data.LastStableOffset = Math.Clamp(reached, view.ShownStableEnd().Value, view.LastStableOffset.Value);
         data.LogStartOffset = view.LogStartOffset.Value;
+    }
+
+    // In an empty partition, only a reset moves an older client to the start. It skips nothing there.
+    private bool MaySkipToStart(FetchItem item, PartitionView view) =>
+        view.IsInDeletedJump(item.Offset) && (Request.Version >= FirstVersionPastEmptyBatches || view.LogStartOffset < view.ShownEnd());
+
+    // The last offset of the deleted jump moves the client, which may treat a reset as a loss of records.
+    private void MoveToStart(PartitionView view, FetchResponse.PartitionData data)
+    {
+        byte[] hole = new byte[EmptyBatch.Bytes];
+        KafkaOffset last = new(view.LogStartOffset.Value - 1);
+        EmptyBatch.WriteHole(hole, last, last, view.Epoch);
+        data.Records = new MemoryRecords(hole);
+        MustAnswer = true;
     }
 
     // An offset beyond this follower's log may exist on the leader. OFFSET_NOT_AVAILABLE makes the client ask again instead of resetting
@@ -153,18 +188,19 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     // The first partition with records returns at least one whole batch, even above the limits, so that the client makes progress.
-    private void ReadRecords(int index, FetchItem item, Partition partition, PartitionView view, FetchResponse.PartitionData data)
+    private void ReadRecords(int index, KafkaOffset from, Partition partition, PartitionView view, FetchResponse.PartitionData data)
     {
-        KafkaOffset limit = Body.IsolationLevel == FetchOperation.ReadCommitted ? view.LastStableOffset : view.HighWatermark;
+        KafkaOffset limit = new(Body.IsolationLevel == FetchOperation.ReadCommitted ? data.LastStableOffset : data.HighWatermark);
         bool isFirst = Bytes == 0;
-        int room = Math.Max(0, Math.Min(item.MaxBytes, Math.Min(Body.MaxBytes, Services.Limits.MaxFetchBytes) - Bytes));
-        if (item.Offset >= limit || (room == 0 && !isFirst)) return;
+        int room = Math.Max(0, Math.Min(Items[index].MaxBytes, Math.Min(Body.MaxBytes, Services.Limits.MaxFetchBytes) - Bytes));
+        if (from >= limit || (room == 0 && !isFirst)) return;
         try
         {
-            if (view.Log.Read(item.Offset, limit, room, atLeastOneBatch: isFirst) is not { } records)
+            FileRecords? records;
+            while ((records = view.Log.Read(from, limit, room, atLeastOneBatch: isFirst)) is null)
             {
-                if (item.Offset < view.Log.LogStartOffset) Remote.Read(index, item, partition, room, data);
-                return;
+                if (from >= view.Log.LogStartOffset || Remote.Read(index, from, limit, partition, room, data) is not { } next) return;
+                from = next;
             }
 
             if (Body.IsolationLevel == FetchOperation.ReadCommitted && IsOutdated(view))
@@ -173,15 +209,15 @@ internal sealed class FetchReader(FetchOperation operation)
                 if (!ReferenceEquals(newer.Transactions, view.Transactions))
                 {
                     records.Dispose();
-                    ReadRecords(index, item, partition, newer, data);
+                    Describe(Items[index], newer, data);
+                    ReadRecords(index, from, partition, newer, data);
                     return;
                 }
             }
 
             data.Records = new SegmentRecords(records);
-            if (Body.IsolationLevel == FetchOperation.ReadCommitted) AddAborted(item.Offset, limit, records, view, data);
-            Bytes += records.Length;
-            MustAnswer |= records.HasMore; // More records do not fit, so do not wait for them.
+            if (Body.IsolationLevel == FetchOperation.ReadCommitted) AddAborted(from, limit, records, view, data);
+            if (TryCount(records)) MustAnswer |= records.HasMore; // More records do not fit, so do not wait for them.
         }
         catch (StorageException damage) when (damage.IsDamage)
         {
@@ -259,7 +295,7 @@ internal sealed class FetchReader(FetchOperation operation)
         NodeId replica, FetchItem item, FetchResponse.PartitionData data, Partition partition, PartitionView view)
     {
         MustAnswer = true;
-        Describe(view, data);
+        Describe(item, view, data);
         data.PreferredReadReplica = replica.Value;
         return new FetchResult(item, data, partition, view.HighWatermark);
     }

@@ -63,7 +63,7 @@ internal sealed class ForwardedFetch(FetchReader reader, FetchOperation operatio
         if (answered.ErrorCode != 0 || answered.PreferredReadReplica >= 0 || answered.DivergingEpoch.Epoch >= 0) reader.MustAnswer = true;
         _answered++;
         reader.HasOtherLeader = true;
-        reader.Bytes += answered.Records?.Length ?? 0;
+        if (answered.Records is { } records) reader.TryCount(records);
         return new FetchResult(item, answered, null, KafkaOffset.Unknown) { Diverges = answered.DivergingEpoch.Epoch >= 0 };
     }
 

@@ -1,10 +1,10 @@
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
-using Chronik.Gateway.Sessions;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Chronik.Protocol.RecordBatches;
 
 namespace Chronik.Gateway.Fetch;
 
@@ -21,50 +21,63 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
     private Reading?[]? _readings; // By index in Items.
     private (int Index, Partition Partition, RemoteRange Range, KafkaOffset Offset)? _firstRefused;
     private bool _hasRecords;
-    private bool _hasInsisted;
+    private Reading? _insistedOn;
 
     /// <summary>Adds the records that have arrived from the store.</summary>
     /// <param name="index">The index in Items.</param>
-    /// <param name="item">An offset that is no longer in this replica's log.</param>
+    /// <param name="from">An offset that is no longer in this replica's log.</param>
     /// <param name="room">Bytes that the response can still take.</param>
-    public void Read(int index, FetchItem item, Partition partition, int room, FetchResponse.PartitionData data)
+    /// <returns>The offset to read instead, if the part has no more records; otherwise null.</returns>
+    public KafkaOffset? Read(
+        int index, KafkaOffset from, KafkaOffset limit, Partition partition, int room, FetchResponse.PartitionData data)
     {
         if (operation.Services.Node.RemoteReader is not { } store)
         {
             data.ErrorCode = (short)KafkaError.KafkaStorageError; // Brokers with an object store configured can serve it.
-            return;
+            return null;
         }
 
-        KafkaOffset offset = item.Offset;
-        if (partition.View.Remote.FindFrom(offset) is not { } range) return; // This replica does not know the range yet.
         _readings ??= new Reading?[operation.Items.Count];
-        if (_readings[index] is not { } reading || reading.Offset != offset)
+        if (_readings[index] is { } later && later.Offset > from) return later.Offset; // This fetch has skipped the parts before it.
+        if (partition.View.Remote.FindFrom(from) is not { } range) return null; // This replica does not know the range yet.
+        if (_readings[index] is not { } reading || reading.Offset != from)
         {
-            if (store.TryReadPart(partition, range, offset) is not { } started)
+            if (store.TryReadPart(partition, range, from) is not { } started)
             {
-                _firstRefused ??= (index, partition, range, offset);
-                return;
+                _firstRefused ??= (index, partition, range, from);
+                return null;
             }
 
-            reading = new Reading(offset, started);
+            reading = new Reading(from, started);
             _readings[index] = reading;
             if (!started.IsCompleted) WakeAfter(started);
         }
 
-        if (!reading.Read.IsCompleted) return;
+        if (!reading.Read.IsCompleted) return null;
         RangeRead read = reading.Read.Result;
         if (read.Trouble is not null) data.ErrorCode = (short)KafkaError.KafkaStorageError;
-        if (read.Content is { } content && Fill(offset, content, room, data) is { } next) store.ReadAhead(partition, range, next);
+        if (read.Content is not { } content) return null;
+        ReadOnlyMemory<byte> batches = content.Read(from, limit, room, atLeastOneBatch: reader.Bytes == 0, out KafkaOffset next);
+        if (batches.IsEmpty) return null;
+        store.ReadAhead(partition, range, next);
+        if (batches.Length == EmptyBatch.Bytes && next < limit)
+        {
+            if (_insistedOn == reading) _insistedOn = null; // The next part may need the same help.
+            return next;
+        }
+
+        Fill(batches, content.AbortedBetween(from, next), data);
+        return null;
     }
 
     /// <summary>Follows the reads of all partitions.</summary>
     public void Finish()
     {
-        if (!_hasRecords && !_hasInsisted && _firstRefused is var (index, partition, range, offset))
+        if (!_hasRecords && _insistedOn is null && _firstRefused is var (index, partition, range, offset))
         {
             Task<RangeRead> started = operation.Services.Node.RemoteReader!.ReadPartAsync(partition, range, offset);
             _readings![index] = new Reading(offset, started);
-            _hasInsisted = true;
+            _insistedOn = _readings[index];
             WakeAfter(started);
         }
 
@@ -73,20 +86,16 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
 
     private void WakeAfter(Task read) => read.ContinueWith(_ => operation.Wake(), TaskScheduler.Default);
 
-    /// <summary>Returns the offset after the added batches; null if none fits.</summary>
-    private KafkaOffset? Fill(KafkaOffset offset, RangeContent content, int room, FetchResponse.PartitionData data)
+    /// <param name="aborts">They must come from the same object as the batches.</param>
+    private void Fill(ReadOnlyMemory<byte> batches, IEnumerable<StoredAbort> aborts, FetchResponse.PartitionData data)
     {
-        ReadOnlyMemory<byte> batches = content.Read(offset, room, atLeastOneBatch: reader.Bytes == 0, out KafkaOffset next);
-        if (batches.IsEmpty) return null;
         data.Records = new MemoryRecords(batches);
-        reader.Bytes += batches.Length;
+        if (!reader.TryCount(data.Records)) return;
         reader.MustAnswer = true; // This fetch reads no second part, so waiting would add nothing here.
         _hasRecords = true;
-        if (operation.Body.IsolationLevel != FetchOperation.ReadCommitted) return next;
-        // The aborted transactions must come from the same object as the batches.
-        foreach (StoredAbort aborted in content.AbortedBetween(offset, next))
+        if (operation.Body.IsolationLevel != FetchOperation.ReadCommitted) return;
+        foreach (StoredAbort aborted in aborts)
             data.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });
-        return next;
     }
 
     private sealed record Reading(KafkaOffset Offset, Task<RangeRead> Read);

@@ -76,7 +76,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             error = version >= 5 ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
         if (error != KafkaError.None) return Refused(asked, error);
 
-        KafkaOffset end = isolation == FetchOperation.ReadCommitted ? view.LastStableOffset : view.HighWatermark;
+        KafkaOffset end = isolation == FetchOperation.ReadCommitted ? view.ShownStableEnd() : view.ShownEnd();
         switch (asked.Timestamp)
         {
             case Latest:

@@ -52,6 +52,7 @@ public sealed class PartitionLog
         _latch = latch;
         _writeback = writeback;
         Compaction = new LogCompaction(this, disk, latch);
+        Jumps = new JumpSearch(this);
         _openedAt = time.GetTimestamp();
         if (!found.IsNew) Recover(found.Stored);
     }
@@ -84,6 +85,8 @@ public sealed class PartitionLog
 
     /// <summary>Oldest first.</summary>
     internal Segment[] Segments => _segments;
+
+    internal JumpSearch Jumps { get; }
 
     internal BufferPool Pool => _pool;
 

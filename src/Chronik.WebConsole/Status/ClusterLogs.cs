@@ -1,6 +1,7 @@
 using Chronik.Broker;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Replication;
 
 namespace Chronik.WebConsole;
 
@@ -62,7 +63,7 @@ internal static class ClusterLogs
             for (int i = 0; i < topic.Partitions.Length; i++)
             {
                 if (node.Find(topic.Id, i)?.View is { IsLeader: true } view)
-                    figures.AddRange(i, view.LogStartOffset.Value, view.HighWatermark.Value, view.Log.SizeBytes);
+                    figures.AddRange(i, view.LogStartOffset.Value, view.ShownEnd().Value, view.Log.SizeBytes);
             }
 
             if (figures.Count == 0) continue;

@@ -5,6 +5,7 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Protocol;
 using Chronik.Protocol.Messages;
+using Chronik.Replication;
 
 namespace Chronik.WebConsole;
 
@@ -150,7 +151,7 @@ internal sealed class NodeGroups
         _node.Metadata.Topics.TryGetValue(name.Topic, out TopicImage? topic)
         && _node.Locate(topic.Id, name.Partition) is { Leader.IsSome: true } location && location.Isr.Contains(_node.Id)
         && _node.Find(topic.Id, name.Partition)?.View is { } view
-            ? new LogFigures(view.LogStartOffset.Value, view.HighWatermark.Value, view.Log.SizeBytes)
+            ? new LogFigures(view.LogStartOffset.Value, view.ShownEnd().Value, view.Log.SizeBytes)
             : null;
 
     /// <param name="Roster">Null if the coordinator did not answer.</param>

@@ -358,8 +358,8 @@ public sealed class ObjectStoreTests
             latest[CoordinatorRecords.DecodeKey<OffsetCommitKey>(record.Key.ToArray()).Topic] =
                 CoordinatorRecords.DecodeValue<OffsetCommitValue>(record.Value.ToArray()).Offset;
         });
-        Assert.Equal(restored.View.HighWatermark.Value - Gap > 7 ? 7 : restored.View.HighWatermark.Value, latest["orders"]);
-        Assert.Equal(Gap, latest["lost"]);
+        Assert.Equal(Math.Min(7, restored.View.HighWatermark.Value - Gap), latest["orders"]);
+        Assert.Equal(0, latest["lost"]);
         Assert.Equal(5, latest["unknown"]);
     }
 

@@ -10,8 +10,8 @@ using Chronik.Replication;
 namespace Chronik.Broker.Remote;
 
 /// <summary>
-/// Moves a group that has read all restored records of a partition to the first new one. The group then skips no record, and the skipped
-/// offsets do not show as its lag.
+/// Moves a group that has read beyond the restored records of a partition back to their end, which consumers see as the partition's end.
+/// The group then skips no record, and has no lag.
 /// </summary>
 internal static class CommittedOffsetLimits
 {
@@ -35,8 +35,8 @@ internal static class CommittedOffsetLimits
         foreach ((byte[] key, byte[] value) in commits.Latest)
         {
             OffsetCommitValue commit = CoordinatorRecords.DecodeValue<OffsetCommitValue>(value);
-            if (planOf(PartitionOf(key)) is not { } plan || commit.Offset < plan.End.Value || commit.Offset == plan.Resume.Value) continue;
-            commit.Offset = plan.Resume.Value;
+            if (planOf(PartitionOf(key)) is not { } plan || commit.Offset <= plan.End.Value) continue;
+            commit.Offset = plan.End.Value;
             commit.LeaderEpoch = LeaderEpoch.Unknown.Value;
             batch.Add(
                 nowMs, key, CoordinatorRecords.EncodeValue(commit, commit.ExpireTimestamp >= 0 ? ExpiringOffsetVersion : OffsetVersion));

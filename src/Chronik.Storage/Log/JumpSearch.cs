@@ -1,0 +1,73 @@
+using Chronik.Model;
+using Chronik.Protocol.RecordBatches;
+
+namespace Chronik.Storage;
+
+/// <summary>The batches of a log between its last record and a limit: markers and empty batches.</summary>
+/// <param name="JumpStart">Where the first jump among them begins; the limit if there is none.</param>
+/// <param name="FollowsRecord">False if they reach back to the log's start.</param>
+internal readonly record struct LogTail(KafkaOffset JumpStart, bool FollowsRecord);
+
+/// <summary>
+/// Finds the offsets that a restore or a take-over has skipped, if no record follows them. A log that gets records is read once in a
+/// billion offsets. Thread-safe.
+/// </summary>
+internal sealed class JumpSearch(PartitionLog log)
+{
+    private long _recordEnd; // The end of any batch with records, or 0. No jump fits into the billion offsets after it.
+    private volatile Searched? _last;
+
+    /// <param name="start">The start of the log.</param>
+    /// <param name="limit">The end of a committed batch.</param>
+    public LogTail Find(KafkaOffset start, KafkaOffset limit)
+    {
+        LogTail plain = new(limit, FollowsRecord: true);
+        if (limit.Value - Volatile.Read(ref _recordEnd) is >= 0 and < RecoveryGaps.Offsets) return plain;
+        Segment[] segments = log.Segments; // Compaction may remove the batches before a jump.
+        if (_last is { } last && last.Segments == segments && last.Start == start && last.Limit == limit) return last.Tail;
+        try
+        {
+            if (Search(start, limit) is not { } tail) return plain;
+            _last = new Searched(segments, start, limit, tail);
+            return tail;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return plain; // The fetch that reads these batches reports the error.
+        }
+    }
+
+    /// <summary>Reads backwards. Returns null if a batch is damaged or has just been deleted.</summary>
+    private LogTail? Search(KafkaOffset start, KafkaOffset limit)
+    {
+        KafkaOffset jumpStart = limit;
+        KafkaOffset emptyTo = limit;
+        for (KafkaOffset at = limit; at > start;)
+        {
+            BufferSlice bytes = log.ReadBatches(new KafkaOffset(at.Value - 1), log.NextOffset, maxBytes: 1);
+            if (bytes.Length == 0) return null;
+            try
+            {
+                RecordBatchView batch = new(bytes.Span);
+                if (!batch.IsIntact || batch.BaseOffset >= at) return null;
+                if (batch.RecordCount > 0 && !batch.IsControl)
+                {
+                    Volatile.Write(ref _recordEnd, at.Value);
+                    return new LogTail(jumpStart, FollowsRecord: true);
+                }
+
+                at = batch.BaseOffset;
+                if (batch.IsControl) emptyTo = at;
+                else if (emptyTo - at >= RecoveryGaps.Offsets) jumpStart = at > start ? at : start;
+            }
+            finally
+            {
+                bytes.Release();
+            }
+        }
+
+        return new LogTail(jumpStart, FollowsRecord: false);
+    }
+
+    private sealed record Searched(Segment[] Segments, KafkaOffset Start, KafkaOffset Limit, LogTail Tail);
+}
