@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
 using Chronik.EndToEnd.Tests.Clusters.Processes;
 using Chronik.EndToEnd.Tests.Soak;
 using Chronik.Hosting;
@@ -96,7 +98,12 @@ public sealed class FullRestoreTests : IDisposable
         builder.Services.AddAkka("shop", akka => akka.WithRemoteChronik(cluster.Brokers).WithChronikJournal("shop"));
         using IHost host = builder.Build();
         await host.StartAsync();
-        await use(await Notebook.OpenAsync(host.Services.GetRequiredService<ActorSystem>(), "cart-1"));
+        ActorSystem system = host.Services.GetRequiredService<ActorSystem>();
+
+        // This query fetches up to the log's real end, which other consumers do not see after a restore.
+        await system.ReadJournalFor<ChronikReadJournal>(ChronikReadJournal.Identifier).CurrentAllEvents(NoOffset.Instance)
+            .RunWith(Sink.Seq<EventEnvelope>(), system).WaitAsync(Eventually.Timeout);
+        await use(await Notebook.OpenAsync(system, "cart-1"));
         await host.StopAsync();
     }
 
