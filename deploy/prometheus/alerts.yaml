@@ -162,6 +162,14 @@ groups:
           summary: 'The backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind'
           runbook: docs/troubleshooting.md#the-backup-is-behind
 
+      - alert: ChronikRestorePointOld
+        expr: chronik_remote_point_age_seconds > 1800
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The backup is restorable only to {{ $value | humanizeDuration }} ago; {{ $labels.held_by }} holds it back'
+          runbook: docs/troubleshooting.md#the-restore-point-is-old
+
       - alert: ChronikBackupStopped
         expr: chronik_remote_owned == 0
         for: 5m

@@ -108,6 +108,7 @@ internal sealed class NodeParts : IDisposable
         Markers = new MarkerWriter(Node, Partitions, GroupCoordinators);
         NodeRpcClient calls = new(Node, _others);
         Backup = new NodeBackup(Node, Partitions, calls, Restore);
+        Backup.Backups.Points.TellCoordinator = (id, hold) => TransactionCoordinators.Find(id.Partition)?.Tell(hold, ActorRefs.NoSender);
         Transactions = new TransactionRouter(Node, Locator, calls, Router, TransactionCoordinators, Markers);
         MetadataReader metadata = new(Partitions, Published);
         _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);

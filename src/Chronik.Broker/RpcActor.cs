@@ -29,6 +29,7 @@ namespace Chronik.Broker;
 ///   another node's replica - AppendMove ----------------> rpc -- appended to the partition that is led here
 ///   another node's gateway - FindWaiting ---------------> rpc -- FindIds ---------> replicas that lead here, which answer
 ///   another node's backup -- DescribeCopies ------------> rpc, which answers
+///   the controller's backup - PointRequest -------------> rpc, which answers
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>
@@ -54,6 +55,7 @@ internal sealed class RpcActor : ReceiveActor
         if (schedules is not null) Receive<AppendMove>(append => schedules.Moves.AppendHereAsync(append).PipeTo(Sender));
         if (schedules is not null) Receive<FindWaiting>(question => schedules.Search.FindHereAsync(question).PipeTo(Sender));
         if (backups is not null) Receive<DescribeCopies>(request => Sender.Tell(backups.Answer(request)));
+        if (backups is not null) Receive<PointRequest>(request => Sender.Tell(backups.Points.Answer(request)));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>

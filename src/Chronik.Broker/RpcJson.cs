@@ -80,6 +80,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(MetadataPropagated))]
 [JsonSerializable(typeof(ReadSchemas))]
 [JsonSerializable(typeof(SchemaPage))]
+[JsonSerializable(typeof(PointRequest))]
+[JsonSerializable(typeof(PointAnswer))]
 [JsonSerializable(typeof(DescribeCopies))]
 [JsonSerializable(typeof(CopiesDescribed))]
 [JsonSerializable(typeof(FindWaiting))]

@@ -53,6 +53,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["schema-page-1"] = typeof(SchemaPage),
         ["describe-copies-1"] = typeof(DescribeCopies),
         ["copies-described-1"] = typeof(CopiesDescribed),
+        ["point-request-1"] = typeof(PointRequest),
+        ["point-answer-1"] = typeof(PointAnswer),
         ["find-waiting-1"] = typeof(FindWaiting),
         ["waiting-found-1"] = typeof(WaitingFound),
         ["append-move-1"] = typeof(AppendMove),

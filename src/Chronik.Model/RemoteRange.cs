@@ -20,4 +20,12 @@ public readonly record struct RemoteRange(
     internal long Rewrite { get; init; }
 
     internal bool IsRewritten => Rewrite > 0;
+
+    /// <summary>
+    /// The offset after the last record or marker of a transaction. 0 if there is none, and below level 7. A rewritten object has
+    /// it only for records that the store did not have before.
+    /// </summary>
+    internal KafkaOffset TransactionsTo { get; init; }
+
+    internal bool HasTransactions => TransactionsTo > KafkaOffset.Zero;
 }

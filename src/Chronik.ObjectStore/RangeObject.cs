@@ -101,7 +101,7 @@ public static class RangeObject
         RemoteRange found = new(
             new KafkaOffset(fields.ReadInt64()), new KafkaOffset(fields.ReadInt64()), new LeaderEpoch(fields.ReadInt32()),
             new KafkaOffset(fields.ReadInt64()));
-        if (partitionId != partition || found != range with { Bytes = found.Bytes, MaxTimestamp = found.MaxTimestamp, Rewrite = 0 })
+        if (partitionId != partition || found != new RemoteRange(range.First, range.Next, range.Epoch, range.LogStart))
             throw new InvalidDataException($"it holds {found.First} to {found.Next} of {partitionId}");
         StoredAbort[] aborts = new StoredAbort[fields.ReadInt32()];
         for (int i = 0; i < aborts.Length; i++)

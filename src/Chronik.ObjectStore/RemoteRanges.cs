@@ -41,11 +41,14 @@ public static class RemoteRanges
     internal static bool ExtendsBack(IReadOnlyList<RemoteRange> older, IReadOnlyList<RemoteRange> newer)
     {
         if (older.Count == 0 || older[0].First >= newer[0].First) return false;
-        return CountOffsets(older) >= CountOffsets(newer);
-
-        long CountOffsets(IEnumerable<RemoteRange> ranges) => ranges.Sum(
-            range => Math.Max(0, Math.Min(range.Next.Value, newer[^1].Next.Value) - Math.Max(range.First.Value, newer[0].First.Value)));
+        long from = newer[0].First.Value;
+        long to = newer[^1].Next.Value;
+        return CountOffsets(older, from, to) >= CountOffsets(newer, from, to);
     }
+
+    /// <summary>How many of the offsets between two others the ranges have.</summary>
+    internal static long CountOffsets(IEnumerable<RemoteRange> ranges, long from, long to) =>
+        ranges.Sum(range => Math.Max(0, Math.Min(range.Next.Value, to) - Math.Max(range.First.Value, from)));
 
     /// <summary>Where the ranges after the last gap begin.</summary>
     internal static KafkaOffset StartWithoutGap(IReadOnlyList<RemoteRange> chosen) =>

@@ -33,6 +33,10 @@ public sealed record RestorePlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool IsTakeOver { get; init; }
 
+    /// <summary>The time of the restore point; null if the plan has none.</summary>
+    [JsonInclude]
+    internal DateTimeOffset? RestoredTo { get; init; }
+
     /// <summary>Makes the plan from the objects of an owner.</summary>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
     public static RestorePlan Make(IObjectStore store, int owner, CancellationToken cancellation) =>

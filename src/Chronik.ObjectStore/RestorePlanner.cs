@@ -6,6 +6,8 @@ namespace Chronik.ObjectStore;
 /// <param name="requests">How many requests may run at once.</param>
 internal sealed class RestorePlanner(IObjectStore store, int owner, int requests, CancellationToken cancellation)
 {
+    private const int PointsTried = 5;
+
     // Read before the ranges: a running cluster writes a position only after the deliveries and letters that it has passed.
     private readonly Dictionary<string, StoredPositions> _positions =
         StoredPositions.ReadAll(store, StoredPositions.Prefix(owner), requests, cancellation);
@@ -13,19 +15,21 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <summary>The plan with which the owner replaced another one; null if it began with an empty store.</summary>
     public RestorePlan? Before { get; } = StoredOwner.Read(store, owner, cancellation)?.Restores;
 
+    /// <param name="isLatest">True to take all that the store has, and ignore its restore point.</param>
     /// <exception cref="ObjectStoreException">The store does not answer, or has nothing to restore.</exception>
-    public RestorePlan PlanRestore() => Plan()?.Change((_, partition) => partition with { Epoch = null })
+    public RestorePlan PlanRestore(bool isLatest = false) =>
+        (isLatest ? Plan(point: null) : PlanAtPoint())?.Change((_, partition) => partition with { Epoch = null })
         ?? throw new ObjectStoreException($"{store.Name} has nothing to restore: the previous cluster has listed no topics");
 
     /// <summary>
     /// Null if the store has nothing. A survivor skips epochs from its own, which may be a little behind those in the store. So half of the
     /// gap separates the two clusters.
     /// </summary>
-    public RestorePlan? PlanTakeOver() => Plan() is { } plan
+    public RestorePlan? PlanTakeOver() => Plan(point: null) is { } plan
         ? plan.Change((_, partition) => partition with { Epoch = partition.Epoch + (RecoveryGaps.Epochs / 2) }) with { IsTakeOver = true }
         : null;
 
-    /// <summary>The records that a restore brings back. Each partition's epoch is the highest that the store shows.</summary>
+    /// <summary>The records that a restore without a point brings back. Each epoch is the highest that the store shows.</summary>
     public RestoredTopic Look(StoredTopic topic) => Look(topic, ListCopy(topic), Choose);
 
     /// <summary>All records that the store keeps, also deleted ones.</summary>
@@ -33,24 +37,36 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <param name="expiredUntil">By the store's clock. Records that were deleted until then are left out.</param>
     public RestoredTopic LookKept(StoredTopic topic, List<StoredObject> objects, DateTimeOffset asOf, DateTimeOffset expiredUntil)
     {
-        bool isBeforeOwner = asOf < DateTimeOffset.MaxValue
-            && store.List(StoreKeys.Owner(owner), cancellation).Any(found => found.Written > asOf);
+        int successor = asOf < DateTimeOffset.MaxValue ? StoreKeys.FirstOwnerAfter(store, asOf, cancellation) : int.MaxValue;
+        Lazy<RestorePlan?> replacement = new(() => FirstPlanFrom(successor));
         return Look(topic, objects, (partition, own) =>
         {
             RestoredPartition now = Choose(partition, own);
-            int lastEpoch = isBeforeOwner && FormerEpochOf(partition) is > 0 and int former ? former : int.MaxValue;
+
+            // A later restore may have cut records of that time, and further restores may have followed.
+            RestorePlan? next = now.CutRanges is null ? Before : replacement.Value;
+            int lastEpoch = successor <= owner && next?.FormerEpochOf(partition) is > 0 and int former ? former : int.MaxValue;
+            IEnumerable<RemoteRange> stored = RangesOf(partition, own);
+            if (lastEpoch < int.MaxValue && now.CutRanges is not null) stored = StoreKeys.RangesAmong(own, partition);
             List<RangeList> lists = [.. RangeList.Among(own, partition).Where(list => list.Epoch <= lastEpoch)];
-            List<RemoteRange> ranges = [.. RangesOf(partition, own).Where(range => range.Epoch.Value <= lastEpoch)];
+            List<RemoteRange> ranges = [.. stored.Where(range => range.Epoch.Value <= lastEpoch)];
             long start = OwnNotes(partition, own).Where(note => note.Object.Written <= expiredUntil).Max(note => note.LogStart?.Value) ?? 0;
             (string? key, List<RemoteRange> chosen) = ReachBack(ChooseAsOf(lists, ranges, asOf), lists, ranges, start);
             chosen.RemoveAll(range => range.Next.Value <= start);
             long from = Math.Max(start, chosen.FirstOrDefault().First.Value);
-            RestoredPartition kept = now.With(chosen) with { List = key, From = from, Positions = null };
+            RestoredPartition kept = now.With(chosen) with { List = key, From = from, Positions = null, Cut = null, StableEnd = null };
             return kept.ResumingAfter(now.Resume.Value - RecoveryGaps.Offsets);
         });
     }
 
     public List<StoredObject> List(StoredTopic topic) => [.. store.List(StoreKeys.Topic(new TopicId(topic.Id)), cancellation)];
+
+    /// <summary>Null if the list is gone or damaged.</summary>
+    public List<RemoteRange>? TryRead(RangeList? list) => RangeList.TryRead(store, list?.Object.Key, cancellation);
+
+    /// <summary>The first owner has no plan, nor has an object that only closes the store.</summary>
+    private RestorePlan? FirstPlanFrom(int number) =>
+        number >= owner ? Before : StoredOwner.Read(store, number, cancellation)?.Restores ?? FirstPlanFrom(number + 1);
 
     private List<StoredObject> ListCopy(StoredTopic topic) => topic.IsCopyDeleted ? [] : List(topic);
 
@@ -75,14 +91,35 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             folders[StoreKeys.Partition(partition)].Where(found => StoreKeys.RangeOf(partition, found.Key) is not null);
     }
 
-    private RestorePlan? Plan()
+    /// <summary>A running cluster may publish the next point meanwhile, and then delete objects that this one needs.</summary>
+    private RestorePlan? PlanAtPoint()
+    {
+        RestorePoint? point = RestorePoint.ReadLatest(store, owner, cancellation);
+        for (int tried = 0; tried < PointsTried; tried++)
+        {
+            RestorePlan? plan = Plan(point);
+            if (plan is null || point is null || !plan.Topics.Any(topic => MayLackObjects(topic, point))) return plan;
+            RestorePoint? newest = RestorePoint.ReadLatest(store, owner, cancellation);
+            if (newest?.Id == point.Id) return plan;
+            point = newest;
+        }
+
+        throw new ObjectStoreException($"{store.Name} changes faster than it can be listed. Try again, stop its cluster, or add --latest.");
+    }
+
+    private static bool MayLackObjects(RestoredTopic topic, RestorePoint point) => topic.Partitions.Index().Any(one =>
+    {
+        PartitionPoint? noted = point.Find(new PartitionId(new TopicId(topic.Topic.Id), one.Index));
+        return one.Item.LogStart > noted?.Start || one.Item.Chosen().Any(range => range.IsRewritten && range.Next.Value > noted?.StableEnd);
+    });
+
+    private RestorePlan? Plan(RestorePoint? point)
     {
         // Without a description, the owner was lost during its own restore. Partitions that were complete by then may have new records.
         StoredCluster? cluster = StoredCluster.ReadLatest(store, owner, cancellation);
         if ((cluster?.Topics ?? Before?.Topics.Select(topic => topic.Topic)) is not { } described) return null;
-        List<StoredTopic> stored = [.. described];
-        List<RestoredTopic> topics =
-            [.. stored.Zip(ConcurrentRequests.Select(stored, requests, ListCopy), (topic, objects) => Look(topic, objects, Choose))];
+        List<StoredTopic> stored = [.. described.Where(topic => point?.Deleted.Contains(topic.Id) != true)];
+        List<RestoredTopic> topics = [.. stored.Zip(ConcurrentRequests.Select(stored, requests, ListCopy), PlanTopic)];
         IEnumerable<int> epochs = topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Epoch ?? 0);
         return new RestorePlan
         {
@@ -91,11 +128,15 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             NextProducerId = Math.Max(cluster?.NextProducerId ?? 0, Before?.NextProducerId ?? 0) + RecoveryGaps.ProducerIds,
             Topics = topics,
             Settings = cluster is null ? Before!.Settings : cluster.Settings,
+            RestoredTo = point?.Time,
         };
+
+        RestoredTopic PlanTopic(StoredTopic topic, List<StoredObject> objects) =>
+            Look(topic, objects, point is null ? Choose : (id, own) => new PointCut(this, point, id, own).Apply(topic));
     }
 
     /// <summary>A replaced cluster may have run on. So of its notes, lists and positions, only those in the plan count.</summary>
-    private RestoredPartition Choose(PartitionId partition, IEnumerable<StoredObject> objects)
+    public RestoredPartition Choose(PartitionId partition, IEnumerable<StoredObject> objects)
     {
         RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
         int formerEpoch = FormerEpochOf(partition);
@@ -112,13 +153,19 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
         long begin = Math.Max(start, chosen.LastOrDefault().LogStart.Value);
         (list, chosen) = ReachBack((list, chosen), lists, ranges, begin);
         StoredPositions? positions = _positions.GetValueOrDefault(StoredPositions.Prefix(owner, partition)) ?? former.Positions;
+        HashSet<string> cutOff = [.. former.CutRanges?.Intersect(objects.Select(found => StoreKeys.NameOf(found.Key))) ?? []];
         RestoredPartition planned = RestoredPartition.Empty.With(chosen.Where(range => range.Next.Value > begin)) with
         {
             LogStart = start > 0 ? start : null,
             List = list,
             Epoch = Math.Max(epoch, positions?.Epoch ?? 0),
             Positions = positions,
+            CutRanges = cutOff.Count > 0 ? cutOff : null,
         };
+
+        // The last restore has cut inside an object. Until its cluster has copied those records again, only its plan knows of them.
+        bool lacksCutPart = former.StableEnd is not null && cutOff.Count > 0 && planned.End <= former.End;
+        if (lacksCutPart) planned = planned.WithRecordsOf(former).StartingAt(begin);
         return planned.ResumingAfter(Math.Max(former.Resume.Value, positions?.End ?? 0));
     }
 
@@ -159,19 +206,21 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
     /// <summary>A damaged list counts as none.</summary>
     private (string? List, List<RemoteRange> Chosen) ChooseWith(RangeList? list, IEnumerable<RemoteRange> ranges)
     {
-        List<RemoteRange>? listed = RangeList.TryRead(store, list?.Object.Key, cancellation);
+        List<RemoteRange>? listed = TryRead(list);
         return (listed is null ? null : list!.Object.Key, RemoteRanges.ChooseKept(listed ?? [], ranges));
     }
 
     /// <summary>The records of a replaced cluster count up to the point to which it was restored.</summary>
-    private IEnumerable<RemoteRange> RangesOf(PartitionId partition, IEnumerable<StoredObject> objects)
+    public IEnumerable<RemoteRange> RangesOf(PartitionId partition, IEnumerable<StoredObject> objects)
     {
-        (int formerEpoch, KafkaOffset end) = (FormerEpochOf(partition), Before?.Find(partition).End ?? KafkaOffset.Zero);
-        List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition)];
-        bool lacksEnd = !ranges.Exists(range => range.Next == end && !range.IsRewritten);
+        RestoredPartition former = Before?.Find(partition) ?? RestoredPartition.Empty;
+        int formerEpoch = FormerEpochOf(partition);
+        KafkaOffset end = former.End;
+        List<RemoteRange> ranges = [.. StoreKeys.RangesAmong(objects, partition).Where(range => !former.HasCutOff(range))];
+        bool lacksEnd = former.Cut is null && !ranges.Exists(range => range.Next == end && !range.IsRewritten);
         foreach (RemoteRange range in ranges)
         {
-            if (range.Epoch.Value > formerEpoch || range.Next <= end) yield return range;
+            if (range.Epoch.Value > formerEpoch || former.MayName(range)) yield return range;
             else if (range.First < end && lacksEnd && !range.IsRewritten) yield return range with { Next = end };
         }
     }

@@ -47,9 +47,33 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal long? From { get; init; }
 
-    /// <summary>The operator wants no records from this offset on. Transactions that are open there are aborted.</summary>
+    /// <summary>No records come back from this offset on. Transactions that are open there are aborted.</summary>
     [JsonInclude]
     internal long? Cut { get; init; }
+
+    /// <summary>
+    /// With the cut of a restore point: the restored log names only the objects that end here or earlier, and copies the rest again. The
+    /// later objects have records after the cut, or call transactions committed that the restore aborts.
+    /// </summary>
+    [JsonInclude]
+    internal long? StableEnd { get; init; }
+
+    /// <summary>The ranges that this restore or an earlier one has cut off, as text. Their objects stay for 'topic restore'.</summary>
+    [JsonInclude]
+    internal HashSet<string>? CutRanges { get; init; }
+
+    /// <summary>About how many records the restore point leaves out; null if it cuts nothing.</summary>
+    [JsonInclude]
+    internal long? CutRecords { get; init; }
+
+    /// <summary>Where the restore point ends, if the store lacks the objects to end there. Otherwise null.</summary>
+    [JsonInclude]
+    internal long? MissedEnd { get; init; }
+
+    /// <summary>True if the partition did not exist at the restore point. Offsets under its name then belong to a deleted topic.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool IsNewerThanOffsets { get; init; }
 
     [JsonInclude]
     internal StoredPositions? Positions { get; init; }
@@ -62,7 +86,22 @@ public sealed record RestoredPartition
 
     internal RestoredPartition With(IEnumerable<RemoteRange> ranges) => this with { Ranges = [.. ranges.Select(StoreKeys.Text)] };
 
-    /// <summary>The offsets before the last range that no range has, although the store knows of no deletion.</summary>
+    internal RestoredPartition WithRecordsOf(RestoredPartition other) =>
+        this with { Ranges = other.Ranges, List = other.List, Cut = other.Cut, StableEnd = other.StableEnd };
+
+    /// <summary>Leaves out the records before an offset.</summary>
+    internal RestoredPartition StartingAt(long start)
+    {
+        RestoredPartition later = With(Chosen().Where(range => range.Next.Value > start)) with { LogStart = start > 0 ? start : null };
+        return start >= Cut ? later with { Ranges = [], Cut = null, StableEnd = null } : later;
+    }
+
+    /// <summary>True if the restored log may name this range's object.</summary>
+    internal bool MayName(RemoteRange range) => range.Next.Value <= (StableEnd ?? End.Value);
+
+    internal bool HasCutOff(RemoteRange range) => CutRanges?.Contains(StoreKeys.Text(range)) == true;
+
+    /// <summary>The offsets that no range has, although the store knows of no deletion.</summary>
     internal IEnumerable<(long First, long Last)> FindGaps()
     {
         long expected = Math.Max(LogStart ?? 0, Chosen() is [.., var last] ? last.LogStart.Value : 0);
@@ -72,6 +111,8 @@ public sealed record RestoredPartition
             if (range.First.Value > expected) yield return (expected, range.First.Value - 1);
             expected = range.Next.Value;
         }
+
+        if (MissedEnd > End.Value) yield return (End.Value, MissedEnd.Value - 1);
     }
 
     /// <summary>Skips whole gaps, until one lies between an offset that was in use and the new records.</summary>
@@ -83,7 +124,8 @@ public sealed record RestoredPartition
 
     /// <summary>The plan with only its last range, so that it fits into the metadata. <see cref="FillIn"/> finds the others.</summary>
     internal string ToOutline() => JsonSerializer.Serialize(
-        With(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null }, StoredJsonContext.Default.RestoredPartition);
+        With(Chosen().TakeLast(1)) with { From = Begin.Value, LogStart = null, CutRanges = null },
+        StoredJsonContext.Default.RestoredPartition);
 
     /// <summary>Chooses the ranges before the last one again. Any choice has the same committed records.</summary>
     internal RestoredPartition FillIn(IObjectStore store, PartitionId partition, CancellationToken cancellation)

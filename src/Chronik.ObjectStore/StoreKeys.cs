@@ -22,6 +22,11 @@ public static class StoreKeys
     public static int LatestOwner(IObjectStore store, CancellationToken cancellation) =>
         store.List(Owners, cancellation).Select(found => (int)Number(found.Key[Owners.Length..])).DefaultIfEmpty().Max();
 
+    /// <summary>The number of the first owner that came after a time; the highest possible number if none did.</summary>
+    internal static int FirstOwnerAfter(IObjectStore store, DateTimeOffset time, CancellationToken cancellation) =>
+        store.List(Owners, cancellation).Where(found => found.Written > time)
+            .Select(found => (int)Number(found.Key[Owners.Length..])).FirstOrDefault(int.MaxValue);
+
     /// <summary>The prefix of an owner's <see cref="StoredCluster"/> objects.</summary>
     public static string ClustersOf(int owner) => $"{Clusters}{Format(owner)}/";
 
@@ -59,6 +64,7 @@ public static class StoreKeys
     {
         string text = $"{Format(range.First.Value)}-{Format(range.Next.Value)}-{Format(range.Epoch.Value)}-{Format(range.LogStart.Value)}";
         if (range.Bytes > 0) text = $"{text}-{Format(range.Bytes)}-{Format(range.MaxTimestamp)}";
+        if (range.HasTransactions) return $"{text}-{Format(range.Rewrite)}-{Format(range.TransactionsTo.Value)}";
         return range.IsRewritten ? $"{text}-{Format(range.Rewrite)}" : text;
     }
 
@@ -66,14 +72,20 @@ public static class StoreKeys
     public static RemoteRange? Parse(string text)
     {
         string[] parts = text.Split('-');
-        if (parts.Length is not (7 or 6 or 4)) return null; // 4: written before ranges had sizes and times.
+        if (parts.Length is not (8 or 7 or 6 or 4)) return null; // 4: written before ranges had sizes and times.
         long[] numbers = [.. parts.Select(Number)];
         bool isRange = numbers.All(number => number >= 0) && numbers[1] > numbers[0] && numbers[2] <= int.MaxValue;
         if (!isRange) return null;
         RemoteRange range = new(
             new KafkaOffset(numbers[0]), new KafkaOffset(numbers[1]), new LeaderEpoch((int)numbers[2]), new KafkaOffset(numbers[3]));
         if (parts.Length == 4) return range;
-        return range with { Bytes = numbers[4], MaxTimestamp = numbers[5], Rewrite = numbers.ElementAtOrDefault(6) };
+        return range with
+        {
+            Bytes = numbers[4],
+            MaxTimestamp = numbers[5],
+            Rewrite = numbers.ElementAtOrDefault(6),
+            TransactionsTo = new KafkaOffset(numbers.ElementAtOrDefault(7)),
+        };
     }
 
     /// <summary>A key up to its last slash.</summary>

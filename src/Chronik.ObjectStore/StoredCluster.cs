@@ -108,6 +108,9 @@ public static class StoredJson
     private const string OwnerAdvice = "Put an intact copy there. Or, while its cluster runs, move it out of the store: 'chronik cluster "
         + "verify' then makes the brokers write it again.";
 
+    private const string PointAdvice = "While its cluster runs, 'chronik cluster backup' writes a new one. Otherwise put an intact copy "
+        + "there, or restore with --latest.";
+
     /// <summary>The format that a cluster writes at a level.</summary>
     internal static int FormatAt(int level) => level switch
     {
@@ -127,6 +130,12 @@ public static class StoredJson
     /// <exception cref="ObjectStoreException">The object is damaged, or has another version.</exception>
     public static StoredOwner ReadOwner(string key, byte[] bytes) =>
         Read(key, bytes, StoredJsonContext.Default.StoredOwner, owner => owner.Format, OwnerAdvice);
+
+    internal static byte[] ToBytes(RestorePoint point) => Write(point, StoredJsonContext.Default.RestorePoint, point.Format);
+
+    /// <exception cref="ObjectStoreException">The object is damaged, or has another version.</exception>
+    internal static RestorePoint ReadPoint(string key, byte[] bytes) =>
+        Read(key, bytes, StoredJsonContext.Default.RestorePoint, point => point.Format, PointAdvice);
 
     private static byte[] Write<T>(T value, JsonTypeInfo<T> type, int format)
     {
@@ -161,4 +170,5 @@ public static class StoredJson
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(StoredCluster))]
 [JsonSerializable(typeof(StoredOwner))]
+[JsonSerializable(typeof(RestorePoint))]
 internal sealed partial class StoredJsonContext : JsonSerializerContext;

@@ -76,6 +76,9 @@ internal sealed record StoredPositions
 /// </summary>
 internal sealed record StoredCursor(long Oldest, long Mark, long LastDueMs, long LastOffset)
 {
+    /// <summary>No record is delivered.</summary>
+    public static readonly StoredCursor Start = new(0, 0, 0, 0);
+
     /// <summary>An earlier cursor with a later time. Its records are delivered too.</summary>
     public StoredCursor? Ahead { get; init; }
 

@@ -466,12 +466,10 @@ public sealed class ChronikHost : IAsyncDisposable
     {
         await _backgroundWork.CancelAsync().ConfigureAwait(false);
         StopFlush flush = new(_ready.Task.IsCompletedSuccessfully ? _node : null, _options.ObjectStore, _log);
+        await _stop.AttemptAsync(flush.BeginAsync).ConfigureAwait(false); // The other nodes may be about to stop, too.
         // Without a cluster, no other node can take over.
         if (_node is { Refused.IsCompleted: false } node && _options.Cluster is not null)
-        {
-            await _stop.AttemptAsync(flush.RunAsync).ConfigureAwait(false); // The other nodes may be about to stop, too.
             await _stop.AttemptAsync(() => _stop.TransferLeadershipsAsync(node)).ConfigureAwait(false);
-        }
 
         _clients.Dismiss();
         _console?.Dispose();

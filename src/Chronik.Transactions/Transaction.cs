@@ -29,7 +29,7 @@ internal sealed class Transaction(string id)
     /// <summary>The id does not expire before this time.</summary>
     public long KeptToMs { get; set; }
 
-    /// <summary>True if requests wait because a write has failed. They are served again at <see cref="RetryAtMs"/>.</summary>
+    /// <summary>True if requests wait after a failed write or for a hold. They are served again at <see cref="RetryAtMs"/>.</summary>
     public bool WaitsForRetry => !IsWriting && Waiting.Count > 0 && RetryAtMs > 0 && Image is not { IsEnding: true };
 
     public long DueMs(TransactionLimits limits)

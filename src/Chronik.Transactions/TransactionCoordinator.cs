@@ -32,6 +32,7 @@ public sealed class TransactionCoordinator : Coordinator
     private readonly TransactionTable _table;
     private readonly ProducerIds _producerIds;
     private readonly TransactionPartitions _partitions;
+    private readonly CommitGate _gate;
     private readonly TransactionEnds _ends;
     private readonly ProducerInitialization _initialization;
     private readonly TransactionDescriptions _descriptions;
@@ -43,7 +44,8 @@ public sealed class TransactionCoordinator : Coordinator
         _table = new TransactionTable(limits, clock, Serve);
         _producerIds = new ProducerIds(_table);
         _partitions = new TransactionPartitions(_table);
-        _ends = new TransactionEnds(_table, _producerIds);
+        _gate = new CommitGate(_table);
+        _ends = new TransactionEnds(_table, _producerIds, _gate);
         _initialization = new ProducerInitialization(_table, _producerIds, _ends);
         _descriptions = new TransactionDescriptions(_table);
         _log = new TransactionLog(_table, _ends);
@@ -85,6 +87,13 @@ public sealed class TransactionCoordinator : Coordinator
         Step(() => _ends.Marked(transactionalId, decision, partition, error));
 
     public override long EstimateLiveBytes() => _log.EstimateLiveBytes();
+
+    internal void HoldCommits(CommitHold hold) => Step(() => _gate.Hold(hold));
+
+    internal void ReleaseCommits(CommitHold hold) => Step(() => _gate.Release(hold));
+
+    /// <summary>The last input. The next coordinator knows nothing of a hold.</summary>
+    internal void Stop() => _gate.Open();
 
     protected override void FinishLoading() => _log.FinishLoading();
 

@@ -111,6 +111,13 @@ internal static class ClientAppends
             return;
         }
 
+        if (host.Group.Topic == Topics.Offsets)
+        {
+            // A restore decodes the keys that begin with 0 or 1 as commits.
+            builder.Add(host.Sim.Now / 1000, (byte[])[0, 2], value, new KeyValuePair<string, byte[]?>("", bytes));
+            return;
+        }
+
         if (host.Group.SharedKeys == 0)
         {
             builder.Add(host.Sim.Now / 1000, bytes, value);

@@ -169,6 +169,12 @@ internal sealed record Parameters
     /// <summary>The controller of the simulator knows no standbys, and would give one a vote in the new topic.</summary>
     public bool HasUndo => Store is { HasUndo: true } && !HasStandby;
 
+    /// <summary>True if requests and markers are seldom lost or late, so that many transactions meet a restore point.</summary>
+    public bool CommitsQuickly { get; init; }
+
+    /// <summary>True if a consumer writes outputs and commits offsets. Transactions then commit offsets, too.</summary>
+    public bool HasConsumer => Store is { HasConsumer: true };
+
     /// <summary>True when the last node is a standby, which takes over at the end.</summary>
     public bool HasStandby { get; init; }
 
@@ -360,6 +366,14 @@ internal sealed record Parameters
 
     /// <summary>Adds a store from which an operator restores a topic.</summary>
     public Parameters WithUndo() => WithStore() with { Store = StoreParameters.Draw(Seed) with { HasUndo = true } };
+
+    /// <summary>Adds transfers, a consumer and a queue, and a store that is often ahead of its restore point.</summary>
+    public Parameters WithRestorePoints() => WithTransactions().WithStore() with
+    {
+        CommitsQuickly = Seed % 5 > 0,
+        HasShares = true,
+        Store = StoreParameters.Draw(Seed) with { HasConsumer = true, UploadMicros = 1_000_000, RangeBytes = 1_000, AwayEvery = 0 },
+    };
 
     /// <summary>Adds a store that the standby takes over.</summary>
     public Parameters WithStoreTakenOver() => WithStandby().WithStore() with

@@ -84,6 +84,24 @@ internal enum ShellFault
 
     /// <summary>After a take-over, the new owner does not note which objects are those of the old cluster.</summary>
     InheritWithoutPlan,
+
+    /// <summary>A restore point gets positions from after its ends.</summary>
+    NotePositionsLast,
+
+    /// <summary>A coordinator says that it holds its commits, and does not.</summary>
+    SkipHold,
+
+    /// <summary>A restore point gets committed offsets from after its other ends.</summary>
+    NoteOffsetsLast,
+
+    /// <summary>A restore point counts although a hold has ended early.</summary>
+    IgnoreEndedHold,
+
+    /// <summary>A restore point is published before the store has its records.</summary>
+    PublishBeforeCopy,
+
+    /// <summary>The nodes hear of a restore point before it is published.</summary>
+    AnnounceEarly,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -118,6 +136,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
         : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
         : Store is CopyFault.DeleteBeforeCopy or CopyFault.DropTopicBeforeCopy ? RunKind.Undo
         : Shell == ShellFault.InheritWithoutPlan ? RunKind.Heir
+        : Shell is >= ShellFault.NotePositionsLast and <= ShellFault.AnnounceEarly ? RunKind.Points
         : Store != CopyFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions
         : Replica is ReplicaFault.DeliverHeld or ReplicaFault.DeliverWithoutLease or ReplicaFault.AcceptBeforeCommit ? RunKind.Share
         : Coordinator != GroupFault.None || Replica is ReplicaFault.ArchiveAtOnce or ReplicaFault.BeginAgain ? RunKind.Groups

@@ -163,6 +163,13 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
             }
 
             AcknowledgeType type = client._stopped ? AcknowledgeType.Accept : (AcknowledgeType)(1 + _random.Next(3));
+            bool hasOutput = type == AcknowledgeType.Accept && !client._stopped && host.Sim.Consumer is not null && _random.Chance(0.5);
+            if (hasOutput) host.Sim.Consumer!.WriteOutput(output => Later(0, () => Acknowledge(type, output)));
+            else Acknowledge(type, output: null);
+        }
+
+        private void Acknowledge(AcknowledgeType type, LogPlace? output)
+        {
             List<Acknowledgement> all = [.. _taken.Select(range => new Acknowledgement(range.First, range.Next, type))];
             if (type != AcknowledgeType.Release) _checker.Tries(all);
             _letters.Acknowledges(all, isAnswered: false);
@@ -172,6 +179,7 @@ internal sealed class ShareClient(Simulation sim, SimRandom random) : IWorkload
                 if (error != KafkaError.None || type == AcknowledgeType.Release || host.HasEnded) return;
                 host.Sim.Used.Add(Feature.Shares);
                 _checker.Finishes(all);
+                if (output is { } written) host.Sim.Store!.Check.Consistency.Accepted(new(host.Group, all[0].First.Value), written);
                 _letters.Acknowledges(all, isAnswered: true);
             }));
         }

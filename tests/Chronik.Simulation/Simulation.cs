@@ -68,6 +68,7 @@ internal sealed class Simulation
         if (parameters.OperatorEvery > 0 || (parameters.HasSchedule && former is not null)) Operator = new Operator(this, RandomOf(0x65));
         if (parameters.HasUndo) Undo = new OperatorUndo(this, RandomOf(0x67));
         if (parameters.HasTransactions) Workloads.Add(Transactions = new TransactionClient(this, RandomOf(0x7A)));
+        if (parameters.HasConsumer) Workloads.Add(Consumer = new OutputConsumer(this, RandomOf(0x68)));
         if (parameters.HasMembers) Workloads.Add(Members = new GroupClients(this, RandomOf(0x5E)));
         if (parameters.HasSchedule) Workloads.Add(new ScheduleClient(this, RandomOf(0x63)));
         if (parameters.HasShares) Workloads.Add(Shares = new ShareClient(this, RandomOf(0x5C)));
@@ -133,6 +134,9 @@ internal sealed class Simulation
 
     /// <summary>The transactional producer, or null.</summary>
     public TransactionClient? Transactions { get; }
+
+    /// <summary>The consumer with outputs, or null.</summary>
+    public OutputConsumer? Consumer { get; }
 
     /// <summary>The share group, or null.</summary>
     public ShareClient? Shares { get; }

@@ -42,6 +42,12 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     /// <summary>How often a coordinator has ordered markers, repetitions included.</summary>
     public int Decisions { get; private set; }
 
+    /// <summary>The records of each transaction, except those that a take-over may have torn.</summary>
+    public ILookup<int, (Group Group, long Record)> Records =>
+        _transactionOf.Where(one => one.Value > _lastLost).ToLookup(one => one.Value, one => (sim.Groups[one.Key.Group], one.Key.Record));
+
+    private bool IsCalm => _stopped || sim.Parameters.CommitsQuickly;
+
     public long NextProducerId() => ++_lastProducerId;
 
     public void Begin() => sim.After(random.Between(0, 1_000_000), Initialize);
@@ -65,7 +71,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
             LeaderEpoch epoch = leader.View.Epoch;
             void Answer(KafkaError error) => sim.After(Delay(), () => answered(at, error));
             MarkerInFlight wanted = new(marker, coordinatorEpoch, epoch);
-            for (int copies = _stopped ? 1 : random.Next(4) switch { 0 => 0, 1 => 2, _ => 1 }; copies > 0; copies--)
+            for (int copies = IsCalm ? 1 : random.Next(4) switch { 0 => 0, 1 => 2, _ => 1 }; copies > 0; copies--)
                 Deliver(leader.Node, at.Partition, replica => Write(replica, wanted, Answer));
         }
     }
@@ -180,7 +186,8 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
     }
 
     /// <summary>A topic with versions takes no transactions.</summary>
-    private int[] Partitions() => [.. sim.Topics.OfClients.Where(group => group.Topic != Topics.Events).Select(group => group.Index)];
+    private int[] Partitions() =>
+        [.. sim.Topics.OfClients.Where(one => one.Topic != Topics.Events).Concat(sim.Topics.Of(Topics.Offsets)).Select(one => one.Index)];
 
     private void Initialize()
     {
@@ -348,7 +355,7 @@ internal sealed class TransactionClient(Simulation sim, SimRandom random) : IWor
 
     // Some messages take as long as several transactions.
     private long Delay() => random.Between(sim.Parameters.DelayMin, sim.Parameters.DelayMax)
-        + (!_stopped && random.Chance(0.05) ? random.Between(0, 3_000_000) : 0);
+        + (!IsCalm && random.Chance(0.05) ? random.Between(0, 3_000_000) : 0);
 
     private static AddPartitionsToTxnRequest Add(int[] groups, long producerId, short epoch, bool verifies) => new()
     {

@@ -1,3 +1,4 @@
+using Chronik.Broker.Coordinators;
 using Chronik.Protocol;
 using Chronik.Replication;
 using Chronik.Transactions;
@@ -19,6 +20,8 @@ internal sealed class TransactionHost : CoordinatorHost
 
     public override void Ask(IRequestMessage request, short version, Action<IResponseMessage> answered) =>
         Step(() => _core.Ask(Await(answered), request, version));
+
+    public void Tell(HoldRequest request) => Later(0, () => Step(() => request.ApplyTo(_core, Epoch)));
 
     protected override void Settle(long write, AppendResult result) => Step(() => _core.Settle(write, result.Error, result.BaseOffset));
 

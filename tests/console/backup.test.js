@@ -30,6 +30,11 @@ test('what the brokers do not know is called unknown', () => {
   assert.match(backupSummary({ ...whole, pendingBytes: 2048, hasUnknownAge: true }, healthy), /KiB behind, for an unknown time\.$/);
 });
 
+test('the restore point has its time, and the partition that holds the next one back', () => {
+  const held = { ...whole, restorableTo: '2027-01-15T12:00:00+00:00', heldBackBy: 'orders-3: it has no leader that answers' };
+  assert.match(backupSummary(held, healthy), /restorable to 2027-01-1.* The next restore point waits for orders-3: it has no leader/);
+});
+
 test('a warning about the store is a finding', () => {
   assert.deepEqual(backupFindings({ ...whole, warnings: ['it keeps versions'] }).map(one => one.more), ['it keeps versions']);
 });

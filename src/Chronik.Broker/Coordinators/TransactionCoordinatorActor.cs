@@ -14,6 +14,7 @@ namespace Chronik.Broker.Coordinators;
 ///   gateway - TransactionRequest -->|             |-- batches ---> replica of the partition, through CoordinatorLog
 ///   itself -- Wake ---------------->| coordinator |-- response message --> the sender
 ///   markers - MarkersAnswered ----->|             |-- MarkerRequest -----> the leaders of a transaction's partitions
+///   backup -- HoldRequest --------->|             |
 /// </code>
 /// </remarks>
 internal sealed class TransactionCoordinatorActor : CoordinatorActor
@@ -45,12 +46,21 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         Logger.Debug("{0}: {1} transactional ids from {2} bytes of log", Partition.Name, _core.Count, Log.Bytes);
     }
 
+    protected override void PostStop()
+    {
+        _core.Stop();
+        base.PostStop();
+    }
+
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case MarkersAnswered answered:
                 Log.WhenFree(() => Take(answered));
+                break;
+            case HoldRequest hold:
+                Log.WhenFree(() => Step(() => hold.ApplyTo(_core, Log.Epoch)));
                 break;
             case ProducerIdsGiven given:
                 _isAllocating = false;

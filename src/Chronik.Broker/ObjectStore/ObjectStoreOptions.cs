@@ -37,6 +37,9 @@ public sealed record ObjectStoreOptions(IObjectStore Store)
     /// <summary>How long a verification waits for uploads that do not advance.</summary>
     internal TimeSpan UploadPatience { get; init; } = TimeSpan.FromSeconds(20);
 
+    /// <summary>How long a stop and a verification wait for a restore point that does not advance.</summary>
+    internal TimeSpan PointPatience { get; init; } = TimeSpan.FromSeconds(4);
+
     /// <summary>How often the controller shows in the store that its cluster runs.</summary>
     internal TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -54,12 +54,20 @@ internal sealed class ObjectStoreStatus : IDisposable
         _meter.CreateObservableGauge(
             "chronik.remote.uncopied.topics", () => CountUncopied(), "{topic}",
             "Topics whose new records are not copied to the object store, without those that set remote.storage.enable=false.");
+        _meter.CreateObservableGauge(
+            "chronik.remote.point.age", MeasurePointAge, "s",
+            "Age of the newest restore point while a partition holds the next one back; otherwise 0.");
+        _meter.CreateObservableGauge(
+            "chronik.remote.point.pause", () => Points().Pause.TotalSeconds, "s",
+            "For how long commits of transactions had to wait for the newest restore point, at most.");
     }
 
     public Func<int> CountUncopied { get; set; } = () => 0;
 
     /// <summary>Compares the logs with what the store has confirmed, at each call.</summary>
     public Func<BackupLag> Measure { get; set; } = () => default;
+
+    public Func<PointNews> Points { get; set; } = () => PointNews.None;
 
     /// <summary>What operators should know about the store.</summary>
     public IReadOnlyList<string> Warnings { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = [];
@@ -73,6 +81,7 @@ internal sealed class ObjectStoreStatus : IDisposable
     public BackupStatus Describe(string store)
     {
         BackupLag lag = Measure();
+        PointNews points = Points();
         return new BackupStatus(store, lag.Age.TotalSeconds, lag.Bytes, lag.LostObjects, Problem)
         {
             HasUnknownAge = lag.HasUnknownAge,
@@ -80,6 +89,8 @@ internal sealed class ObjectStoreStatus : IDisposable
             UnknownPartitions = lag.UnknownPartitions,
             AllPartitions = lag.AllPartitions,
             Warnings = Warnings,
+            RestorableTo = points.Time,
+            HeldBackBy = points.Obstacle?.ToString(),
         };
     }
 
@@ -98,4 +109,11 @@ internal sealed class ObjectStoreStatus : IDisposable
     public void Cached(long bytes) => Volatile.Write(ref _cachedBytes, bytes);
 
     public void Owned(bool isOwner) => Volatile.Write(ref _isOwner, isOwner ? 1 : 0);
+
+    private Measurement<double> MeasurePointAge()
+    {
+        PointNews points = Points();
+        TimeSpan age = points.Obstacle is null ? TimeSpan.Zero : points.Age;
+        return new(age.TotalSeconds, new KeyValuePair<string, object?>("held_by", points.Obstacle?.Partition ?? ""));
+    }
 }

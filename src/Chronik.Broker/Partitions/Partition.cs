@@ -70,6 +70,12 @@ public sealed class Partition
     /// <summary>How far this leader has restored the partition from an object store; null if it does not do that.</summary>
     internal RestoreStatus? Restore { get; set; }
 
+    /// <summary>Of the last attempt at a restore point; null before the first.</summary>
+    internal DeletionPause? DeletionPause { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>True once a client or a coordinator has asked to delete records here.</summary>
+    internal bool IsTrimmed { get; private set; }
+
     public FetchWaiters Waiters { get; } = new();
 
     /// <summary>True once the replica's actor has stopped. It answers nothing after that, and its view stays as it is.</summary>
@@ -124,7 +130,12 @@ public sealed class Partition
     /// Makes every record before <paramref name="before"/> unreadable for good; <see cref="KafkaOffset.Unknown"/> stands for the high
     /// watermark (KIP-107). The task completes when the deletion would survive a crash.
     /// </summary>
-    public Task<DeleteRecordsResult> DeleteRecordsAsync(KafkaOffset before) => AskAsync<DeleteRecordsResult>(new DeleteRecords(before));
+    public async Task<DeleteRecordsResult> DeleteRecordsAsync(KafkaOffset before)
+    {
+        IsTrimmed = true;
+        if (DeletionPause is { } pause) before = await pause.WaitAsync(this, before).ConfigureAwait(false);
+        return await AskAsync<DeleteRecordsResult>(new DeleteRecords(before)).ConfigureAwait(false);
+    }
 
     public Task<IReadOnlyList<ProducerSummary>> DescribeProducersAsync() =>
         AskAsync<IReadOnlyList<ProducerSummary>>(DescribeProducers.Instance);

@@ -15,7 +15,7 @@ namespace Chronik.Broker.Remote;
 /// <remarks>
 /// <code>
 ///   each partition has a lane:  reconcile, upload, repair, rewrite, note a deletion, write positions, clean; or restore
-///   the node has lanes for:     the ownership, the controller's objects, the description, positions, barriers, old objects
+///   the node has lanes for:     the ownership, the controller's objects, the description, positions, barriers, points, old objects
 /// </code>
 /// </remarks>
 internal sealed class BackupScheduler
@@ -34,7 +34,7 @@ internal sealed class BackupScheduler
     private readonly PartitionSteps _steps;
     private readonly RestoreJobs _restores;
     private readonly JobLane[] _storeLanes; // They use the store, so this cluster must own it.
-    private readonly JobLane[] _barrierLanes; // They only ask other nodes.
+    private readonly JobLane[] _barrierLanes; // They ask other nodes, and confirm the ownership themselves before they write.
     private long? _scannedAt;
     private volatile bool _isScanWanted;
 
@@ -59,7 +59,11 @@ internal sealed class BackupScheduler
             new(_controller.NextWrite), new(_described.NextRead), new(_positions.NextListing), new(_controller.NextCleaning),
             new(_positions.NextCleaning), new(_warnings.NextProbe),
         ];
-        _barrierLanes = [new(_gate.NextPoll), new(_positions.NextPoll)];
+        _barrierLanes =
+        [
+            new(_gate.NextPoll), new(_positions.NextPoll), new(() => _controller.Points?.NextPoll()),
+            new(() => _controller.Points?.NextPoint()),
+        ];
         context.Backups.Hurried += () =>
         {
             _isScanWanted = true;
@@ -88,7 +92,8 @@ internal sealed class BackupScheduler
         _ownership.ExpireIfOld();
         List<PartitionBackup> led = [];
         List<Partition> restoring = [];
-        _gate.BeginScan();
+        PublishedPoint point = _context.Backups.Points.Published;
+        _gate.BeginScan(point);
         _described.BeginScan();
         _positions.BeginScan();
         foreach (Partition partition in _context.Partitions.All)
@@ -105,8 +110,12 @@ internal sealed class BackupScheduler
 
         _controller.Observe(_gate);
         _gate.EndScan();
+        point.Observe(led.Select(backup => backup.Partition), _gate, _context.Options);
         _warnings.Observe();
-        foreach (JobLane lane in _restores.LanesOf(restoring).Concat(led.Select(backup => backup.Lane!))) _jobs.Offer(lane);
+
+        // A restore point fails if its records are deleted before their upload, so the partitions at risk go first.
+        IEnumerable<JobLane> copying = led.OrderBy(backup => !backup.Partition.IsTrimmed).Select(backup => backup.Lane!);
+        foreach (JobLane lane in _restores.LanesOf(restoring).Concat(copying)) _jobs.Offer(lane);
         _jobs.ForgetIdleProblems();
         StartNodeJobs(isRestoring: restoring.Count > 0);
         _scannedAt = _node.Time.GetTimestamp(); // Last, so that a long scan leaves time for the jobs.

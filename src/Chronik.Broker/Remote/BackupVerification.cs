@@ -1,3 +1,4 @@
+using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -25,6 +26,8 @@ internal sealed class BackupVerification(
     /// <summary>Thread-safe.</summary>
     public VerifyAnswer Progress => _progress;
 
+    private TimeSpan LongestLag => (3 * options.UploadInterval) + TimeSpan.FromMinutes(1);
+
     /// <param name="readsRecords">False to compare only the objects' names.</param>
     public VerifyAnswer Run(bool readsRecords)
     {
@@ -51,7 +54,7 @@ internal sealed class BackupVerification(
     private string? Compare(CopyDescribed? before, CopyDescribed? after, RestoredPartition plan)
     {
         if (before is null || after is null) return "it has no leader, so its copy cannot be compared with its log";
-        if (after.SecondsBehind > ((3 * options.UploadInterval) + TimeSpan.FromMinutes(1)).TotalSeconds)
+        if (after.SecondsBehind > LongestLag.TotalSeconds)
             return $"its copy is {after.SecondsBehind:0} s behind, far more than chronik.remote.upload-interval";
         // The end is from before the listing, and the start from after it, because both move on.
         (long start, long end) = (after.LogStart, before.CopiedTo);
@@ -71,6 +74,7 @@ internal sealed class BackupVerification(
         MetadataImage image = _node.Metadata.Image;
         int owner = NodeBackup.RequireOwner(_store, image.ClusterId, cancellation);
         IReadOnlyCollection<BarrierMark> uncopied = AwaitUploads();
+        bool hasNewPoint = uncopied.Count == 0 && new PointWait(backups, replicas, options).AwaitWhileAdvancing(cancellation);
         RestorePlanner planner = new(_store, owner, options.Transfers, cancellation);
         List<TopicImage> topics = [.. image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
         List<TopicImage> doubtful = topics;
@@ -94,6 +98,17 @@ internal sealed class BackupVerification(
         HashSet<string> named = [.. faults.Select(fault => fault.Split(':')[0])];
         _faults.AddRange(uncopied.Where(mark => !named.Contains($"{mark.Name}")).Select(mark => $"{mark.Name}: {mark.Obstacle}"));
         _faults.AddRange(new StoredObjectCheck(_store, owner, cancellation).FindFaults());
+        DescribePoint(owner, hasNewPoint);
+    }
+
+    /// <summary>The time comes from the store, as for a restore.</summary>
+    private void DescribePoint(int owner, bool isNew)
+    {
+        PointNews news = backups.Points.News;
+        string? obstacle = isNew ? null : news.Obstacle?.ToString();
+        if (!isNew && news.Overdue > LongestLag)
+            _faults.Add($"the next restore point is {news.Overdue.TotalSeconds:0} s late, far more than chronik.remote.upload-interval");
+        _progress = _progress with { HeldBackBy = obstacle, RestorableTo = RestorePoint.ReadLatest(_store, owner, cancellation)?.Time };
     }
 
     /// <summary>

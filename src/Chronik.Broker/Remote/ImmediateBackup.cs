@@ -11,6 +11,7 @@ internal sealed class ImmediateBackup(
 {
     private readonly NodeContext _node = backups.Node;
     private readonly BackupBarrier _barrier = new(backups, replicas, BarrierScope.Everything);
+    private readonly PointWait _point = new(backups, replicas, options);
     private volatile BackupAnswer _progress = new() { Waiting = "the store has not answered yet" };
 
     /// <summary>Thread-safe.</summary>
@@ -24,6 +25,7 @@ internal sealed class ImmediateBackup(
             bool isNew = StoreKeys.LatestOwner(options.Store, cancellation) == 0;
             if (!isNew) RequireOwner();
             _barrier.Await(options.CheckInterval, ShowProgress, cancellation);
+            _point.Await(ShowProgress, cancellation);
             RequireOwner(); // A restore elsewhere ignores the objects that come after it.
             fault = FindFault();
         }
@@ -53,13 +55,10 @@ internal sealed class ImmediateBackup(
         Waiting = _node.ObjectStore?.Status.Problem ?? FindObstacle(),
     };
 
-    /// <summary>Names the partition that is most likely to hold up the others.</summary>
-    private string? FindObstacle()
+    private string FindObstacle()
     {
         if (_barrier.AwaitsMetadata) return "no controller answers";
-        BarrierMark? first = _barrier.Open.FirstOrDefault(mark => !mark.HasLeader)
-            ?? _barrier.Open.FirstOrDefault(mark => mark.OffsetsLeft > 0) ?? _barrier.Open.FirstOrDefault();
-        return first is null ? null : $"{first.Name}: {first.Obstacle}";
+        return _barrier.Slowest is { } slowest ? $"{slowest.Name}: {slowest.Obstacle}" : _point.Obstacle;
     }
 
     private string? FindFault()

@@ -21,6 +21,7 @@ internal sealed class NodeBackup
         Backups = new PartitionBackups(node, partitions);
         Replicas = new ReplicaCalls(node, Backups, others);
         node.ObjectStore?.Status.Measure = Backups.Measure;
+        node.ObjectStore?.Status.Points = () => Backups.Points.News;
         // A topic that says "false" itself is left out on purpose.
         node.ObjectStore?.Status.CountUncopied = () => Uncopied.Count(
             topic => topic.Configs.GetValueOrDefault(TopicConfigs.RemoteStorageEnable) != "false");
@@ -37,7 +38,10 @@ internal sealed class NodeBackup
 
     public static RestoredTopicAnswer Describe(RestoredTopic topic) => new(
         topic.Topic.Name, topic.Partitions.Count, topic.Partitions.Sum(one => RemoteRanges.CountRecords(one.Chosen(), one.Begin, one.End)),
-        topic.Partitions.Sum(one => RemoteRanges.CountMissing(one.Chosen())), topic.LatestUpload?.ToUniversalTime());
+        topic.Partitions.Sum(one => RemoteRanges.CountMissing(one.Chosen())), topic.LatestUpload?.ToUniversalTime())
+    {
+        Cut = topic.Partitions.Sum(one => one.CutRecords ?? 0),
+    };
 
     public static void RequireLevel(MetadataImage image, string purpose, int level = FeatureLevel.Recoverable)
     {
@@ -71,8 +75,10 @@ internal sealed class NodeBackup
     }
 
     /// <summary>Before a stop: copies the last changes of the partitions that have a replica on this node.</summary>
+    /// <param name="needsPoint">True to ask for a restore point, too.</param>
     /// <returns>A text for the log about the uncopied partitions; null if there are none.</returns>
-    public Task<string?> FlushNodeAsync(TimeSpan timeout) => FlushAsync(new(Backups, Replicas, BarrierScope.BeforeStop), timeout);
+    public Task<string?> FlushNodeAsync(TimeSpan timeout, bool needsPoint) =>
+        FlushAsync(new(Backups, Replicas, BarrierScope.BeforeStop), timeout, needsPoint);
 
     /// <summary>Before their deletion: copies the last records of topics, so that an undo has them.</summary>
     /// <returns>A text for the log about the uncopied partitions; null if there are none.</returns>
@@ -81,7 +87,7 @@ internal sealed class NodeBackup
         MetadataImage image = _node.Metadata.Image;
         if (image.Level < FeatureLevel.Recoverable) return Task.FromResult<string?>(null); // It has no undo.
         HashSet<TopicId> ids = [.. topics.Select(IdOf)];
-        return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout);
+        return FlushAsync(new(Backups, Replicas, BarrierScope.StableRecords) { Topics = ids }, timeout, needsPoint: false);
 
         TopicId IdOf(TopicReference topic) => topic.Name is { } name ? image.Topics.GetValueOrDefault(name)?.Id ?? TopicId.None : topic.Id;
     }
@@ -114,21 +120,25 @@ internal sealed class NodeBackup
     private static Task<T> OnOwnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private async Task<string?> FlushAsync(BackupBarrier barrier, TimeSpan timeout)
+    private async Task<string?> FlushAsync(BackupBarrier barrier, TimeSpan timeout, bool needsPoint)
     {
         if (_node.ObjectStore is not { } store || timeout <= TimeSpan.Zero || !store.Status.IsOwner) return null;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(_node.Workers.Stopping);
         limit.CancelAfter(timeout);
+        PointWait point = new(Backups, Replicas, store.Options);
         try
         {
             await OnOwnThread(() => barrier.Await(store.Options.CheckInterval, () => store.Status.IsOwner, limit.Token))
                 .ConfigureAwait(false);
             List<TopicPartition> left = [.. barrier.Leaderless.Where(HasBacklog).Select(mark => mark.Name)];
-            return left.Count == 0 ? null : $"partitions with uncopied records have no leader. They are {left.Count}, such as {left[0]}";
+            if (left.Count > 0) return $"partitions with uncopied records have no leader. They are {left.Count}, such as {left[0]}";
+            bool hasController = !barrier.Leaderless.Exists(mark => mark.Id == PartitionId.Metadata);
+            if (!needsPoint || !hasController || !store.Status.IsOwner) return null;
+            return await OnOwnThread(() => point.AwaitWhileAdvancing(limit.Token)).ConfigureAwait(false) ? null : point.Obstacle;
         }
         catch (OperationCanceledException)
         {
-            if (barrier.Open.FirstOrDefault() is not { } first) return null;
+            if (barrier.Open.FirstOrDefault() is not { } first) return needsPoint ? point.Obstacle : null;
             string seconds = store.Options.FlushTimeout.TotalSeconds.ToString("0.###", CultureInfo.InvariantCulture);
             return $"the time for copying has run out (chronik.remote.flush-timeout: {seconds} s). Partitions left: {barrier.Open.Count}, "
                 + $"such as {first.Name}: {store.Status.Problem ?? first.Obstacle}";

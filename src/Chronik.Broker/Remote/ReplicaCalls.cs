@@ -1,3 +1,4 @@
+using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Partitions;
 using Chronik.Model;
@@ -22,6 +23,10 @@ internal interface IReplicaCalls
 
     /// <summary>Asks all nodes. A partition is missing if no leader answers for it.</summary>
     IReadOnlyList<CopyDescribed> DescribeCopies(DescribeCopies request, CancellationToken cancellation);
+
+    /// <summary>A node is missing if it does not answer.</summary>
+    /// <param name="nodes">Null for all.</param>
+    IReadOnlyList<PointAnswer> AskForPoint(PointRequest request, IReadOnlyCollection<NodeId>? nodes, CancellationToken cancellation);
 
     /// <summary>Lets time pass between two questions.</summary>
     void Pause(TimeSpan pause, CancellationToken cancellation);
@@ -52,13 +57,12 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, N
         return true;
     }
 
-    public IReadOnlyList<CopyDescribed> DescribeCopies(DescribeCopies request, CancellationToken cancellation)
-    {
-        Task<object?[]> answers =
-            Task.WhenAll(node.Metadata.Image.Brokers.Keys.Where(id => id != node.Self).Select(id => others.AskAsync(id, request)));
-        IEnumerable<CopiesDescribed> all = answers.WaitAsync(cancellation).GetAwaiter().GetResult().OfType<CopiesDescribed>();
-        return [.. all.Append(backups.Answer(request)).SelectMany(answer => answer.Copies)];
-    }
+    public IReadOnlyList<CopyDescribed> DescribeCopies(DescribeCopies request, CancellationToken cancellation) =>
+        [.. Ask(request, () => backups.Answer(request), nodes: null, cancellation).SelectMany(answer => answer.Copies)];
+
+    public IReadOnlyList<PointAnswer> AskForPoint(
+        PointRequest request, IReadOnlyCollection<NodeId>? nodes, CancellationToken cancellation) =>
+        Ask(request, () => backups.Points.Answer(request), nodes, cancellation);
 
     public void Pause(TimeSpan pause, CancellationToken cancellation)
     {
@@ -66,4 +70,13 @@ internal sealed class ReplicaCalls(NodeContext node, PartitionBackups backups, N
     }
 
     public void ReportDamage(Partition partition, string reason) => partition.ReportDamage(reason);
+
+    /// <summary>This node always answers, and does so while the others do.</summary>
+    private List<T> Ask<T>(IRpcMessage request, Func<T> answerHere, IEnumerable<NodeId>? nodes, CancellationToken cancellation)
+    {
+        nodes ??= node.Metadata.Image.Brokers.Keys;
+        Task<object?[]> answers = Task.WhenAll(nodes.Where(id => id != node.Self).Select(id => others.AskAsync(id, request)));
+        T own = answerHere();
+        return [.. answers.WaitAsync(cancellation).GetAwaiter().GetResult().OfType<T>(), own];
+    }
 }

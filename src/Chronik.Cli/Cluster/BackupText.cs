@@ -28,6 +28,7 @@ internal static class BackupText
             _ => "may be behind",
         };
         yield return $"backup: {backup.Store} {age}{doubt}";
+        if (Restorable(backup.RestorableTo, backup.HeldBackBy) is { } point) yield return $"backup: {point}";
         foreach (string warning in backup.Warnings ?? []) yield return $"backup: {warning}";
         if (backup.Problem is { } problem) yield return $"backup: {problem}";
         if (backup.LostObjects > 0)
@@ -45,12 +46,12 @@ internal static class BackupText
         return (bytes > 0 ? $", {bound}{ClusterText.Size(bytes)} left" : "") + problem;
     }
 
-    public static string OfCluster(RestoreAnswer answer) => answer is { Topics.Count: 0, Notes.Count: > 0 }
+    public static string OfCluster(RestoreAnswer answer, bool isLatest) => answer is { Topics.Count: 0, Notes.Count: > 0 }
         ? string.Join('\n', answer.Notes)
         : $"The object store has these topics of the cluster {answer.ClusterId}:\n\n"
             + $"{string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"))}\n"
             + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
-            + "Later records are lost. Transactions that were still open are aborted.";
+            + $"{Point(answer, isLatest)}\nLater records are lost. Transactions that were still open are aborted.";
 
     public static string OfTopic(RestoreAnswer answer, bool isDry) =>
         string.Join('\n', [$"{(isDry ? "would create" : "creating")} {Line(answer.Topics[0])}", .. answer.Notes ?? []]);
@@ -83,8 +84,9 @@ internal static class BackupText
     {
         List<string> lines = [.. result.Faults];
         if (result.Uncopied.Count > 0) lines.Add(Uncopied(result.Uncopied, result.Uncopied.Count));
+        string point = Restorable(result.RestorableTo, result.HeldBackBy) is { } text ? $"; {text}" : "";
         string faults = result.FaultCount == 0 ? "no fault" : Words.Count(result.FaultCount, "fault");
-        lines.Add($"the backup has {faults}: checked {Words.Count(result.TopicsDone, "topic")}, {Amount(result)}");
+        lines.Add($"the backup has {faults}: checked {Words.Count(result.TopicsDone, "topic")}, {Amount(result)}{point}");
         return string.Join('\n', lines);
     }
 
@@ -98,6 +100,28 @@ internal static class BackupText
         string Time(DateTimeOffset? time) => time is { } known ? LocalTime.Format(known.ToUnixTimeMilliseconds(), isForPeople) : "-";
     }
 
+    /// <summary>Null if there is nothing to say, as below level 7.</summary>
+    private static string? Restorable(DateTimeOffset? time, string? heldBackBy)
+    {
+        if (time is not { } known) return heldBackBy is null ? null : $"the first restore point waits for {heldBackBy}";
+        return $"restorable to {Utc(known)}{(heldBackBy is null ? "" : $"; the next restore point waits for {heldBackBy}")}";
+    }
+
+    private static string Point(RestoreAnswer answer, bool isLatest)
+    {
+        if (answer.RestoredTo is not { } time)
+        {
+            string cause = isLatest ? "--latest ignores the restore point" : "There is no restore point";
+            return $"{cause}, so transactions may come back in part, and groups may skip work.";
+        }
+
+        string point = $"Transactions, groups and schedules come back as of the restore point, {Utc(time)}.";
+        const string Advice = "The records that are cut stay in the store, for 'chronik topic restore --until'. --latest cuts nothing.";
+        return answer.Topics.Any(topic => topic.Cut > 0) ? $"{point}\n{Advice}" : point;
+    }
+
+    private static string Utc(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
     private static string Amount(VerifyAnswer line) => $"{Words.Count(line.Objects, "object")}, {ClusterText.Size(line.Bytes)}";
 
     private static string Uncopied(IReadOnlyList<string> names, int count) =>
@@ -106,9 +130,10 @@ internal static class BackupText
     private static string Line(RestoredTopicAnswer topic)
     {
         string latest = topic.LatestUpload is { } at
-            ? $"{topic.Records} records, the last ones copied at {at.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)} UTC"
+            ? $"{topic.Records} records, the last ones copied at {Utc(at)}"
             : "no records: they are lost";
         string missing = topic.Missing > 0 ? $"; {topic.Missing} more are missing" : "";
-        return $"{topic.Name}, {topic.Partitions} partitions: {latest}{missing}";
+        string cut = topic.Cut > 0 ? $"; {topic.Cut} later ones are cut" : "";
+        return $"{topic.Name}, {topic.Partitions} partitions: {latest}{missing}{cut}";
     }
 }

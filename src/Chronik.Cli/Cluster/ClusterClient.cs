@@ -55,11 +55,12 @@ internal sealed class ClusterClient : IDisposable
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 
     /// <param name="from">The store of a trial, or null.</param>
-    public Task<RestoreAnswer> RestoreAsync(bool isDry, bool isForced, string? from, CancellationToken stop)
+    public Task<RestoreAnswer> RestoreAsync(bool isDry, bool isForced, bool isLatest, string? from, CancellationToken stop)
     {
         List<string> query = [];
         if (from is not null) query.Add($"from={Uri.EscapeDataString(from)}");
         if (isDry) query.Add("dry-run=true");
+        if (isLatest) query.Add("latest=true");
         if (isForced) query.Add("force=true");
         string path = $"/cluster/restore{(from is null ? "" : "/trial")}?{string.Join('&', query)}".TrimEnd('?');
         return SendAsync(HttpMethod.Post, path, ClusterJson.Default.RestoreAnswer, stop, RestoreTimeout);

@@ -107,9 +107,14 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     private Command Restore()
     {
+        Option<bool> latest = new("--latest")
+        {
+            Description = "Cut nothing after the restore point; transactions may come back in part, and groups may skip work",
+        };
         Command restore = Verb(
             "restore", "Restores the topics and settings of a lost cluster from chronik.remote.store into a new cluster",
-            (run, parsed) => run.RestoreAsync(parsed.GetValue(_force), parsed.GetValue(_from)), _dry, _from, _force);
+            (run, parsed) => run.RestoreAsync(parsed.GetValue(_force), parsed.GetValue(latest), parsed.GetValue(_from)),
+            _dry, _from, _force, latest);
         restore.Validators.Add(given =>
         {
             if (given.GetResult(_from) is not null && given.GetResult(_force) is { Implicit: false })

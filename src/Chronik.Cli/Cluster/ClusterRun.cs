@@ -80,11 +80,11 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     }
 
     /// <param name="from">The store of a trial, or null.</param>
-    public async Task<int> RestoreAsync(bool isForced, string? from)
+    public async Task<int> RestoreAsync(bool isForced, bool isLatest, string? from)
     {
         string watching = !IsDry && !isForced && from is null ? ", and watching for 30 s whether its cluster runs" : "";
-        RestoreAnswer answer = await AwaitStoreAsync(client.RestoreAsync(IsDry, isForced, from, stop), watching);
-        await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, BackupText.OfCluster);
+        RestoreAnswer answer = await AwaitStoreAsync(client.RestoreAsync(IsDry, isForced, isLatest, from, stop), watching);
+        await ShowAsync(answer, ClusterJson.Default.RestoreAnswer, one => BackupText.OfCluster(one, isLatest));
         return IsDry || answer.Topics.Count == 0 ? ExitCodes.Done : await Follow.RestoreAsync();
     }
 

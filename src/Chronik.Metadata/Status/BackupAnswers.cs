@@ -5,12 +5,19 @@ internal sealed record RestoreAnswer(string ClusterId, IReadOnlyList<RestoredTop
 {
     /// <summary>How the new cluster differs from the old one. Null from a node of an older version.</summary>
     public IReadOnlyList<string>? Notes { get; init; }
+
+    /// <summary>The time of the restore point; null if the restore has none.</summary>
+    public DateTimeOffset? RestoredTo { get; init; }
 }
 
 /// <param name="Records">About how many records: the offsets from the start of each log to its end.</param>
 /// <param name="Missing">How many records between them are lost, because objects are missing.</param>
 /// <param name="LatestUpload">Null if nothing was ever copied.</param>
-internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Records, long Missing, DateTimeOffset? LatestUpload);
+internal sealed record RestoredTopicAnswer(string Name, int Partitions, long Records, long Missing, DateTimeOffset? LatestUpload)
+{
+    /// <summary>About how many later records the store has, which the restore point leaves out.</summary>
+    public long Cut { get; init; }
+}
 
 /// <summary>A living or a deleted topic whose records the store has.</summary>
 /// <param name="Records">About how many, with the deleted ones that the store still keeps.</param>
@@ -51,6 +58,12 @@ internal sealed record VerifyAnswer
 
     /// <summary>The partitions that are copying their last records before the check.</summary>
     public int Copying { get; init; }
+
+    /// <summary>In the result: the time of the store's restore point; null without one.</summary>
+    public DateTimeOffset? RestorableTo { get; init; }
+
+    /// <summary>In the result: the partition that the next restore point waits for, and why; null if there is none.</summary>
+    public string? HeldBackBy { get; init; }
 
     /// <summary>In the progress: why the node cannot use the store now; null if it can.</summary>
     public string? Problem { get; init; }

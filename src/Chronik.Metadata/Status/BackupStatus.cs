@@ -33,6 +33,12 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
     /// <summary>What operators should know about the store; null from a node before level 7.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>The time of the newest restore point; null without one, or while no controller has told it.</summary>
+    public DateTimeOffset? RestorableTo { get; init; }
+
+    /// <summary>The partition that the next restore point waits for, and why; null if there is none.</summary>
+    public string? HeldBackBy { get; init; }
+
     /// <summary>In the cluster's status, up to date means that a restore would bring back all that the copied topics have.</summary>
     public BackupState State => this switch
     {
@@ -63,6 +69,8 @@ internal sealed record BackupStatus(string Store, double SecondsBehind, long Pen
             UncopiedCount = names.Count,
             Uncopied = [.. names.Take(NamesMax)],
             HasUnknownAge = nodes.Exists(node => node.HasUnknownAge),
+            RestorableTo = nodes.Max(node => node.RestorableTo),
+            HeldBackBy = nodes.Find(node => node.AllPartitions > 0)?.HeldBackBy,
             KnownPartitions = known,
             // Too many partitions mean that the nodes disagree. That could hide one without a leader.
             UnknownPartitions = Math.Max(Math.Abs(partitions - known), unknown),

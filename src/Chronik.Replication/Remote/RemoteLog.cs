@@ -21,6 +21,7 @@ public sealed class RemoteLog
     private const byte WithLogStart = 2; // The ranges also have sizes and times.
     private const byte WithRewrites = 4; // Level 6.
     private const byte WithErasure = 8; // Level 6.
+    private const byte WithTransactions = 16; // Level 7.
 
     private RemoteLog(ImmutableList<RemoteRange> ranges, KafkaOffset end, bool isRestored, KafkaOffset logStart)
     {
@@ -50,6 +51,9 @@ public sealed class RemoteLog
 
     /// <summary>With key.erase.ms: the ranges have no record that a record before this offset erases.</summary>
     internal KafkaOffset ErasedTo { get; private init; }
+
+    /// <summary>The highest <see cref="RemoteRange.TransactionsTo"/>, also of ranges that were deleted or replaced since.</summary>
+    internal KafkaOffset TransactionsTo { get; private init; }
 
     internal bool HasRewrites => Ranges.Exists(range => range.IsRewritten);
 
@@ -117,6 +121,8 @@ public sealed class RemoteLog
         return new RemoteLog(ranges.AddRange(change.Added), change.End, IsRestored || change.CompletesRestore, LogStart)
         {
             ErasedTo = erasedTo,
+            TransactionsTo = change.Forgets ? KafkaOffset.Zero
+                : change.Added.Select(one => one.TransactionsTo).Append(TransactionsTo).Max(),
         };
     }
 
@@ -126,18 +132,24 @@ public sealed class RemoteLog
         if (IsEmpty) return Empty;
         int gone = IndexOf(logStart);
         if (gone == 0 && logStart == LogStart) return this;
-        return new RemoteLog(Ranges.RemoveRange(0, gone), End, IsRestored, logStart) { ErasedTo = ErasedTo };
+        return new RemoteLog(Ranges.RemoveRange(0, gone), End, IsRestored, logStart)
+        {
+            ErasedTo = ErasedTo,
+            TransactionsTo = TransactionsTo,
+        };
     }
 
     internal void WriteTo(BinaryWriter writer)
     {
         bool hasRewrites = HasRewrites;
         int erasure = ErasedTo > KafkaOffset.Zero ? WithErasure : 0;
+        int transactions = TransactionsTo > KafkaOffset.Zero ? WithTransactions : 0;
         writer.Write(End.Value);
-        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0) | erasure));
+        writer.Write((byte)(WithLogStart | (IsRestored ? Restored : 0) | (hasRewrites ? WithRewrites : 0) | erasure | transactions));
         writer.Write(LogStart.Value);
-        Write(writer, Ranges, hasRewrites);
+        Write(writer, Ranges, hasRewrites, transactions != 0);
         if (erasure != 0) writer.Write(ErasedTo.Value);
+        if (transactions != 0) writer.Write(TransactionsTo.Value);
     }
 
     internal static RemoteLog ReadFrom(BinaryReader reader)
@@ -146,13 +158,17 @@ public sealed class RemoteLog
         byte flags = reader.ReadByte();
         bool isComplete = (flags & WithLogStart) != 0;
         KafkaOffset logStart = isComplete ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown;
-        return new RemoteLog([.. ReadRanges(reader, isComplete, (flags & WithRewrites) != 0)], end, (flags & Restored) != 0, logStart)
+        bool hasTransactions = (flags & WithTransactions) != 0;
+        RemoteRange[] ranges = ReadRanges(reader, isComplete, (flags & WithRewrites) != 0, hasTransactions);
+        return new RemoteLog([.. ranges], end, (flags & Restored) != 0, logStart)
         {
             ErasedTo = new KafkaOffset((flags & WithErasure) != 0 ? reader.ReadInt64() : 0),
+            TransactionsTo = new KafkaOffset(hasTransactions ? reader.ReadInt64() : 0),
         };
     }
 
-    internal static void Write(BinaryWriter writer, IReadOnlyCollection<RemoteRange> ranges, bool withRewrites = false)
+    internal static void Write(
+        BinaryWriter writer, IReadOnlyCollection<RemoteRange> ranges, bool withRewrites = false, bool withTransactions = false)
     {
         writer.Write(ranges.Count);
         foreach (RemoteRange range in ranges)
@@ -164,10 +180,12 @@ public sealed class RemoteLog
             writer.Write(range.Bytes);
             writer.Write(range.MaxTimestamp);
             if (withRewrites) writer.Write(range.Rewrite);
+            if (withTransactions) writer.Write(range.TransactionsTo.Value);
         }
     }
 
-    internal static RemoteRange[] ReadRanges(BinaryReader reader, bool areComplete, bool withRewrites = false)
+    internal static RemoteRange[] ReadRanges(
+        BinaryReader reader, bool areComplete, bool withRewrites = false, bool withTransactions = false)
     {
         RemoteRange[] ranges = new RemoteRange[reader.ReadInt32()];
         for (int i = 0; i < ranges.Length; i++)
@@ -177,6 +195,7 @@ public sealed class RemoteLog
                 new KafkaOffset(reader.ReadInt64()));
             ranges[i] = areComplete ? range with { Bytes = reader.ReadInt64(), MaxTimestamp = reader.ReadInt64() } : range;
             if (withRewrites) ranges[i] = ranges[i] with { Rewrite = reader.ReadInt64() };
+            if (withTransactions) ranges[i] = ranges[i] with { TransactionsTo = new KafkaOffset(reader.ReadInt64()) };
         }
 
         return ranges;

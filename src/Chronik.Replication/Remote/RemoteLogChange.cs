@@ -6,6 +6,7 @@ namespace Chronik.Replication;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RemoteLogChange
 {
+    private const byte VersionWithTransactions = 5; // Level 7.
     private const byte VersionWithErasure = 4; // Level 6.
     private const byte VersionWithRewrites = 3; // Level 6.
     private const byte Version = 2;
@@ -53,17 +54,15 @@ public sealed record RemoteLogChange
     {
         using MemoryStream bytes = new();
         using BinaryWriter writer = new(bytes);
-        bool hasErasure = ErasedTo > KafkaOffset.Zero;
-        bool hasRewrites = hasErasure || Added.Any(range => range.IsRewritten);
-        if (hasErasure) writer.Write(VersionWithErasure);
-        else writer.Write(hasRewrites ? VersionWithRewrites : Version);
+        byte version = OldestVersion();
+        writer.Write(version);
         writer.Write(Forgets);
         writer.Write(CompletesRestore);
         writer.Write(ExpectedEnd.Value);
         writer.Write(End.Value);
         writer.Write(LocalStart.Value);
-        RemoteLog.Write(writer, Added, hasRewrites);
-        if (hasErasure) writer.Write(ErasedTo.Value);
+        RemoteLog.Write(writer, Added, version >= VersionWithRewrites, version >= VersionWithTransactions);
+        if (version >= VersionWithErasure) writer.Write(ErasedTo.Value);
         writer.Flush();
         return bytes.ToArray();
     }
@@ -73,9 +72,9 @@ public sealed record RemoteLogChange
     {
         using BinaryReader reader = new(new MemoryStream(payload.ToArray(), writable: false));
         byte version = reader.ReadByte();
-        if (version is < VersionWithoutSizes or > VersionWithErasure)
+        if (version is < VersionWithoutSizes or > VersionWithTransactions)
             throw new InvalidDataException(
-                $"an entry about the object store has format {version}, this version reads {VersionWithErasure}");
+                $"an entry about the object store has format {version}, this version reads {VersionWithTransactions}");
         return new RemoteLogChange
         {
             Forgets = reader.ReadBoolean(),
@@ -83,8 +82,16 @@ public sealed record RemoteLogChange
             ExpectedEnd = new KafkaOffset(reader.ReadInt64()),
             End = new KafkaOffset(reader.ReadInt64()),
             LocalStart = version >= Version ? new KafkaOffset(reader.ReadInt64()) : KafkaOffset.Unknown,
-            Added = RemoteLog.ReadRanges(reader, areComplete: version >= Version, withRewrites: version >= VersionWithRewrites),
+            Added = RemoteLog.ReadRanges(reader, version >= Version, version >= VersionWithRewrites, version >= VersionWithTransactions),
             ErasedTo = new KafkaOffset(version >= VersionWithErasure ? reader.ReadInt64() : 0),
         };
+    }
+
+    /// <summary>The oldest version that holds this change, so that older nodes can read all that their level allows.</summary>
+    private byte OldestVersion()
+    {
+        if (Added.Any(range => range.HasTransactions)) return VersionWithTransactions;
+        if (ErasedTo > KafkaOffset.Zero) return VersionWithErasure;
+        return Added.Any(range => range.IsRewritten) ? VersionWithRewrites : Version;
     }
 }

@@ -10,6 +10,7 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
     private const byte Version = 1;
     private const byte VersionWithTombstones = 2; // Only written if some may be gone.
     private const byte VersionWithStored = 3; // Only written if objects are listed.
+    private const byte VersionWithTransactions = 4; // Only written if their names show transactions, so from level 7 on.
 
     /// <summary>Below it, tombstones may be missing in the sender's log.</summary>
     public KafkaOffset TombstonesTo { get; init; } = KafkaOffset.Zero;
@@ -28,7 +29,9 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
         using BinaryWriter writer = new(bytes);
         bool lacksTombstones = TombstonesTo > KafkaOffset.Zero;
         bool isStored = Stored.Count > 0;
-        if (isStored) writer.Write(VersionWithStored);
+        bool hasTransactions = Stored.Any(range => range.HasTransactions);
+        if (hasTransactions) writer.Write(VersionWithTransactions);
+        else if (isStored) writer.Write(VersionWithStored);
         else if (lacksTombstones) writer.Write(VersionWithTombstones);
         else writer.Write(Version);
         writer.Write(ClusterId);
@@ -46,7 +49,7 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
             writer.Write(HasVote);
         }
 
-        if (isStored) RemoteLog.Write(writer, Stored);
+        if (isStored) RemoteLog.Write(writer, Stored, withTransactions: hasTransactions);
 
         writer.Flush();
         return bytes.ToArray();
@@ -59,8 +62,8 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
         {
             using BinaryReader reader = new(new MemoryStream(bytes.ToArray(), writable: false));
             byte version = reader.ReadByte();
-            if (version is < Version or > VersionWithStored)
-                throw new InvalidDataException($"the manifest has format {version}, this version reads up to {VersionWithStored}");
+            if (version is < Version or > VersionWithTransactions)
+                throw new InvalidDataException($"the manifest has format {version}, this version reads up to {VersionWithTransactions}");
             string cluster = reader.ReadString();
             KafkaOffset from = new(reader.ReadInt64());
             int count = reader.ReadInt32();
@@ -69,7 +72,9 @@ internal sealed record SnapshotManifest(string ClusterId, KafkaOffset From, IRea
             SnapshotManifest manifest = new(cluster, from, ranges);
             if (version == Version) return manifest;
             manifest = manifest with { TombstonesTo = new KafkaOffset(reader.ReadInt64()), HasVote = reader.ReadBoolean() };
-            return version == VersionWithStored ? manifest with { Stored = RemoteLog.ReadRanges(reader, areComplete: true) } : manifest;
+            if (version < VersionWithStored) return manifest;
+            bool hasTransactions = version >= VersionWithTransactions;
+            return manifest with { Stored = RemoteLog.ReadRanges(reader, areComplete: true, withTransactions: hasTransactions) };
         }
         catch (EndOfStreamException e)
         {

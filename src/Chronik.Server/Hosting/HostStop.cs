@@ -39,7 +39,7 @@ internal sealed class HostStop(ILogger log)
             // Does not wait for clients that keep their connections open.
             using (CancellationTokenSource grace = new(ClientsGrace))
                 await app.Services.GetRequiredService<IServer>().StopAsync(grace.Token).ConfigureAwait(false);
-            await AttemptAsync(flush.RunAsync).ConfigureAwait(false);
+            await AttemptAsync(flush.FinishAsync).ConfigureAwait(false);
 
             // Akka may exceed the time limit. Or it returns in time, only logs that actors still run, and continues.
             using (CancellationTokenSource grace = new(ActorsGrace))

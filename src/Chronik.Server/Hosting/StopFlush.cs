@@ -16,11 +16,16 @@ internal sealed class StopFlush(ChronikNode? node, ObjectStoreSettings? store, I
 
     private readonly Stopwatch _spent = new();
 
-    public async Task RunAsync()
+    /// <summary>A restore point needs the clients, which must end their open transactions.</summary>
+    public Task BeginAsync() => RunAsync(needsPoint: true);
+
+    public Task FinishAsync() => RunAsync(needsPoint: false);
+
+    private async Task RunAsync(bool needsPoint)
     {
         if (store is null || node is not { IsAbandoned: false, Refused.IsCompleted: false }) return;
         _spent.Start();
-        Task<string?> flush = node.Backup.FlushNodeAsync(store.FlushTimeout - _spent.Elapsed);
+        Task<string?> flush = node.Backup.FlushNodeAsync(store.FlushTimeout - _spent.Elapsed, needsPoint);
         if (await Task.WhenAny(flush, Task.Delay(SilentWait)).ConfigureAwait(false) != flush)
             log.Say(LogLevel.Information, "stopping: copying the last records to the object store");
         string? left = await flush.ConfigureAwait(false);

@@ -198,10 +198,12 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         ? RunAsync(context, new RestoreRequest(isDry, From: store))
         : FailAsync(context, StatusCodes.Status400BadRequest, "from names one store, as chronik.remote.store does");
 
-    private async Task RunAsync(HttpContext context, RestoreRequest request)
+    private Task RunAsync(HttpContext context, RestoreRequest request) =>
+        WithFlagAsync(context, "latest", isLatest => AnswerRestoreAsync(context, request with { IsLatest = isLatest }));
+
+    private async Task AnswerRestoreAsync(HttpContext context, RestoreRequest request)
     {
-        (RestorePlan plan, IReadOnlyList<string> notes) = await Node.Restore.RestoreAsync(request).ConfigureAwait(false);
-        RestoreAnswer answer = new(plan.ClusterId, [.. plan.Topics.Select(NodeBackup.Describe)]) { Notes = notes };
+        RestoreAnswer answer = (await Node.Restore.RestoreAsync(request).ConfigureAwait(false)).ToAnswer();
         await WriteAsync(context, StatusCodes.Status200OK, answer, ClusterJson.Default.RestoreAnswer).ConfigureAwait(false);
     }
 

@@ -1,9 +1,10 @@
 // Says how old the backup in the object store is, and what it lacks.
-import { bytes, count, duration, plural } from './format.js';
+import { bytes, count, duration, moment, plural } from './format.js';
 
 /**
  * @typedef {{store: string, secondsBehind: number, pendingBytes: number, lostObjects: number, problem?: string, uncopiedCount: number,
- *   uncopied: string[], unknownPartitions?: number, hasUnknownAge?: boolean, warnings?: string[]}} Backup
+ *   uncopied: string[], unknownPartitions?: number, hasUnknownAge?: boolean, warnings?: string[], restorableTo?: string,
+ *   heldBackBy?: string}} Backup
  */
 
 const namesMax = 5;
@@ -26,13 +27,19 @@ function stateOf({ secondsBehind, pendingBytes, lostObjects, problem, unknownPar
   return doubt ? `may be behind${doubt}` : 'is up to date';
 }
 
+/** @type {(backup: Backup) => string} */
+function restorePointOf({ restorableTo, heldBackBy }) {
+  const time = restorableTo ? ` It is restorable to ${moment(Date.parse(restorableTo))}.` : '';
+  return heldBackBy ? `${time} The next restore point waits for ${heldBackBy}.` : time;
+}
+
 /** @type {(backup: Backup, cluster: import('./outage.js').Cluster) => string} */
 export function backupSummary(backup, cluster) {
   const { store, uncopiedCount, uncopied } = backup;
   const age = stateOf(backup, doubtOf(backup, cluster));
   const more = uncopiedCount > namesMax ? ` and ${count(uncopiedCount - namesMax)} more` : '';
   const lacks = uncopiedCount > 0 ? ` It lacks ${plural(uncopiedCount, 'topic')}: ${uncopied.slice(0, namesMax).join(', ')}${more}.` : '';
-  return `The backup in ${store} ${age}.${lacks}`;
+  return `The backup in ${store} ${age}.${restorePointOf(backup)}${lacks}`;
 }
 
 /** @type {(backup?: Backup) => import('./outage.js').Finding[]} */

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Text;
 using Akka.Actor;
 using Chronik.Broker.Partitions;
@@ -5,6 +6,8 @@ using Chronik.Broker.Remote;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
+using Chronik.Protocol;
+using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Xunit;
@@ -25,6 +28,7 @@ internal static class BackupSteps
         HeartbeatInterval = TimeSpan.FromMilliseconds(20),
         PauseAfterFailure = TimeSpan.FromMilliseconds(100),
         CleaningDelay = TimeSpan.Zero,
+        PointPatience = TimeSpan.FromMilliseconds(500),
         RangeBytes = 5_000,
     };
 
@@ -61,6 +65,32 @@ internal static class BackupSteps
 
     public static Task EndAsync(NodeFixture node, Partition partition, long producer, bool isCommit) =>
         partition.AppendAsync(node.Buffers, TransactionMarkers.Build(producer, 0, isCommit, 0, 1_000)).WaitAsync(Eventually.Timeout);
+
+    public static RecordBatchBuilder Commits(params (string Topic, long Offset)[] commits)
+    {
+        RecordBatchBuilder batch = new();
+        foreach ((string topic, long offset) in commits)
+        {
+            batch.Add(
+                1_000, CoordinatorRecords.EncodeKey(new OffsetCommitKey { Group = "group", Topic = topic, Partition = 0 }),
+                CoordinatorRecords.EncodeValue(new OffsetCommitValue { Offset = offset, Metadata = "", ExpireTimestamp = -1 }, 4));
+        }
+
+        return batch;
+    }
+
+    /// <summary>The last committed offset of each topic.</summary>
+    public static Dictionary<string, long> CommitsIn(Partition offsets)
+    {
+        Dictionary<string, long> latest = [];
+        CommittedRecords.ForEach(offsets.View, (in RecordView record) =>
+        {
+            if (record.Value.Length == 0) return; // The coordinator may already have deleted the offset of an unknown topic.
+            latest[CoordinatorRecords.DecodeKey<OffsetCommitKey>(record.Key.ToArray()).Topic] =
+                CoordinatorRecords.DecodeValue<OffsetCommitValue>(record.Value.ToArray()).Offset;
+        });
+        return latest;
+    }
 
     public static Task ConfigureAsync(NodeFixture node, params (string Key, string Value)[] configs) =>
         SetAsync(node, ConfigResource.OfTopic("orders"), configs);
@@ -111,6 +141,21 @@ internal static class BackupSteps
     public static Task<VerifyAnswer> VerifyAsync(NodeFixture node) => node.Node.Backup.Verify(readsRecords: true, default).Result;
 
     public static Task VerifiedAsync(NodeFixture node) => Eventually.GetAsync(() => VerifyAsync(node), answer => answer.FaultCount == 0);
+
+    public static double Gauge(NodeFixture node, string name)
+    {
+        double found = 0;
+        using MeterListener listener = new();
+        listener.InstrumentPublished = (instrument, self) =>
+        {
+            if (instrument.Name == name && node.Storage.Meters.Owns(instrument)) self.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<double>((_, value, _, _) => found = value);
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => found = value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return found;
+    }
 
     public static List<string> RangeKeys(IObjectStore store, Partition partition) =>
         [.. store.List("topics/", default).Select(found => found.Key).Where(key => StoreKeys.RangeOf(partition.Id, key) is not null)];

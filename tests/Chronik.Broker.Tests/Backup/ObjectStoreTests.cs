@@ -7,9 +7,6 @@ using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.ObjectStore.Testing;
-using Chronik.Protocol;
-using Chronik.Protocol.Messages;
-using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 using Xunit;
 using static Chronik.Broker.Tests.BackupSteps;
@@ -256,7 +253,7 @@ public sealed class ObjectStoreTests
         }
 
         await using NodeFixture fresh = await StartAsync();
-        await fresh.Node.Restore.RestoreAsync(validateOnly: false);
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsLatest: true));
         Partition restored = await ServedAsync(fresh, "orders");
         Assert.Equal((2 + Gap, 2 + Gap), (restored.View.HighWatermark.Value, restored.View.LastStableOffset.Value));
         Assert.Equal(isCommit, !restored.View.Transactions.IsAborted(1, KafkaOffset.Zero));
@@ -284,7 +281,7 @@ public sealed class ObjectStoreTests
             lost = ObjectsOf(partition)[^1];
             await AppendInTransactionAsync(old, partition, producer: 1, sequence: 1);
             await EndAsync(old, partition, producer: 1, isCommit: true);
-            await UploadedAsync(partition);
+            await BackUpAsync(old);
         }
 
         _store.Delete([lost], default);
@@ -339,11 +336,10 @@ public sealed class ObjectStoreTests
             for (int i = 0; i < 10; i++) await old.AppendAsync(orders, $"{i}");
             await old.AppendAsync(lost, "a", "b");
             await old.AppendAsync(offsets, Commits(("orders", 7), ("lost", 2), ("unknown", 5)));
-            await UploadedAsync(orders);
-            await UploadedAsync(offsets);
+            await BackUpAsync(old);
         }
 
-        // The object with the group's commit was uploaded, but the one with the committed offset's record was not.
+        // The store has the group's commit, and has lost the object with the committed offset's record.
         string last = _store.Objects.Keys.Last(key => key.Contains("-0000000000000000010-", StringComparison.Ordinal));
         _store.Delete([last], default);
         await using NodeFixture fresh = await StartAsync();
@@ -351,13 +347,7 @@ public sealed class ObjectStoreTests
         Partition restored = await ServedAsync(fresh, "orders");
         Partition committed = await ServedAsync(fresh, TopicNames.ConsumerOffsets);
         await ServedAsync(fresh, "lost");
-        Dictionary<string, long> latest = [];
-        CommittedRecords.ForEach(committed.View, (in RecordView record) =>
-        {
-            if (record.Value.Length == 0) return; // The coordinator may already have deleted the offset of the unknown topic.
-            latest[CoordinatorRecords.DecodeKey<OffsetCommitKey>(record.Key.ToArray()).Topic] =
-                CoordinatorRecords.DecodeValue<OffsetCommitValue>(record.Value.ToArray()).Offset;
-        });
+        Dictionary<string, long> latest = CommitsIn(committed);
         Assert.Equal(Math.Min(7, restored.View.HighWatermark.Value - Gap), latest["orders"]);
         Assert.Equal(0, latest["lost"]);
         Assert.Equal(5, latest["unknown"]);
@@ -369,7 +359,7 @@ public sealed class ObjectStoreTests
         await using NodeFixture first = await StartAsync();
         Partition partition = await first.CreateAsync("orders", 1, Copied);
         await first.AppendAsync(partition, "one");
-        await UploadedAsync(partition);
+        await BackUpAsync(first);
         int objects = CountObjects();
 
         await using NodeFixture second = await StartAsync();
@@ -461,38 +451,10 @@ public sealed class ObjectStoreTests
     /// <summary>For how many seconds records have waited for their upload.</summary>
     private static double PendingAge(NodeFixture node) => Gauge(node, "chronik.remote.pending.age");
 
-    private static double Gauge(NodeFixture node, string name)
-    {
-        double found = 0;
-        using MeterListener listener = new();
-        listener.InstrumentPublished = (instrument, self) =>
-        {
-            if (instrument.Name == name && node.Storage.Meters.Owns(instrument)) self.EnableMeasurementEvents(instrument);
-        };
-        listener.SetMeasurementEventCallback<double>((_, value, _, _) => found = value);
-        listener.SetMeasurementEventCallback<long>((_, value, _, _) => found = value);
-        listener.Start();
-        listener.RecordObservableInstruments();
-        return found;
-    }
-
     private List<string> ObjectsOf(Partition partition) =>
         [.. _store.Objects.Keys.Where(key => StoreKeys.RangeOf(partition.Id, key) is not null)];
 
-    private int CountObjects() => _store.Objects.Keys.Count(key => !key.StartsWith("alive/", StringComparison.Ordinal));
-
-    private static RecordBatchBuilder Commits(params (string Topic, long Offset)[] commits)
-    {
-        RecordBatchBuilder batch = new();
-        foreach ((string topic, long offset) in commits)
-        {
-            batch.Add(
-                1_000, CoordinatorRecords.EncodeKey(new OffsetCommitKey { Group = "group", Topic = topic, Partition = 0 }),
-                CoordinatorRecords.EncodeValue(new OffsetCommitValue { Offset = offset, Metadata = "", ExpireTimestamp = -1 }, 4));
-        }
-
-        return batch;
-    }
+    private int CountObjects() => _store.Objects.Keys.Count(key => key.Split('/')[0] is not ("alive" or "points"));
 
     /// <summary>A store whose credentials do not allow deletions.</summary>
     private sealed class NoDeleteStore(IObjectStore store) : IObjectStore

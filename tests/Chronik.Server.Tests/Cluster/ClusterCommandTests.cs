@@ -107,6 +107,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         """)]
     [InlineData("balance --dry-run --json", "POST /cluster/balance?dry-run=true", Plan + "\n")]
     [InlineData("restore --no-wait --json", "POST /cluster/restore", null)]
+    [InlineData("restore --latest --no-wait", "POST /cluster/restore?latest=true", null)]
     [InlineData("restore --force --no-wait", "POST /cluster/restore?force=true", null)]
     [InlineData("restore --from s3://b/a&b --dry-run", "POST /cluster/restore/trial?from=s3%3A%2F%2Fb%2Fa%26b&dry-run=true", null)]
     [InlineData("restore --dry-run", "POST /cluster/restore?dry-run=true", """
@@ -115,6 +116,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
           t, 2 partitions: 9 records, the last ones copied at 2026-12-24 18:00:00 UTC; 1 more are missing
           u, 1 partitions: no records: they are lost
 
+        There is no restore point, so transactions may come back in part, and groups may skip work.
         Later records are lost. Transactions that were still open are aborted.
 
         """)]

@@ -33,6 +33,7 @@ internal static class MetricTable
         ["chronik.raft.append.entries"] = ["direction"],
         ["chronik.remote.requests"] = ["operation"],
         ["chronik.remote.errors"] = ["operation"],
+        ["chronik.remote.point.age"] = ["held_by"],
     };
 
     /// <summary>The file of the test that changes the metric, and the checked text in it.</summary>

@@ -37,6 +37,7 @@ internal sealed class DeletionChecker(Simulation sim, RestoreChecker restore)
     /// <summary>A plan costs too much to be made for each object.</summary>
     private static bool MayCount(Deletion deletion, string key, bool isDeleted)
     {
+        if (key.StartsWith("points/", StringComparison.Ordinal)) return !isDeleted;
         if (deletion.To is null) return !isDeleted && key.StartsWith(StoreKeys.Clusters, StringComparison.Ordinal);
         PartitionId id = deletion.Group.Id;
         if (StoreKeys.RangeOf(id, key) is { } range) return isDeleted || range.LogStart > deletion.From;

@@ -16,7 +16,8 @@ internal sealed class FormerRecords
     /// <param name="start">
     /// The final start of the lost log. The old cluster may have run on, and deleted records that were to be restored.
     /// </param>
-    public FormerRecords(RaftGroupChecker lost, int epoch, KafkaOffset end, Func<KafkaOffset> start)
+    /// <param name="cut">Not null if the restore aborts the transactions that are open there.</param>
+    public FormerRecords(RaftGroupChecker lost, int epoch, KafkaOffset end, Func<KafkaOffset> start, long? cut = null)
     {
         _lost = lost.Records;
         _start = start;
@@ -24,7 +25,7 @@ internal sealed class FormerRecords
         HighestTerm = Math.Max(lost.Elections.HighestTerm, lost.Records.Former?.HighestTerm ?? 0);
         End = end.Value;
         _offsetOf = [.. lost.Records.Offsets];
-        _aborted = [.. lost.Records.Aborted];
+        _aborted = [.. lost.Records.Aborted, .. lost.Records.OpenAt(cut)];
         UsedEnd = Math.Max(lost.CommittedEnd, _lost.Former?.UsedEnd ?? 0);
         if (_lost.Former is not { } before) return;
         // The lost cluster may itself have been a restored one, and incomplete.

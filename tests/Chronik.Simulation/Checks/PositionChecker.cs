@@ -32,6 +32,12 @@ internal sealed class PositionChecker
         foreach (Work work in _firstArrivals.Keys.Where(work => work.Source == source)) Require(work);
     }
 
+    /// <summary>The records that the positions of a plan have passed, each with its first delivery or letter.</summary>
+    public IEnumerable<(LogPlace Source, LogPlace Arrival)> PassedIn(RestorePlan plan) =>
+        from one in _firstArrivals
+        where IsPassed(one.Key, PositionOf(one.Key, plan.Find(one.Key.Source.Id).Positions))
+        select (new LogPlace(one.Key.Source, one.Key.Offset), new LogPlace(one.Value.Target, one.Value.Offset));
+
     /// <summary>The surviving node may lack deliveries and letters.</summary>
     public void TakenOver()
     {
@@ -53,13 +59,21 @@ internal sealed class PositionChecker
         }
     }
 
+    private static long PositionOf(Work work, StoredPositions? stored) =>
+        (work.IsLetter ? stored?.ShareStarts?.GetValueOrDefault(ShareClient.GroupId) : stored?.Schedule?.Oldest) ?? 0;
+
+    private bool IsPassed(Work work, long position)
+    {
+        if (work.Offset >= position || work.Offset < work.Source.GivenUpTo || work.Source.IsDeleted) return false;
+
+        // A position may pass a record that was cancelled after its time. A later schedule.resume.at still delivers it.
+        return work.IsLetter || !_sim.Workloads.OfType<ScheduleClient>().Any(client => client.IsCancelled(work.Source, work.Offset));
+    }
+
     private void Require(Work work)
     {
-        StoredPositions? stored = _stored.GetValueOrDefault(work.Source);
-        long position = (work.IsLetter ? stored?.ShareStarts?.GetValueOrDefault(ShareClient.GroupId) : stored?.Schedule?.Oldest) ?? 0;
-        if (work.Offset >= position || work.Offset < work.Source.GivenUpTo || work.Source.IsDeleted) return;
-        // A position may pass a record that was cancelled after its time. A later schedule.resume.at still delivers it.
-        if (!work.IsLetter && _sim.Workloads.OfType<ScheduleClient>().Any(client => client.IsCancelled(work.Source, work.Offset))) return;
+        long position = PositionOf(work, _stored.GetValueOrDefault(work.Source));
+        if (!IsPassed(work, position)) return;
         (Group target, long offset) = _firstArrivals[work];
         if (target.IsDeleted || !target.FirstConfig.IsRemote || _paused.Contains(target.Topic)) return;
         if (_sim.Store!.Check.Of(target).Reaches(new KafkaOffset(offset + 1))) return;

@@ -86,6 +86,9 @@ internal sealed class RecordChecker
 
     public IReadOnlySet<long> Aborted => _transactions.Aborted;
 
+    /// <summary>The records that a cut aborts; none without a cut.</summary>
+    public HashSet<long> OpenAt(long? cut) => cut is { } end ? _transactions.OpenAt(end) : [];
+
     /// <summary>Readers with read_committed must skip exactly the aborted records.</summary>
     public void ShowsAborted(int node, long start, long end, Func<long, KafkaOffset, bool> isAborted)
     {

@@ -57,7 +57,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
     {
         if (StoreKeys.RangeOf(group.Id, key) is not { } range) return false;
         if (_ranges.Contains(range) || (!IsRestored && restores.Chosen().Contains(range))) return true;
-        bool isOnlyCopy = Records.IsLeftBehind(range);
+        bool isOnlyCopy = Records.IsLeftBehind(range) || restores.HasCutOff(range);
         return range.Next > LogStart && (isOnlyCopy || _replaced.Contains(range));
     }
 
@@ -162,6 +162,7 @@ internal sealed class RemoteRangeChecker(Simulation sim, Group group, Bucket buc
         if (group.Topic == Topics.Undone) sim.Undo!.RequireKept(group, _restored);
         History.KeepOnly(_restored);
         Records.RequireRestored(LogStart.Value);
+        if (restores.CutRecords > 0) sim.Used.Add(Feature.PointCuts);
         if (restores.LocalStart is not null) sim.Used.Add(Feature.LocalParts);
         if (restores.Positions is { Schedule.Mark: > 0 } or { ShareStarts: not null }) sim.Used.Add(Feature.Positions);
     }

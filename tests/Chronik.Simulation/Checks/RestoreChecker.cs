@@ -29,15 +29,20 @@ internal sealed class RestoreChecker
         };
     }
 
+    public bool HasPoint => _store.List(RestorePoint.Prefix(StoreKeys.LatestOwner(_store, default)), default).Any();
+
+    public bool IsAlwaysCopied(Group group) =>
+        group is { FirstConfig.IsRemote: true, IsDeleted: false } && !_paused.Contains(group.Topic) && !_sim.Store!.Check.Of(group).HasLost;
+
     /// <summary>Where the committed records of each copied partition end now, as far as a leader has shown them.</summary>
     public Dictionary<Group, long> Committed() => _ends.ToDictionary(one => one.Key, one => Math.Min(one.Value, one.Key.ShownEnd));
 
     /// <summary>Null if the store has nothing to restore.</summary>
-    public RestorePlan? Plan()
+    public RestorePlan? Plan(bool isLatest = false)
     {
         try
         {
-            return new RestorePlanner(_store, StoreKeys.LatestOwner(_store, default), requests: 1, default).PlanRestore();
+            return new RestorePlanner(_store, StoreKeys.LatestOwner(_store, default), requests: 1, default).PlanRestore(isLatest);
         }
         catch (ObjectStoreException)
         {

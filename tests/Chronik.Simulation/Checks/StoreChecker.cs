@@ -26,6 +26,7 @@ internal sealed class StoreChecker
         _owner = Math.Max(1, bucket.List(Bucket.Owners, late: 0).Count);
         _positions = new PositionChecker(sim);
         Restore = new RestoreChecker(sim, bucket);
+        Consistency = new ConsistencyChecker(sim, Restore, _positions);
         _deletions = new DeletionChecker(sim, Restore);
         sim.Topics.Deleted += _deletions.TopicDeleted;
         bucket.Created = Created;
@@ -67,6 +68,8 @@ internal sealed class StoreChecker
     public bool IsWhole => Partitions.All(IsServing);
 
     public RestoreChecker Restore { get; }
+
+    public ConsistencyChecker Consistency { get; }
 
     /// <summary>False after a take-over that leaves a gap, because neither the node nor the store has some records.</summary>
     public bool CanFollow { get; private set; } = true;
@@ -144,6 +147,7 @@ internal sealed class StoreChecker
         }
 
         _deletions.StoreChanged(key, isDeleted: false);
+        if (IsBelow(RestorePoint.Prefix(_owner))) Consistency.Check();
 
         bool IsBelow(string prefix) => key.StartsWith(prefix, StringComparison.Ordinal);
     }

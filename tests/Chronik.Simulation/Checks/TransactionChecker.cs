@@ -23,6 +23,15 @@ internal sealed class TransactionChecker
         all.AddRange(offsets);
     }
 
+    /// <summary>The offsets of the records before an end whose markers are not before it.</summary>
+    public HashSet<long> OpenAt(long end)
+    {
+        TransactionChecker earlier = new();
+        earlier._seen.AddRange(_seen);
+        earlier.Lose(end);
+        return [.. earlier._open.Values.SelectMany(offsets => offsets)];
+    }
+
     /// <summary>Forgets everything from an offset on.</summary>
     public void Lose(long from)
     {

@@ -9,4 +9,8 @@ public sealed class StoreTests
     [Fact]
     [Trait("Tier", "2")]
     public void A_cluster_that_lost_all_disks_is_restored_from_the_store_repeatedly() => Scenario.Seeds(RunKind.Store, 6, first: 5);
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public void A_restore_has_whole_transactions_and_skips_no_work() => Scenario.Seeds(RunKind.Points, 10);
 }

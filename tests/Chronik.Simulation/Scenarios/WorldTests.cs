@@ -35,6 +35,10 @@ public sealed class WorldTests(ITestOutputHelper output)
         RequireSeedWith(Feature.LocalParts, run => run.Store is { LocalBytes: >= 0 });
 
     [Fact]
+    public void A_default_seed_cuts_records_after_a_restore_point() =>
+        RequireSeedWith(Feature.PointCuts, run => run is { HasTransactions: true, Store.LosesAllAtOnce: true });
+
+    [Fact]
     public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
 
     [Fact]

@@ -17,8 +17,10 @@ internal sealed class LostCluster
         Bucket.Settle();
         Number = (lost.Former?.Number ?? 1) + 1;
         ClusterId = $"cluster {Number}";
+        lost.Store.Check.Consistency.Check();
+        RestorePlan? latest = lost.Store.Check.Restore.Plan(isLatest: true);
         Plan = new OperatorRestore(lost, ClusterId).Run();
-        RequirePlanned(lost);
+        RequirePlanned(lost, latest!);
     }
 
     /// <summary>Null when the cluster was lost before it wrote anything to restore, or the checks have ended.</summary>
@@ -40,7 +42,7 @@ internal sealed class LostCluster
     {
         Group group = _lost.Topics.Find(id)!;
         RemoteRangeChecker copy = _lost.Store!.Check.Of(group);
-        return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, Start);
+        return new FormerRecords(group.Check, Plan.Epoch, Plan.Find(id).End, Start, Plan.Find(id).Cut);
 
         // A partition that was lost during its own restore has no start yet.
         KafkaOffset Start() => !copy.IsRestored && group.Check.Records.Former is { } former ? new KafkaOffset(former.Start) : copy.LogStart;
@@ -52,14 +54,14 @@ internal sealed class LostCluster
     public T Clients<T>()
         where T : IWorkload => _lost.Workloads.OfType<T>().Single();
 
-    /// <summary>Every range that a log named must be in the plan.</summary>
-    private void RequirePlanned(Simulation lost)
+    /// <summary>Every range that a log named must be in the plan, unless the restore point cuts it.</summary>
+    private void RequirePlanned(Simulation lost, RestorePlan latest)
     {
         foreach (Group group in lost.Topics.Living.Skip(1))
         {
             RemoteRangeChecker named = lost.Store!.Check.Of(group);
             if (named.Ranges.Count == 0) continue; // All records were deleted, so the partition starts empty.
-            RestoredPartition restored = Plan.Find(group.Id);
+            RestoredPartition restored = (Plan.Find(group.Id).CutRecords is null ? Plan : latest).Find(group.Id);
             if (restored.End < named.ListedEnd)
                 throw new SimulationFailure($"group {group.Check.Name} is restored up to {restored.End}, its ranges end at {named.End}");
             KafkaOffset begin = restored.Begin;

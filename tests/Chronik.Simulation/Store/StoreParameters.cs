@@ -61,6 +61,9 @@ internal sealed record StoreParameters
     /// <summary>True if an operator runs 'topic restore'.</summary>
     public bool HasUndo { get; init; }
 
+    /// <inheritdoc cref="Parameters.HasConsumer"/>
+    public bool HasConsumer { get; init; }
+
     /// <summary>True when all disks are lost while faults continue.</summary>
     public bool LosesAllAtOnce { get; init; }
 
@@ -104,6 +107,7 @@ internal sealed record StoreParameters
             Hangs = random.Chance(0.5),
             BackupEvery = random.Chance(0.5) ? random.Logarithmic(1_000_000, 10_000_000) : 0,
             HasUndo = random.Chance(0.5),
+            HasConsumer = seed % 3 > 0,
         };
         if (random.Chance(0.2)) quick = quick with { DeadlineMicros = random.Between(2_000_000, 15_000_000), Delays = quick.Delays / 10 };
         if (random.Chance(0.3)) quick = quick with { KeepMicros = (long)Production.KeepDeleted.TotalMicroseconds };

@@ -1,3 +1,4 @@
+using Chronik.Broker.Coordinators;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
@@ -16,6 +17,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
     private readonly Simulation _sim;
     private readonly Node _node;
     private readonly SimRandom _random;
+    private readonly PointCalls _points;
     private readonly List<NodeThread> _threads = [];
     private readonly Stack<Action<Action<CancellationToken>>> _idle = []; // Each gives work to a thread that waits for some.
     private BackupScheduler? _scheduler;
@@ -26,6 +28,7 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
         _sim = sim;
         _node = node;
         _random = random;
+        _points = new PointCalls(sim, node, random);
         Options = OptionsOf(sim, random);
         PlanRun(node.Storage!.Identity.IsTakingOver ? 0 : sim.Parameters.Store!.CheckMicros);
     }
@@ -91,10 +94,18 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
         NodeThread.Current.Pause(_random.Between(0, MailboxMicros));
         IEnumerable<Node> answering = _sim.Nodes.Where(node => node.Store is not null && _random.Chance(0.9));
         IEnumerable<CopyDescribed> copies = answering.SelectMany(node => node.Services!.Backups.Answer(request).Copies);
-        bool lies = _sim.Plant.Shell == (request.Flushes ? ShellFault.EndBackupEarly : ShellFault.PositionBeforeCopy)
-            && (request.Flushes || request is { Hurries: true, Topics.Count: 1 });
+        bool lies = _sim.Plant.Shell switch
+        {
+            ShellFault.EndBackupEarly => request is { Hurries: true } and ({ Flushes: true } or { Topics.Count: > 1 }),
+            ShellFault.PositionBeforeCopy => request is { Flushes: false, Hurries: true, Topics.Count: 1 },
+            ShellFault.PublishBeforeCopy => request is { Flushes: false, Topics.Count: > 1 },
+            _ => false,
+        };
         return [.. copies.Select(copy => lies ? copy with { CopiedTo = copy.End } : copy), .. DescribeEmpty(request)];
     }
+
+    IReadOnlyList<PointAnswer> IReplicaCalls.AskForPoint(
+        PointRequest request, IReadOnlyCollection<NodeId>? nodes, CancellationToken cancellation) => _points.Ask(request, nodes);
 
     void IReplicaCalls.ReportDamage(Partition partition, string reason) => _node.Plan(
         _random.Between(0, MailboxMicros), () => _node.Replicas[_sim.IndexOf(partition.Id)]?.Suspect(reason));
@@ -173,10 +184,17 @@ internal sealed class StoreWorker : IReplicaCalls, IJobThreads
         _sim.Store.Backup.CheckStatus(_node);
     }
 
+    private void TellCoordinator(PartitionId id, HoldRequest request)
+    {
+        if (_sim.Plant.Shell == ShellFault.SkipHold) request.Hold.IsQuiet = true;
+        else (_node.Replicas[_sim.IndexOf(id)]?.Leadership.Coordinator as TransactionHost)?.Tell(request);
+    }
+
     private BackupScheduler CreateScheduler()
     {
         NodeServices services = _node.Services!;
         Status = new ObjectStoreStatus(services.Context.Storage.Meters) { Measure = services.Backups.Measure };
+        services.Backups.Points.TellCoordinator = TellCoordinator;
         BackupContext context = new(services.Backups, this, Options, Status, new StoreLog(_sim, _node));
         return new BackupScheduler(context, this, new Random(_random.Next(int.MaxValue)));
     }

@@ -34,4 +34,5 @@ internal enum Feature
     UpToDate,
     Undo,
     StoreTakenOver,
+    PointCuts,
 }

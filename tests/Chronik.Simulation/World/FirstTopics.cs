@@ -30,6 +30,7 @@ internal sealed class FirstTopics
         if (_run.HasVersions) AddEvents();
         if (_run.HasSchedule) Add(Topics.Later, 1 + _random.Next(2), [.. ScheduleClient.Settings], Wishes());
         if (_run.HasLetters) AddLetters();
+        if (_run.HasConsumer) Add(Topics.Offsets, 1, [], []);
     }
 
     /// <summary>The records that create the topics.</summary>

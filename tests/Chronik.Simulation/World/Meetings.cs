@@ -13,7 +13,7 @@ internal sealed class Meetings
         from one in All
         from other in All
         where one < other && (other < Feature.Rewrites || one == Feature.Store) && _runs[(int)one, (int)other] == 0
-        where other is not (Feature.LocalParts or Feature.Undo or Feature.StoreTakenOver) // Few seeds have them; each has its own test.
+        where other is not (Feature.LocalParts or >= Feature.Undo) // Few seeds have them; each has its own test.
         select (one, other);
 
     public void Add(IReadOnlySet<Feature> used)

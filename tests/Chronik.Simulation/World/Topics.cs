@@ -19,8 +19,11 @@ internal sealed class Topics
     public const string Undone = "undone";
     public const string Events = "events";
     public const string Later = "later";
-    public const string TransactionLog = "transaction-log";
+    public const string TransactionLog = TopicNames.TransactionState;
     public const string GroupLog = "group-log";
+
+    /// <summary>In runs with a store: each record stands for a committed offset.</summary>
+    public const string Offsets = TopicNames.ConsumerOffsets;
 
     public static readonly string[] Letters = ["dlq.a", "dlq.b"];
 
@@ -166,7 +169,8 @@ internal sealed class Topics
         _byId.Add(group.Id, group);
         All.Add(group);
         Living.Add(group);
-        if (!group.IsMetadata && group.Topic is not (TransactionLog or GroupLog or TopicNames.Schemas or Undone)) OfClients.Add(group);
+        if (!group.IsMetadata && group.Topic is not (TransactionLog or GroupLog or Offsets or TopicNames.Schemas or Undone))
+            OfClients.Add(group);
         _added?.Invoke(group);
     }
 }

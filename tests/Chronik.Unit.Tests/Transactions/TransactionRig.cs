@@ -110,6 +110,15 @@ internal sealed class TransactionRig
         Step(Core.Tick);
     }
 
+    public CommitHold Hold(int limitMs)
+    {
+        CommitHold hold = new(limitMs);
+        Step(() => Core.HoldCommits(hold));
+        return hold;
+    }
+
+    public void Release(CommitHold hold) => Step(() => Core.ReleaseCommits(hold));
+
     public void Commit(KafkaError remark = KafkaError.None)
     {
         while (_held.Count > 0)

@@ -33,12 +33,16 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     private readonly NodeContext _node = local.Node;
     private readonly long _began = local.Node.Time.GetTimestamp();
     private readonly Dictionary<PartitionId, BarrierMark> _open = [];
+    private readonly Dictionary<PartitionId, BarrierMark> _all = [];
     private long? _metadataEnd;
     private long? _polledAt;
     private bool _hasMarks;
 
     /// <summary>Null for all topics.</summary>
     public IReadOnlyCollection<TopicId>? Topics { get; init; }
+
+    /// <summary>If not null, the barrier waits only for these partitions, up to these offsets.</summary>
+    public IReadOnlyDictionary<PartitionId, long>? Ends { get; init; }
 
     /// <summary>False to wait for the uploads that come by themselves.</summary>
     public bool Hurries { get; init; } = true;
@@ -47,10 +51,14 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     public bool HasMissedRecords { get; private set; }
 
     /// <summary>The number of partitions that the barrier waits for, or has waited for.</summary>
-    public int Count { get; private set; }
+    public int Count => _all.Count;
 
     /// <summary>The partitions that the barrier still waits for.</summary>
     public IReadOnlyCollection<BarrierMark> Open => _open.Values;
+
+    /// <summary>The one of them that is most likely to hold up the others.</summary>
+    public BarrierMark? Slowest =>
+        Open.FirstOrDefault(mark => !mark.HasLeader) ?? Open.FirstOrDefault(mark => mark.OffsetsLeft > 0) ?? Open.FirstOrDefault();
 
     /// <summary>The partitions that a stop does not wait for, because no leader has answered.</summary>
     public List<BarrierMark> Leaderless { get; } = [];
@@ -65,6 +73,8 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
     public long AdvancedAt { get; private set; } = local.Node.Time.GetTimestamp();
 
     private bool IncludesState => scope is BarrierScope.Everything or BarrierScope.BeforeStop;
+
+    public CopyDescribed? LastAnswerOf(PartitionId id) => _all.GetValueOrDefault(id)?.Last;
 
     /// <summary>A barrier that has waited for long is asked seldom.</summary>
     public bool IsPollDue(TimeSpan shortest, TimeSpan longest) =>
@@ -119,14 +129,15 @@ internal sealed class BackupBarrier(PartitionBackups local, IReplicaCalls replic
         }
 
         if (IncludesState) Mark(PartitionId.Metadata, TopicNames.ClusterMetadata);
-        Count = _open.Count;
         _hasMarks = true;
         return true;
 
         void Mark(PartitionId id, string topic)
         {
             if (scope == BarrierScope.BeforeStop && local.Partitions.Find(id) is null) return;
-            _open[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope);
+            if (Ends?.ContainsKey(id) == false) return;
+            _all[id] = new BarrierMark(id, new TopicPartition(topic, id.Partition), scope, Ends?[id]);
+            _open[id] = _all[id];
         }
     }
 

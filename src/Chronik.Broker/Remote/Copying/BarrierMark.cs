@@ -3,7 +3,8 @@ using Chronik.Model;
 namespace Chronik.Broker.Remote;
 
 /// <summary>What a <see cref="BackupBarrier"/> wants of one partition: the state in its leader's first answer.</summary>
-internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierScope scope)
+/// <param name="wantedEnd">If not null, it counts in place of the end in that answer.</param>
+internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierScope scope, long? wantedEnd)
 {
     private CopyDescribed? _first;
     private bool _hasPositions;
@@ -22,7 +23,7 @@ internal sealed class BarrierMark(PartitionId id, TopicPartition name, BarrierSc
     public CopyDescribed? Last { get; private set; }
 
     /// <summary>The store must have the records before it; null until a leader has answered.</summary>
-    public long? WantedEnd { get; private set; }
+    public long? WantedEnd { get; private set; } = wantedEnd;
 
     /// <summary>The offsets that the store still lacks.</summary>
     public long OffsetsLeft => NeedsRecords && id != PartitionId.Metadata ? Math.Max(0, WantedEnd - Last?.CopiedTo ?? 0) : 0;

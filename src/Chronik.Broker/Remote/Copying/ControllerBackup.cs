@@ -16,6 +16,10 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     private Term? _term; // Null unless this node is the controller.
     private (long Since, TimeSpan Wait)? _cleaning; // Null if the store has no deleted topics.
 
+    /// <summary>Null unless this node is the controller at level 7, and has described the cluster in the store.</summary>
+    public PointPublisher? Points =>
+        _node.Level >= FeatureLevel.Verifiable && _term is { Key: not null, Log.View.IsLeader: true } term ? term.Points : null;
+
     private bool IsHeartbeatDue => _node.Level >= FeatureLevel.Recoverable && heartbeat.IsDue;
 
     /// <summary>Call it in each scan.</summary>
@@ -27,7 +31,8 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
             return;
         }
 
-        if (_term?.View.Epoch != view.Epoch) _term = new Term(log, view, new ClusterDescription(context, view.Epoch));
+        if (_term?.View.Epoch != view.Epoch)
+            _term = new Term(log, view, new(context, view.Epoch), new PointPublisher(context, deletions, log, view.Epoch));
         Term term = _term!;
         if (context.Options.PlantedFault == CopyFault.DropTopicBeforeCopy) term.Released.UnionWith(term.Deleted.Keys);
         foreach (Guid topic in term.Deleted.Keys.Where(topic => !term.Released.Contains(topic)))
@@ -102,6 +107,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     {
         if (written.Key != term.Key) _cleaning = (_node.Time.GetTimestamp(), context.Options.CleaningDelay);
         term.Key = written.Key;
+        term.Points.Described = written.Topics;
         term.Deleted = written.Topics.Select(topic => topic.Id).Where(id => !image.TopicsById.ContainsKey(new TopicId(id)))
             .ToDictionary(id => id, id => term.Deleted.GetValueOrDefault(id, term.DescribedTo));
         term.Released.IntersectWith(term.Deleted.Keys);
@@ -112,7 +118,7 @@ internal sealed class ControllerBackup(BackupContext context, StoreHeartbeat hea
     }
 
     /// <summary>One leadership of the metadata's log.</summary>
-    private sealed record Term(Partition Log, PartitionView View, ClusterDescription Description)
+    private sealed record Term(Partition Log, PartitionView View, ClusterDescription Description, PointPublisher Points)
     {
         /// <summary>True once the store is known to have nothing from this controller's future.</summary>
         public bool HasBegun { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }

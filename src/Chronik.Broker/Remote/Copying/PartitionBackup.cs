@@ -93,6 +93,9 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
 
     public PendingPositions Positions { get; } = new();
 
+    /// <summary>Null unless the cleaning waits for a restore point.</summary>
+    public PinnedObjects? Pinned { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>False until this leader tries to write a range.</summary>
     public bool HasWritten { get; set; }
 
@@ -226,10 +229,6 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         }
     }
 }
-
-/// <summary>A past state of a log. The store has all records that were written in the cluster before that time.</summary>
-/// <param name="Remote">The ranges at that time; null if only the start is known.</param>
-internal sealed record SettledLog(KafkaOffset Start, RemoteLog? Remote);
 
 /// <param name="Since">A timestamp at which the store had all records of that time, if none of them is inherited.</param>
 /// <param name="InheritedTo">The age of the records before it is unknown. Unknown before the first look.</param>

@@ -24,6 +24,8 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
 
     public LocalPartitions Partitions => partitions;
 
+    public NodePoints Points => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(node, partitions, () => Hurried?.Invoke()));
+
     /// <summary>Checks before this timestamp are out of date.</summary>
     public long CheckWantedAt => Volatile.Read(ref _checkWantedAt);
 
@@ -58,6 +60,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
             PartitionView view = partition.View;
             if (!IsLed(view)) continue;
             sum = sum.Plus(partition.Id == PartitionId.Metadata ? MeasureMetadata(view) : Measure(Find(partition, view), view));
+            sum = sum.Plus(Points.Published.Measure(partition, view));
         }
 
         return sum;
@@ -91,7 +94,7 @@ internal sealed class PartitionBackups(NodeContext node, LocalPartitions partiti
     }
 
     /// <summary>A follower, or a leader without its lease, may not have heard that the restore is over.</summary>
-    private static bool IsRestoredHere(Partition partition, PartitionView view) =>
+    public static bool IsRestoredHere(Partition partition, PartitionView view) =>
         view is { IsRestoring: true, Leader.IsSome: false } && partition is { Restore: not null, Lease: null or { IsValid: true } };
 
     private IEnumerable<PartitionId> PartitionsOf(Guid topic)

@@ -54,7 +54,7 @@ internal sealed class PendingPositions
     private sealed record Saved(long At, ShareStates? Shares, ScheduleCursor? Cursor);
 }
 
-internal readonly record struct PositionSources(ShareStates Shares, bool IsCopied, ScheduleCursor? Cursor, long? End, int? Epoch);
+internal readonly record struct PositionSources(PartitionPositions Positions, long? End, int? Epoch);
 
 /// <summary>Positions that are written once the store has the deliveries and dead letters that they have passed.</summary>
 /// <param name="TakenAt">The timestamp at which the log had them.</param>

@@ -2,7 +2,6 @@ using Chronik.Broker.Partitions;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore;
-using Chronik.Protocol.RecordBatches;
 using Chronik.Replication;
 
 namespace Chronik.Broker.Remote;
@@ -107,28 +106,6 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         }
     }
 
-    private static StoredPositions Describe(PositionSources sources) => new()
-    {
-        // A partition without a copy comes back empty. Its groups must still get the first new record.
-        ShareStarts = sources.Shares.Groups.IsEmpty ? null : new(
-            sources.Shares.Groups.ToDictionary(group => group.Key, group => sources.IsCopied ? group.Value.Start.Value : 0),
-            StringComparer.Ordinal),
-        Schedule = Describe(sources.Cursor),
-        End = sources.End,
-        Epoch = sources.Epoch,
-    };
-
-    private static StoredCursor? Describe(ScheduleCursor? cursor) =>
-        cursor is null ? null : new(cursor.Oldest, cursor.Mark, cursor.Last.DueMs, cursor.Last.Offset)
-        {
-            Ahead = Describe(cursor.Ahead),
-            RepeatsTo = cursor.RepeatsTo > cursor.Oldest ? cursor.RepeatsTo : null,
-        };
-
-    /// <summary>A move keeps its time when it gets another producer id or target, or loses cancelled records.</summary>
-    private static bool IsSame(RecordMove one, RecordMove other) =>
-        new RecordBatchView(one.Batch).MaxTimestamp == new RecordBatchView(other.Batch).MaxTimestamp;
-
     private static IEnumerable<string> GroupsOf(StoredPositions positions) => positions.ShareStarts?.Keys.AsEnumerable() ?? [];
 
     private void Update(PendingPositions positions, PositionSources sources)
@@ -137,7 +114,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         positions.ListedFor = context.CheckedSince;
         if (sources == positions.Sources) return;
         positions.Sources = sources;
-        positions.Current = Describe(sources);
+        positions.Current = sources.Positions.ToStored() with { End = sources.End, Epoch = sources.Epoch };
         positions.CurrentChecksum = positions.Current.Checksum();
     }
 
@@ -147,8 +124,7 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
         if (positions.SavedAt is { } at) positions.WereStored(at);
         if (positions.Next is null && IsTime(backup)) positions.Next = new(positions.Current, now, [.. view.Moves.Open.Values]);
         if (positions.Next is not { } next) return;
-        bool isMoving = next.Barriers is null && next.Moves.Exists(move => view.Moves.Open.Values.Any(open => IsSame(move, open)));
-        if (isMoving) return;
+        if (next.Barriers is null && PartitionPositions.IsAnyOpen(next.Moves, view)) return;
         next.Barriers ??= [.. TargetsOf(next.Positions, view).OrderBy(topic => topic.Id.Value).Select(BarrierFor)];
         if (next.Barriers.Count > 0) _waiting.Add(next);
     }
@@ -163,23 +139,13 @@ internal sealed class PositionUpload(BackupContext context, StoreDeletions delet
 
     private PositionSources SourcesOf(PartitionId id, PartitionView view)
     {
-        bool hasCopy = view.Config.IsCopied || !view.Remote.Ranges.IsEmpty;
         long knownEnd = Math.Max(view.Remote.Ranges.IsEmpty ? 0 : view.Remote.End.Value, _ownership.Plan?.Find(id).Resume.Value ?? 0);
         long end = view.HighWatermark.Value;
         int epoch = view.Epoch.Value;
         return new PositionSources(
-            view.Shares, hasCopy, hasCopy ? CursorOf(id, view) : null,
+            PartitionPositions.Of(_node, id, view),
             End: end - knownEnd >= EndStep ? end - (end % EndStep) : null,
             Epoch: epoch - (_ownership.Plan?.Epoch ?? 0) >= EpochStep ? epoch - (epoch % EpochStep) : null);
-    }
-
-    /// <summary>Null if a restore would lack the deliveries, or if the schedule still waits for its time after the last one.</summary>
-    private ScheduleCursor? CursorOf(PartitionId id, PartitionView view)
-    {
-        MetadataImage image = _node.Metadata.Image;
-        if (view.Config.Schedule is not { } schedule || !image.Topics.TryGetValue(schedule.Target, out TopicImage? target)) return null;
-        if (!RemoteConfigs.IsCopied(image, target, _node.Self, _node.Settings)) return null;
-        return view.Moves.Cursor ?? (id.Partition < view.Config.RestoredPartitions ? null : ScheduleCursor.Start);
     }
 
     /// <summary>A group may have had another topic for its letters a moment ago, so all such topics count.</summary>

@@ -90,6 +90,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
     {
         KafkaOffset next = from;
         long maxTimestamp = -1;
+        KafkaOffset transactionsTo = KafkaOffset.Zero;
         int lastSize = 0;
         _length = 0;
         while (next < until && _length < maxBytes)
@@ -102,6 +103,7 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
                 while (walk.Next < until && walk.MoveNext())
                 {
                     lastSize = (int)walk.Current.Size;
+                    if (walk.Current.IsTransactional) transactionsTo = walk.Next;
                     if (walk.Current.RecordCount > 0) maxTimestamp = Math.Max(maxTimestamp, walk.Current.MaxTimestamp);
                 }
 
@@ -121,7 +123,10 @@ internal sealed class RangeWriter(BackupContext context, ObjectBuffers buffers, 
         KafkaOffset first = new RecordBatchView(_content).BaseOffset;
         if (maxTimestamp < 0) maxTimestamp = context.Node.NowMs;
         // A restore obeys the start in the newest name, so the name must not have a deletion that does not count yet.
-        return new RemoteRange(first, next, view.Epoch, backup.Settled.Start, _length, maxTimestamp);
+        return new RemoteRange(first, next, view.Epoch, backup.Settled.Start, _length, maxTimestamp)
+        {
+            TransactionsTo = context.Node.Level >= FeatureLevel.Verifiable ? transactionsTo : KafkaOffset.Zero,
+        };
     }
 
     /// <summary>Compaction joins holes across the ends of objects.</summary>

@@ -10,8 +10,8 @@ namespace Chronik.Broker.Remote;
 /// deletion would bring back neither. Only the scheduler's thread calls this class.
 /// </summary>
 /// <remarks>
-/// One barrier serves all deletions that this node had seen when the barrier began. Later ones wait for the next. The barrier usually waits
-/// for the uploads that come by themselves, so retention causes no extra objects.
+/// Since level 7, a deletion waits for the next restore point. Below it, one barrier serves all deletions that this node had seen when the
+/// barrier began. Both usually wait for the uploads that come by themselves, so retention causes no extra objects.
 /// </remarks>
 internal sealed class DeletionGate(BackupContext context)
 {
@@ -20,24 +20,32 @@ internal sealed class DeletionGate(BackupContext context)
     private const int PollsInInterval = 10;
 
     private List<Action> _waiting = [];
-    private bool _isUrgent;
+    private PublishedPoint? _point;
     private Round? _round;
     private long? _hurriedAt; // When a round was last repeated in a hurry.
 
-    public void BeginScan()
+    public bool IsWaiting => _waiting.Count > 0;
+
+    public bool IsUrgent { get; private set; }
+
+    public void BeginScan(PublishedPoint point)
     {
+        if (point != _point)
+            foreach (Action release in point.Note?.Deletions ?? []) release();
+        _point = point;
         _waiting = [];
-        _isUrgent = false;
+        IsUrgent = false;
     }
 
-    /// <summary>Notes a start of the log that does not count yet.</summary>
+    /// <summary>Notes a start of the log that does not count yet, and objects that the last restore point may need.</summary>
     public void Observe(PartitionBackup backup, PartitionView view)
     {
+        bool isErasing = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
+        if (backup.Pinned is { IsReleased: false } pinned) Wait(pinned.Release, isUrgent: isErasing);
         if (backup.Settled.Start >= view.LogStartOffset || context.Node.Level < FeatureLevel.Recoverable) return;
         SettledLog log = new(view.LogStartOffset, view.Remote);
         if (context.Options.PlantedFault == CopyFault.DeleteBeforeCopy) backup.Settle(log);
         if (!backup.IsStartKnown || !PartitionBackup.HasCopy(view)) return;
-        bool isErasing = PartitionErasure.QuarterOf(view.Config) / IntervalsInQuarter < context.Options.UploadInterval;
         Wait(() => backup.Settle(log), isUrgent: isErasing || backup.Settled.Start < backup.Flush.LogStart);
     }
 
@@ -46,13 +54,14 @@ internal sealed class DeletionGate(BackupContext context)
     public void Wait(Action release, bool isUrgent)
     {
         _waiting.Add(release);
-        _isUrgent |= isUrgent;
+        IsUrgent |= isUrgent;
     }
 
     public void EndScan()
     {
-        if (_waiting.Count == 0) _round = null;
-        else if (_round is null || (_isUrgent && !_round.Barrier.Hurries)) _round = Begin(_waiting, _isUrgent, number: 1);
+        context.Backups.Points.Deletions = _waiting;
+        if (!IsWaiting || context.Node.Level >= FeatureLevel.Verifiable) _round = null;
+        else if (_round is null || (IsUrgent && !_round.Barrier.Hurries)) _round = Begin(_waiting, IsUrgent, number: 1);
     }
 
     public Job? NextPoll()

@@ -10,10 +10,15 @@ namespace Chronik.Broker.Remote;
 /// <param name="IsDry">True to change nothing, and only return the plan.</param>
 /// <param name="IsForced">True to take the store even if its cluster still runs.</param>
 /// <param name="From">Another store, which is only read; null for the cluster's own.</param>
-internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false, string? From = null);
+/// <param name="IsLatest">True to restore all that the store has, also after its restore point.</param>
+internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false, string? From = null, bool IsLatest = false);
 
 /// <param name="Notes">How the new cluster differs from the old one.</param>
-internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes);
+internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes)
+{
+    public RestoreAnswer ToAnswer() =>
+        new(Plan.ClusterId, [.. Plan.Topics.Select(NodeBackup.Describe)]) { Notes = Notes, RestoredTo = Plan.RestoredTo };
+}
 
 /// <summary>
 /// Restores a cluster that has lost its disks: makes this new cluster the owner of the store, and creates the topics. The partitions'
@@ -68,7 +73,7 @@ public sealed class ClusterRestore
 
     /// <summary>As <see cref="RestoreAsync(RestoreRequest)"/>, but the store blocks the caller's thread.</summary>
     internal Task<RestoreResult> Restore(RestoreRequest request) =>
-        request.From is { } location ? TryFromAsync(location, request.IsDry) : TakeStoreAsync(request);
+        request.From is { } location ? TryFromAsync(location, request) : TakeStoreAsync(request);
 
     /// <summary>A cluster below level 6 has not stored its default retention. That of the new cluster could delete the last copy.</summary>
     private static bool HasUnknownRetention(RestorePlan plan, RestoredTopic topic) =>
@@ -111,15 +116,16 @@ public sealed class ClusterRestore
         return topic with { Source = from is null ? null : SourceOf(restored, from) };
     }
 
-    private async Task<RestoreResult> TryFromAsync(string location, bool isDry)
+    private async Task<RestoreResult> TryFromAsync(string location, RestoreRequest request)
     {
         // First, so that a request cannot make a cluster in use contact any address.
         bool isRepeated = _metadata.Image.HasRestoreSources;
         if (!isRepeated) RequireUnused();
-        if (StoreLocation.Refusal(location) is { } refusal) throw new ObjectStoreException($"the store {location} {refusal}");
+        if (StoreLocation.Refusal(location) is { } refusal)
+            throw new ObjectStoreException($"the store {StoreLocation.WithoutSecrets(location)} {refusal}");
         using IObjectStore store = StoreLocation.Open(location);
-        RestorePlan plan = RestorePlan.Make(store, LastOwner.Of(store, Stopping).Number, Stopping);
-        RestoreResult result = await SubmitAsync(plan, location, isDry).ConfigureAwait(false);
+        RestorePlanner planner = new(store, LastOwner.Of(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
+        RestoreResult result = await SubmitAsync(planner.PlanRestore(request.IsLatest), location, request.IsDry).ConfigureAwait(false);
         return isRepeated ? result with { Notes = [.. result.Notes, RepeatedTrial] } : result;
     }
 
@@ -136,15 +142,21 @@ public sealed class ClusterRestore
                 $"{last.Store.Name} has belonged to this cluster from the beginning: there is nothing to restore");
         if (isOurs && last.Owner.Restores!.IsTakeOver) return TakenOver(last.Owner.Restores.ClusterId, "has");
         if (last.Owner.ClusterId == Predecessor) return await FollowTakeOverAsync(request, last).ConfigureAwait(false);
+        if (isOurs && request.IsLatest && last.Owner.Restores!.RestoredTo is not null)
+            throw new ObjectStoreException($"this cluster is restored to a restore point, so --latest is too late. {PlanNotes.CutAdvice}");
         if (!isOurs && !request.IsDry) RequireUnused(); // This refusal need not wait.
         // Before the plan, because the old cluster may copy its last records meanwhile.
         if (!isOurs) await RequireStoppedAsync(request, last).ConfigureAwait(false);
         RestorePlan plan = isOurs
             ? last.Owner.Restores!
-            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore());
+            : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.IsLatest));
         RestoreResult checkedOnly = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
         if (request.IsDry) return checkedOnly;
         if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, Stopping);
+
+        // The cluster may be lost again before its controller has published a point.
+        bool needsFirstPoint = _metadata.Image.Level >= FeatureLevel.Verifiable && _metadata.Image.NextProducerId < plan.NextProducerId;
+        if (needsFirstPoint) RestorePoint.Before(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
         return await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
     }
 
@@ -197,6 +209,7 @@ public sealed class ClusterRestore
         foreach (RestoredTopic topic in plan.Topics)
         {
             notes.AddGaps(topic, knowsDeletions: plan.Settings is not null);
+            notes.AddPointCuts(topic);
             notes.AddWaitingSchedule(topic);
         }
 

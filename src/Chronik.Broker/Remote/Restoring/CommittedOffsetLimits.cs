@@ -35,8 +35,10 @@ internal static class CommittedOffsetLimits
         foreach ((byte[] key, byte[] value) in commits.Latest)
         {
             OffsetCommitValue commit = CoordinatorRecords.DecodeValue<OffsetCommitValue>(value);
-            if (planOf(PartitionOf(key)) is not { } plan || commit.Offset <= plan.End.Value) continue;
-            commit.Offset = plan.End.Value;
+            if (planOf(PartitionOf(key)) is not { } plan) continue;
+            KafkaOffset limit = plan.IsNewerThanOffsets ? plan.Begin : plan.End;
+            if (commit.Offset <= limit.Value) continue;
+            commit.Offset = limit.Value;
             commit.LeaderEpoch = LeaderEpoch.Unknown.Value;
             batch.Add(
                 nowMs, key, CoordinatorRecords.EncodeValue(commit, commit.ExpireTimestamp >= 0 ? ExpiringOffsetVersion : OffsetVersion));

@@ -18,6 +18,7 @@ internal static class LocalPart
         long? start = null;
         for (int i = 0; i < ranges.Count - 1 && ranges[i].Next == ranges[i + 1].First && !ranges[i].IsRewritten; i++)
         {
+            if (!plan.MayName(ranges[i])) break;
             left -= ranges[i].Bytes;
             bool isOld = ms >= 0 && nowMs - ranges[i].MaxTimestamp > ms;
             bool isSurplus = bytes >= 0 && left >= bytes;

@@ -6,6 +6,8 @@ namespace Chronik.Broker.Remote;
 /// <summary>Tells the operator what the plan of a topic lacks.</summary>
 internal static class PlanNotes
 {
+    public const string CutAdvice = "'chronik topic restore' with --until and the time of the loss gets the later records.";
+
     /// <param name="knowsDeletions">False below level 6, where a missing first object may have expired.</param>
     public static void AddGaps(this RestoreNotes notes, RestoredTopic topic, bool knowsDeletions)
     {
@@ -27,6 +29,17 @@ internal static class PlanNotes
         List<int> cut = [.. Enumerable.Range(0, topic.Partitions.Count).Where(i => topic.Partitions[i].End != whole.Partitions[i].End)];
         foreach (int i in cut) notes.Add("Records are left out", $"{topic.Topic.Name}-{i} from offset {topic.Partitions[i].End} on");
         if (cut.Count == 0) notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
+    }
+
+    public static void AddPointCuts(this RestoreNotes notes, RestoredTopic topic)
+    {
+        foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
+        {
+            string name = $"{topic.Topic.Name}-{number}";
+            if (partition.CutRecords > 0) notes.Add("Records after the restore point are cut", $"{name} from offset {partition.End} on");
+            if (partition.MissedEnd <= partition.End.Value)
+                notes.Add("The store lacks the state at the restore point, so later transactions come back, maybe in part", name);
+        }
     }
 
     public static void AddWaitingSchedule(this RestoreNotes notes, RestoredTopic topic)

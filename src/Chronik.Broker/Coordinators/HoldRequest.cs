@@ -1,0 +1,17 @@
+using Akka.Event;
+using Chronik.Model;
+using Chronik.Transactions;
+
+namespace Chronik.Broker.Coordinators;
+
+/// <summary>To a transaction coordinator on this node: begin or end a hold. The hold itself shows the result.</summary>
+/// <param name="Epoch">A coordinator of another epoch ignores the request, because it does not decide the commits of this one.</param>
+internal sealed record HoldRequest(CommitHold Hold, LeaderEpoch Epoch, bool IsRelease = false) : IDeadLetterSuppression
+{
+    public void ApplyTo(TransactionCoordinator coordinator, LeaderEpoch epoch)
+    {
+        if (epoch != Epoch) return;
+        if (IsRelease) coordinator.ReleaseCommits(Hold);
+        else coordinator.HoldCommits(Hold);
+    }
+}

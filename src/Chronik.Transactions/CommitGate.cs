@@ -1,0 +1,61 @@
+namespace Chronik.Transactions;
+
+/// <summary>Keeps a <see cref="CommitHold"/>: new commits wait, and those under way finish. Aborts never wait.</summary>
+internal sealed class CommitGate(TransactionTable table)
+{
+    private readonly HashSet<Transaction> _underWay = [];
+    private readonly Queue<Transaction> _waiting = [];
+    private CommitHold? _hold;
+    private long _heldToMs;
+
+    public void Hold(CommitHold hold)
+    {
+        if (_hold is { } earlier) Release(earlier); // So holds that follow each other cannot keep a commit waiting.
+        _hold = hold;
+        _heldToMs = table.Now + hold.LimitMs;
+        hold.IsQuiet = _underWay.Count == 0;
+    }
+
+    public void Release(CommitHold hold)
+    {
+        if (hold != _hold) return;
+        Transaction[] waiting = [.. _waiting];
+        Open();
+        foreach (Transaction transaction in waiting.Where(one => one.WaitsForRetry))
+        {
+            transaction.RetryAtMs = 0;
+            table.ServeWaiting(transaction);
+        }
+    }
+
+    /// <summary>Ends the hold. The commits that wait are left to their timers.</summary>
+    public void Open()
+    {
+        _hold?.IsQuiet = false;
+        _hold = null;
+        _waiting.Clear();
+    }
+
+    /// <summary>True if the commit waits now. A hold outlasts its limit only while no commit comes.</summary>
+    public bool TryDelay(Transaction transaction, TransactionCall call)
+    {
+        if (table.Now >= _heldToMs) Open();
+        if (_hold is null) return false;
+        transaction.RetryAtMs = _heldToMs;
+        table.Wait(transaction, call);
+        _waiting.Enqueue(transaction);
+        return true;
+    }
+
+    /// <summary>A decision is being written, or was found in the log.</summary>
+    public void Enter(Transaction transaction, TransactionImage decision)
+    {
+        if (decision.Status == TransactionStatus.PrepareCommit) _underWay.Add(transaction);
+    }
+
+    /// <summary>All partitions have the transaction's markers, or its decision was not written.</summary>
+    public void Leave(Transaction transaction)
+    {
+        if (_underWay.Remove(transaction) && _underWay.Count == 0) _hold?.IsQuiet = true;
+    }
+}

@@ -1,0 +1,297 @@
+using System.Text;
+using Akka.Actor;
+using Chronik.Broker.Partitions;
+using Chronik.Broker.Remote;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.ObjectStore;
+using Chronik.Protocol.RecordBatches;
+using Chronik.Replication;
+using Xunit;
+using static Chronik.Broker.Tests.BackupSteps;
+
+namespace Chronik.Broker.Tests;
+
+/// <summary>Only a test's own steps copy records or cause a restore point.</summary>
+public sealed class RestorePointTests : IDisposable
+{
+    private readonly HoldingStore _store = new();
+
+    private ObjectStoreOptions Options => Quick(_store) with
+    {
+        UploadInterval = TimeSpan.FromDays(1),
+        RangeBytes = 1 << 20,
+        KeepDeleted = TimeSpan.Zero,
+        CleaningDelay = TimeSpan.FromDays(1), // No description goes while a test reads it.
+    };
+
+    public void Dispose() => _store.Dispose();
+
+    [Theory]
+    [InlineData(false, "first plain")]
+    [InlineData(true, "first plain value last")]
+    public async Task A_restore_cuts_only_from_the_first_transaction_after_the_point(bool isLatest, string expected)
+    {
+        await using (NodeFixture old = await StartWithAsync(Options))
+        {
+            Partition other = await old.CreateAsync("other", 1, Copied);
+            Partition orders = await CreateAsync(old);
+            await old.AppendAsync(orders, "plain");
+            await CopyAsync(old, orders);
+            await Eventually.TrueAsync(() => old.Node.Backup.Status!.State == BackupState.UpToDate);
+            await AppendInTransactionAsync(old, orders, producer: 1, sequence: 0);
+            await EndAsync(old, orders, producer: 1, isCommit: true);
+            foreach (Partition partition in (Partition[])[orders, other])
+            {
+                await old.AppendAsync(partition, "last");
+                await CopyAsync(old, partition);
+            }
+
+            Assert.Equal(BackupState.Behind, old.Node.Backup.Status!.State);
+        }
+
+        await using NodeFixture fresh = await StartWithAsync(Options);
+        RestoreResult result = await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, IsLatest: isLatest));
+        Assert.Equal(isLatest ? [] : ["Records after the restore point are cut: orders-0 from offset 2 on."], result.Notes);
+        Assert.Equal(isLatest, result.Plan.RestoredTo is null);
+        Assert.Equal(expected, Committed(await ServedAsync(fresh)));
+        Assert.Equal("last", Committed(await ServedAsync(fresh, "other")));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task A_second_restore_revives_nothing_that_was_cut_and_an_undo_gets_it(bool copiesAgain, bool isLatest)
+    {
+        DateTimeOffset lostAt = await LoseWithOpenTransactionAsync();
+        await using (NodeFixture second = await StartWithAsync(Options))
+        {
+            // Only the new cluster's objects end after the jump.
+            _store.HoldBack(key => !copiesAgain && StoreKeys.Parse(StoreKeys.NameOf(key))?.Next.Value > Gap);
+            await second.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+            Assert.Equal("first before", Committed(await ServedAsync(second)));
+            if (copiesAgain) await BackUpAsync(second);
+        }
+
+        _store.Release();
+        await using NodeFixture third = await StartWithAsync(Options);
+        await third.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, IsLatest: isLatest));
+        Assert.Equal("first before", Committed(await ServedAsync(third)));
+        await BackUpAsync(third);
+        await VerifiedAsync(third);
+        await third.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone") { Until = lostAt }, default);
+        Assert.Equal("first value before after", Committed(await ServedAsync(third, "undone")));
+    }
+
+    [Fact]
+    public async Task Readers_of_the_store_skip_a_transaction_that_the_restore_has_aborted()
+    {
+        await LoseWithOpenTransactionAsync(new KeyValuePair<string, string?>("local.retention.bytes", "1"));
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Partition restored = await ServedAsync(fresh);
+        await BackUpAsync(fresh);
+        KafkaOffset value = new(1);
+        RangeRead read = await fresh.Node.RemoteReader!.ReadAsync(restored, restored.View.Remote.FindFrom(value)!.Value);
+        Assert.Single(read.Content!.AbortedBetween(value, value + 1));
+    }
+
+    [Fact]
+    public async Task A_value_that_compaction_has_replaced_after_the_point_comes_back()
+    {
+        await using (NodeFixture old = await StartWithAsync(Options))
+        {
+            Partition orders = await CreateAsync(
+                old, new("cleanup.policy", "compact"), new("segment.ms", "1"), new("min.cleanable.dirty.ratio", "0"));
+            await EndAsync(old, orders, producer: 1, isCommit: true);
+            for (int i = 1; i <= 20; i++) await PutAsync(old, orders, "key", new string('x', 1000), timeMs: i * 10_000);
+            await CopyAsync(old, orders);
+            await Eventually.TrueAsync(() =>
+            {
+                orders.Replica.Tell(StartCheckpoint.Instance, ActorRefs.NoSender);
+                return old.Node.Backup.Backups.Of(orders, orders.View).Pinned is not null;
+            });
+        }
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Assert.Equal("first", Committed(await ServedAsync(fresh)));
+    }
+
+    [Fact]
+    public async Task A_deletion_waits_until_the_point_has_its_records()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        await node.AppendAsync(orders, "processed");
+        _store.HoldBack(key => StoreKeys.RangeOf(orders.Id, key) is not null);
+        long requestedAt = await BeginPointAsync(node, "orders-0: the store lacks its offsets 1 to 1");
+        Task deletion = orders.DeleteRecordsAsync(KafkaOffset.Unknown);
+        await node.AppendAsync(orders, "later"); // It would follow the deletion in the log.
+        Assert.Equal(KafkaOffset.Zero, orders.View.LogStartOffset);
+
+        _store.Release();
+        await deletion;
+        await PublishedAsync(node, requestedAt);
+        Assert.Equal(new KafkaOffset(2), orders.View.LogStartOffset);
+        Assert.True(RestorePoint.ReadLatest(_store, owner: 1, default)!.Find(orders.Id) is { Start: 0, End: 2 });
+    }
+
+    [Fact]
+    public async Task A_verification_gives_the_time_of_the_point_and_names_the_partition_that_holds_the_next()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
+        await BeginPointAsync(node, "orders-0: a transaction is open since offset 1");
+        VerifyAnswer answer = await VerifyAsync(node);
+        BackupStatus status = (await node.Node.Operator.DescribeAsync()).Backup!;
+        Assert.NotNull(status.RestorableTo);
+        Assert.NotNull(status.HeldBackBy);
+        Assert.True(Gauge(node, "chronik.remote.point.age") > 0);
+        Assert.Equal((0, status.RestorableTo, status.HeldBackBy), (answer.FaultCount, answer.RestorableTo, answer.HeldBackBy));
+    }
+
+    [Fact]
+    public async Task The_deletion_of_a_topic_counts_with_the_point_although_the_description_still_has_it()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        await CreateAsync(node);
+        _store.HoldBack(key => key.StartsWith(StoreKeys.Clusters, StringComparison.Ordinal));
+        await DeleteTopicAsync(node);
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.Request());
+        Assert.Single(StoredCluster.ReadLatest(_store.Memory, owner: 1, default)!.Topics);
+        Assert.Empty(RestorePlan.Make(_store.Memory, owner: 1, default).Topics);
+    }
+
+    [Fact]
+    public async Task A_topic_that_was_recreated_after_the_point_does_not_inherit_committed_offsets()
+    {
+        await using (NodeFixture old = await StartWithAsync(Options))
+        {
+            Partition offsets = await old.CreateAsync(TopicNames.ConsumerOffsets);
+            await CreateAsync(old);
+            await old.AppendAsync(offsets, Commits(("orders", 1)));
+            await BackUpAsync(old);
+            _store.HoldBack(key => key.StartsWith("points/", StringComparison.Ordinal));
+            await DeleteTopicAsync(old);
+            Partition again = await old.CreateAsync("orders", 1, Copied);
+            await old.AppendAsync(again, "unread", "too");
+            await CopyAsync(old, again);
+        }
+
+        await using NodeFixture fresh = await RestoreFromAsync(_store.Memory);
+        Assert.Equal("unread too", Committed(await ServedAsync(fresh)));
+        Assert.Equal(0, CommitsIn(await ServedAsync(fresh, TopicNames.ConsumerOffsets))["orders"]);
+    }
+
+    [Theory]
+    [InlineData(1, 9, true)]
+    [InlineData(2, 4, true)]
+    [InlineData(2, 5, false)]
+    [InlineData(2, 6, false)]
+    [InlineData(3, 1, false)]
+    public void A_deletion_that_does_not_count_yet_keeps_the_objects_of_a_later_rewrite(int epoch, long rewrite, bool mayDelete)
+    {
+        RemoteRange listed = Rewritten(2, 5);
+        RemoteLog log = RemoteLog.Empty.With(new RemoteLogChange { ExpectedEnd = listed.First, End = listed.Next, Added = [listed] });
+        Assert.Equal(mayDelete, new SettledLog(KafkaOffset.Zero, log).MayDelete(Rewritten(epoch, rewrite)));
+
+        static RemoteRange Rewritten(int epoch, long count)
+        {
+            RemoteRange range = new(KafkaOffset.Zero, new KafkaOffset(9), new LeaderEpoch(epoch), KafkaOffset.Zero, 100, 1_000);
+            return StoreKeys.Parse($"{StoreKeys.Text(range)}-{StoreKeys.Format(count)}")!.Value;
+        }
+    }
+
+    [Fact]
+    public async Task A_point_during_an_undo_does_not_cut_the_old_transactions_of_the_new_topic()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        await EndAsync(node, orders, producer: 1, isCommit: true);
+        await BackUpAsync(node);
+        _store.HoldBack(key => StoreKeys.RangeOf(orders.Id, key) is not null);
+        await node.Node.Backup.RestoreAsync(new TopicRestoreRequest("orders", "undone"), default);
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.Request());
+        _store.Release();
+        Partition undone = await ServedAsync(node, "undone");
+        await CopyAsync(node, undone);
+        Assert.Null(RestorePlan.Make(_store, owner: 1, default).Find(undone.Id).CutRecords);
+    }
+
+    [Fact]
+    public async Task A_copy_that_is_resumed_after_the_point_is_cut_like_others()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        await ConfigureAsync(node, ("remote.log.copy.disable", "true"));
+        await PublishedAsync(node, node.Node.Backup.Backups.Points.Request());
+        await EndAsync(node, orders, producer: 1, isCommit: true);
+        await ConfigureAsync(node, ("remote.log.copy.disable", "false"));
+        await CopyAsync(node, orders);
+        Assert.Equal(1, RestorePlan.Make(_store, owner: 1, default).Find(orders.Id).CutRecords);
+    }
+
+    [Fact]
+    public async Task A_damaged_point_is_refused_and_a_missing_newest_object_is_named()
+    {
+        await using (NodeFixture old = await StartWithAsync(Options)) _store.Delete(RangeKeys(_store, await CreateAsync(old)), default);
+        await using NodeFixture fresh = await StartWithAsync(Options);
+        RestoreRequest dry = new(IsDry: true);
+        Assert.EndsWith("lost: orders-0 from 0 to 0.", Assert.Single((await fresh.Node.Restore.RestoreAsync(dry)).Notes));
+
+        _store.Memory.Objects[Assert.Single(_store.List("points/", default)).Key][20] ^= 1;
+        Assert.Contains("--latest", (await Assert.ThrowsAsync<ObjectStoreException>(() => fresh.Node.Restore.RestoreAsync(dry))).Message);
+        Assert.Single((await fresh.Node.Restore.RestoreAsync(dry with { IsLatest = true })).Plan.Topics);
+    }
+
+    /// <summary>The restore point has the record "first".</summary>
+    private static async Task<Partition> CreateAsync(NodeFixture node, params KeyValuePair<string, string?>[] configs)
+    {
+        Partition orders = await node.CreateAsync("orders", 1, [Copied, new("retention.ms", "-1"), .. configs]);
+        await PutAsync(node, orders, "key", "first");
+        await BackUpAsync(node);
+        return orders;
+    }
+
+    private static Task CopyAsync(NodeFixture node, Partition partition) =>
+        node.Node.Backup.FlushTopicsAsync([TopicReference.ByName(partition.Name.Topic)], Eventually.Timeout);
+
+    private static async Task<long> BeginPointAsync(NodeFixture node, string obstacle)
+    {
+        long requestedAt = node.Node.Backup.Backups.Points.Request();
+        await Eventually.TrueAsync(() => node.Node.Backup.Status!.HeldBackBy == obstacle);
+        return requestedAt;
+    }
+
+    private static Task PublishedAsync(NodeFixture node, long requestedAt) =>
+        Eventually.TrueAsync(() => node.Node.Backup.Backups.Points.Published.Covers(requestedAt));
+
+    private static string Committed(Partition partition)
+    {
+        PartitionView view = partition.View;
+        List<string> values = [];
+        Assert.Equal(0, view.Transactions.OpenCount);
+        CommittedRecords.ForEachBatch(view, (in batch) =>
+        {
+            if (batch.IsControl || view.Transactions.IsAborted(batch.ProducerId, batch.BaseOffset)) return;
+            foreach (RecordView record in batch.Records()) values.Add(Encoding.UTF8.GetString(record.Value));
+        });
+        return string.Join(' ', values);
+    }
+
+    /// <summary>The point lies inside an object, and between a transaction's record and its commit. Returns the time of the loss.</summary>
+    private async Task<DateTimeOffset> LoseWithOpenTransactionAsync(params KeyValuePair<string, string?>[] configs)
+    {
+        await using NodeFixture old = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(old, configs);
+        await AppendInTransactionAsync(old, orders, producer: 1, sequence: 0);
+        await old.AppendAsync(orders, "before");
+        long requestedAt = await BeginPointAsync(old, "orders-0: a transaction is open since offset 1");
+        await old.AppendAsync(orders, "after");
+        await EndAsync(old, orders, producer: 1, isCommit: true);
+        await PublishedAsync(old, requestedAt);
+        return TimeProvider.System.GetUtcNow();
+    }
+}
