@@ -56,14 +56,16 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
     [InlineData("", "rJJr", "rJ r", (2 * Gap) + 2)]
     [InlineData("", "rJmrJ", "rJmr", Gap + 3)]
     [InlineData("reeer", "", "re r", 5)]
-    [InlineData("r e ee r e", "er", "r r r", 8)]
+    [InlineData("r e ee r e", "er", "r r r", 8, 11)]
+    [InlineData("r e ee r e", "er", "r e e r e r", 8)]
     [InlineData("r ee", "", "r e", 3)]
     [InlineData("rr", "J", "rr", 2)]
     [InlineData("rrJ", "", "rr", 2)]
     [InlineData("r J J", "m", "r", 1)]
-    [InlineData("r J", "r", "r r", Gap + 2)]
+    [InlineData("r J", "r", "r r", Gap + 2, 11)]
     [InlineData("r Jr", "", "r r", Gap + 2)]
-    public async Task A_consumer_reaches_the_end_with_shapes_that_Kafka_sends(string objects, string local, string responses, long end)
+    public async Task A_consumer_reaches_the_end_with_shapes_that_Kafka_sends(
+        string objects, string local, string responses, long end, short version = 12)
     {
         foreach (string letters in objects.Split(' ', StringSplitOptions.RemoveEmptyEntries)) Store(letters);
         Append(local);
@@ -71,7 +73,7 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
         List<string> got = [];
         for (long position = 0; position < end;)
         {
-            FetchResponse.PartitionData data = await FetchAsync(position, maxWaitMs: 600_000);
+            FetchResponse.PartitionData data = await FetchAsync(position, maxWaitMs: 600_000, version);
             Assert.Equal((0, end, end), (data.ErrorCode, data.HighWatermark, data.LastStableOffset));
             got.Add(LettersOf(data, out position));
         }
@@ -98,23 +100,6 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
 
         Assert.Equal("r", LettersOf(await FetchAsync(position), out long next));
         Assert.Equal(Gap + 3, next);
-    }
-
-    [Theory]
-    [InlineData("rrJr", 1, KafkaError.OffsetOutOfRange, "")]
-    [InlineData("rrJr", 2, KafkaError.None, "r")]
-    [InlineData("rrJr", 50, KafkaError.None, "r")]
-    [InlineData("rrJ", 2, KafkaError.None, "e")]
-    public async Task A_deleted_jump_resets_only_a_consumer_that_has_missed_records(
-        string log, long position, KafkaError error, string letters)
-    {
-        Append(log);
-        Partition.View.Log.DeleteBefore(new KafkaOffset(Gap + 2));
-        _host.Node.Show("t", view => view with { LogStartOffset = view.Log.LogStartOffset });
-
-        FetchResponse.PartitionData data = await FetchAsync(position);
-
-        Assert.Equal(((short)error, letters), (data.ErrorCode, LettersOf(data, out _)));
     }
 
     [Fact]
@@ -148,8 +133,8 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
         return string.Concat(letters);
     }
 
-    private async Task<FetchResponse.PartitionData> FetchAsync(long offset, int maxWaitMs = 0) =>
-        (await _client.CallAsync(KafkaClient.Fetch("t", offset, maxWaitMs), 12)).Responses[0].Partitions[0];
+    private async Task<FetchResponse.PartitionData> FetchAsync(long offset, int maxWaitMs = 0, short version = 12) =>
+        (await _client.CallAsync(KafkaClient.Fetch("t", offset, maxWaitMs), version)).Responses[0].Partitions[0];
 
     private void Store(string letters)
     {

@@ -19,6 +19,7 @@ internal sealed class FetchReader(FetchOperation operation)
     private const short FirstVersionWithRacks = 11; // Older consumers cannot be sent to a follower.
     private const short FirstVersionPastEmptyBatches = 12; // kafkajs and kafka-go use older ones.
     private const short JournalVersion = 13;
+    private const short OldJournalVersion = 11;
 
     private Confirmation?[]? _confirmations; // By index in Items. Created for the first partition that is not led here.
     private ForwardedFetch? _forwarded;
@@ -26,6 +27,9 @@ internal sealed class FetchReader(FetchOperation operation)
 
     /// <summary>Bytes of records that were found.</summary>
     public int Bytes { get; private set; }
+
+    /// <summary>True if the client may not move past an empty batch.</summary>
+    public bool IsOlderClient => Request.Version < FirstVersionPastEmptyBatches;
 
     /// <summary>True when the client must get an answer now, even if it allows a longer wait.</summary>
     public bool MustAnswer { get; set; }
@@ -75,7 +79,7 @@ internal sealed class FetchReader(FetchOperation operation)
     /// </summary>
     public bool TryCount(Records records)
     {
-        if (records.Length == EmptyBatch.Bytes && Request.Version < FirstVersionPastEmptyBatches) return false;
+        if (records.Length == EmptyBatch.Bytes && IsOlderClient) return false;
         Bytes += records.Length;
         return true;
     }
@@ -126,14 +130,12 @@ internal sealed class FetchReader(FetchOperation operation)
         }
 
         Describe(item, view, data);
-        KafkaOffset from = MaySkipToStart(item, view) ? view.LogStartOffset : item.Offset;
         bool canCompareEpochs = (view.IsLeader || item.Offset <= view.HighWatermark) && item.LastFetchedEpoch >= 0;
         bool diverges = canCompareEpochs && Diverges(item, view, data, out error);
-        if (error == KafkaError.None && !diverges) error = CheckRange(from, view);
+        if (error == KafkaError.None && !diverges) error = CheckRange(item.Offset, view);
         if (error != KafkaError.None) return Refuse(index, item, data, error);
         if (diverges) MustAnswer = true;
-        else if (from > item.Offset && from == view.ShownEnd()) MoveToStart(view, data);
-        else ReadRecords(index, from, partition, view, data);
+        else ReadRecords(index, item.Offset, partition, view, data);
         return new FetchResult(item, data, partition, view.HighWatermark)
         {
             Diverges = diverges,
@@ -142,7 +144,8 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     // The journal, also that of earlier releases, fetches until it has reached the real end, which a read by key has told it.
-    private bool ShowsJump(PartitionView view) => view.Keys is not null && Request.Version == JournalVersion && Body.SessionEpoch < 0;
+    private bool ShowsJump(PartitionView view) =>
+        view.Keys is not null && Request.Version is JournalVersion or OldJournalVersion && Body.SessionEpoch < 0;
 
     // For a consumer inside a hidden jump, the partition ends at its position. Clients report the end only if the two are equal.
     private void Describe(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
@@ -151,20 +154,6 @@ internal sealed class FetchReader(FetchOperation operation)
         data.HighWatermark = Math.Clamp(reached, view.ShownEnd().Value, view.HighWatermark.Value);
         data.LastStableOffset = Math.Clamp(reached, view.ShownStableEnd().Value, view.LastStableOffset.Value);
         data.LogStartOffset = view.LogStartOffset.Value;
-    }
-
-    // In an empty partition, only a reset moves an older client to the start. It skips nothing there.
-    private bool MaySkipToStart(FetchItem item, PartitionView view) =>
-        view.IsInDeletedJump(item.Offset) && (Request.Version >= FirstVersionPastEmptyBatches || view.LogStartOffset < view.ShownEnd());
-
-    // The last offset of the deleted jump moves the client, which may treat a reset as a loss of records.
-    private void MoveToStart(PartitionView view, FetchResponse.PartitionData data)
-    {
-        byte[] hole = new byte[EmptyBatch.Bytes];
-        KafkaOffset last = new(view.LogStartOffset.Value - 1);
-        EmptyBatch.WriteHole(hole, last, last, view.Epoch);
-        data.Records = new MemoryRecords(hole);
-        MustAnswer = true;
     }
 
     // An offset beyond this follower's log may exist on the leader. OFFSET_NOT_AVAILABLE makes the client ask again instead of resetting

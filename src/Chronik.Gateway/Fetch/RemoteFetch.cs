@@ -60,7 +60,7 @@ internal sealed class RemoteFetch(FetchReader reader, FetchOperation operation)
         ReadOnlyMemory<byte> batches = content.Read(from, limit, room, atLeastOneBatch: reader.Bytes == 0, out KafkaOffset next);
         if (batches.IsEmpty) return null;
         store.ReadAhead(partition, range, next);
-        if (batches.Length == EmptyBatch.Bytes && next < limit)
+        if (batches.Length == EmptyBatch.Bytes && next < limit && reader.IsOlderClient)
         {
             if (_insistedOn == reading) _insistedOn = null; // The next part may need the same help.
             return next;

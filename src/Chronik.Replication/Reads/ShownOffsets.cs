@@ -8,8 +8,6 @@ namespace Chronik.Replication;
 /// </summary>
 internal static class ShownOffsets
 {
-    private const int LostRecordsMax = 1_000_000;
-
     /// <summary>The high watermark for consumers and their lag.</summary>
     public static KafkaOffset ShownEnd(this PartitionView view) => BeforeJump(view, view.HighWatermark);
 
@@ -17,34 +15,38 @@ internal static class ShownOffsets
     public static KafkaOffset ShownStableEnd(this PartitionView view) => BeforeJump(view, view.LastStableOffset);
 
     /// <summary>
-    /// True if a consumer waited at the start of a jump, which retention has deleted since. That consumer has missed nothing, and a reset
-    /// could skip the new records. The jump has left no trace, except that its length was a whole number of gaps.
+    /// Moves a new start of the log back, so that a jump goes only with the record after it. Consumers that have read everything wait at
+    /// the start of a jump, and a reset could make them skip the new records.
     /// </summary>
-    public static bool IsInDeletedJump(this PartitionView view, KafkaOffset position) =>
-        position < view.LogStartOffset && position >= KafkaOffset.Zero && view.Epoch.Value >= RecoveryGaps.Epochs
-        && (view.LogStartOffset - position + LostRecordsMax) % RecoveryGaps.Offsets <= LostRecordsMax;
+    public static KafkaOffset KeepingJump(this StateMachine machine, KafkaOffset start) =>
+        BeforeJump(new WholeLog(machine.LogStartOffset, machine.Log, machine.Remote, machine.Epochs), start);
 
-    private static KafkaOffset BeforeJump(PartitionView view, KafkaOffset limit)
+    private static KafkaOffset BeforeJump(PartitionView view, KafkaOffset limit) =>
+        BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit);
+
+    private static KafkaOffset BeforeJump(WholeLog log, KafkaOffset limit)
     {
-        KafkaOffset local = view.Log.LogStartOffset;
-        LogTail tail = view.Log.Jumps.Find(local, limit);
+        KafkaOffset local = log.Local.LogStartOffset;
+        LogTail tail = log.Local.Jumps.Find(local, limit);
         KafkaOffset end = tail.JumpStart;
         if (!tail.FollowsRecord)
-            for (KafkaOffset at = local < limit ? local : limit; StoredJumpTo(view, at) is { } start; at = start) end = start;
-        return new KafkaOffset(Math.Min(Math.Max(end.Value, view.LogStartOffset.Value), limit.Value));
+            for (KafkaOffset at = local < limit ? local : limit; StoredJumpTo(log, at) is { } start; at = start) end = start;
+        return new KafkaOffset(Math.Min(Math.Max(end.Value, log.Start.Value), limit.Value));
     }
 
     /// <summary>
     /// The start of a jump that only the object store has, found without a request. A jump begins an object or an epoch. No object holds a
     /// billion records, so a whole number of gaps from there leaves no room for one.
     /// </summary>
-    private static KafkaOffset? StoredJumpTo(PartitionView view, KafkaOffset end)
+    private static KafkaOffset? StoredJumpTo(WholeLog log, KafkaOffset end)
     {
-        if (end <= view.LogStartOffset || view.Remote.FindFrom(new KafkaOffset(end.Value - 1)) is not { } range) return null;
-        foreach (EpochStart epoch in view.Epochs.Starts)
+        if (end <= log.Start || log.Remote.FindFrom(new KafkaOffset(end.Value - 1)) is not { } range) return null;
+        foreach (EpochStart epoch in log.Epochs.Starts)
             if (epoch.Start > range.First && IsJump(end - epoch.Start)) return epoch.Start;
         return IsJump(end - range.First) ? range.First : null;
     }
 
     private static bool IsJump(long offsets) => offsets > 0 && offsets % RecoveryGaps.Offsets == 0;
+
+    private readonly record struct WholeLog(KafkaOffset Start, PartitionLog Local, RemoteLog Remote, EpochHistory Epochs);
 }

@@ -24,6 +24,7 @@ internal static class SegmentRolling
     public static bool Fits(Segment segment, long bytes, long firstTimestamp, BufferSlice batch, LogOptions options, long nowMs)
     {
         Invariant.Require(BatchHeader.TryRead(batch.Span, out BatchHeader header));
+        if (options.RollsAtJump && header.LastOffset + 1 - header.BaseOffset >= RecoveryGaps.Offsets) return false;
         long later = firstTimestamp >= 0 ? header.MaxTimestamp - firstTimestamp : nowMs - segment.CreatedMs;
         return later <= options.SegmentMs
             && bytes + batch.Length <= options.SegmentBytes

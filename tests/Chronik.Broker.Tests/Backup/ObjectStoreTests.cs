@@ -260,7 +260,7 @@ public sealed class ObjectStoreTests
 
         // Readers get the same records from the store.
         await UploadedAsync(restored);
-        await RetainedAsync(restored, 2 + Gap);
+        await RetainedAsync(restored, 1); // The jump stays until a record follows it.
         RangeRead read = await fresh.Node.RemoteReader!.ReadAsync(restored, restored.View.Remote.FindFrom(KafkaOffset.Zero)!.Value);
         Assert.Equal(isCommit, !read.Content!.AbortedBetween(KafkaOffset.Zero, new KafkaOffset(1)).Any());
     }
