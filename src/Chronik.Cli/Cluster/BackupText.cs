@@ -116,7 +116,8 @@ internal static class BackupText
         }
 
         string point = $"Transactions, groups and schedules come back as of the restore point, {Utc(time)}.";
-        const string Advice = "The records that are cut stay in the store, for 'chronik topic restore --until'. --latest cuts nothing.";
+        const string Advice = "The records that are cut stay in the store. To get them, run 'chronik topic restore TOPIC --as NAME "
+            + "--until TIME' with a time between the loss and this restore. A restore with --latest cuts nothing.";
         return answer.Topics.Any(topic => topic.Cut > 0) ? $"{point}\n{Advice}" : point;
     }
 
