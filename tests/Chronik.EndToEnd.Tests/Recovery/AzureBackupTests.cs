@@ -1,5 +1,4 @@
 using Chronik.EndToEnd.Tests.Standalone;
-using Chronik.ObjectStore.Tests;
 
 namespace Chronik.EndToEnd.Tests.Recovery;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using Azure;
 using Azure.Storage.Blobs;
 
-namespace Chronik.ObjectStore.Tests;
+namespace Chronik.EndToEnd.Tests.Recovery;
 
 /// <summary>Azure's emulator on a loopback port, with one container in memory.</summary>
 internal sealed class AzuriteServer : IDisposable

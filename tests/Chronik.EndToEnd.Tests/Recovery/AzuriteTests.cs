@@ -1,6 +1,8 @@
 using Azure.Storage.Sas;
+using Chronik.ObjectStore;
+using Chronik.ObjectStore.Tests;
 
-namespace Chronik.ObjectStore.Tests;
+namespace Chronik.EndToEnd.Tests.Recovery;
 
 /// <summary>The store for Azure against the emulator.</summary>
 [Trait("Tier", "2")]
