@@ -15,8 +15,8 @@ internal static class ShownOffsets
     public static KafkaOffset ShownStableEnd(this PartitionView view) => BeforeJump(view, view.LastStableOffset);
 
     /// <summary>
-    /// Moves a new start of the log back, so that a jump goes only with the record after it. Consumers that have read everything wait at
-    /// the start of a jump, and a reset could make them skip the new records.
+    /// Returns the log start offset for a deletion, lowered so that it keeps a recovery's jump until the next record is deleted, too.
+    /// Caught-up consumers wait at the jump's first offset. Deleting that offset would reset them, and they could skip new records.
     /// </summary>
     public static KafkaOffset KeepingJump(this StateMachine machine, KafkaOffset start) =>
         BeforeJump(new WholeLog(machine.LogStartOffset, machine.Log, machine.Remote, machine.Epochs), start);
