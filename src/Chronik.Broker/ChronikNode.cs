@@ -265,6 +265,9 @@ public sealed class ChronikNode : IBrokerNode
         IRequestMessage request, short version, RequestOrigin origin) =>
         _parts.Coordinators.AskAllGroupCoordinatorsAsync(request, version, origin);
 
+    Task<Dictionary<TopicPartition, HiddenJump>> IBrokerNode.FindHiddenJumpsAsync(IEnumerable<TopicPartition> names) =>
+        _parts.Jumps.FindAsync(names);
+
     public TopicPartition? OffsetsPartitionOf(string groupId) =>
         _parts.Coordinators.OffsetsPartitionOf(groupId);
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
+using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
 using Chronik.Groups;
@@ -95,6 +96,10 @@ public interface IBrokerNode
 
     /// <summary>Passes a request to all group coordinators on this node. The answers have no order.</summary>
     Task<IReadOnlyList<IResponseMessage>> AskAllGroupCoordinatorsAsync(IRequestMessage request, short version, RequestOrigin origin);
+
+    /// <inheritdoc cref="HiddenJumps.FindAsync"/>
+    internal Task<Dictionary<TopicPartition, HiddenJump>> FindHiddenJumpsAsync(IEnumerable<TopicPartition> names) =>
+        Task.FromResult<Dictionary<TopicPartition, HiddenJump>>([]);
 
     /// <summary>The partition of __consumer_offsets with the group's data; null when the topic does not exist.</summary>
     TopicPartition? OffsetsPartitionOf(string groupId);

@@ -113,6 +113,7 @@ internal sealed class NodeParts : IDisposable
         MetadataReader metadata = new(Partitions, Published);
         _topics = new TopicSource(metadata.ReadAsync, new MetadataPropagation(Node, Partitions, calls).WaitAsync);
         Shares = new ShareRouter(Node, Locator, Partitions, calls);
+        Jumps = new HiddenJumps(Node, Locator, Partitions, calls);
         Coordinators = new CoordinatorRouter(
             Node, Settings, Router, Partitions, Locator, GroupCoordinators, TransactionCoordinators, Transactions,
             options.Cluster?.BootstrapExpect ?? 1);
@@ -166,6 +167,8 @@ internal sealed class NodeParts : IDisposable
     public TransactionRouter Transactions { get; }
 
     public ShareRouter Shares { get; }
+
+    public HiddenJumps Jumps { get; }
 
     public CoordinatorRouter Coordinators { get; }
 

@@ -19,7 +19,7 @@ namespace Chronik.Broker;
 ///   another node's router -- DescribeMetadataQuorum ----> rpc -- DescribeQuorum --> replica of __cluster_metadata, which answers
 ///   another node's mover --- MoveLeaders ---------------> rpc -- MoveLeaders -----> leaderships, which answers
 ///   another node's leaderships -- NodeStopping ---------> rpc -- noted by the hub
-///   standbys --------------- DescribeEndOffsets --------> rpc, which answers
+///   standbys, gateways ----- DescribeEndOffsets --------> rpc, which answers
 ///   operators, balancers --- IAdminMessage -------------> rpc -- the same --------> controller -- the same --> balancer, which answers
 ///   another node's gateway - JoinTransaction -----------> rpc -- TransactionRequest --> coordinator of the transaction, which answers
 ///   another node's coordinator - WriteMarkers ----------> rpc -- appended to partitions that are led here
@@ -45,7 +45,7 @@ internal sealed class RpcActor : ReceiveActor
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);
         Receive<NodeStopping>(stopping => peers.Stops(stopping.Node));
-        Receive<DescribeEndOffsets>(_ => Sender.Tell(LeaderEndOffsets.Of(partitions)));
+        Receive<DescribeEndOffsets>(request => Task.Run(() => LeaderEndOffsets.Of(partitions, request)).PipeTo(Sender));
         Receive<IAdminMessage>(controller.Forward);
         if (transactions is not null) Receive<JoinTransaction>(join => transactions.JoinHereAsync(join).PipeTo(Sender));
         if (markers is not null) Receive<WriteMarkers>(order => markers.WriteAsync(order).PipeTo(Sender));

@@ -59,7 +59,8 @@ public sealed class RpcSerializerTests : IAsyncLifetime
             Unfilled = [new(Topic, 3)],
         },
         DescribeEndOffsets.Instance,
-        new LeaderEndOffsets([new TopicEndOffsets(Topic, [3, 4], [7, 8])]),
+        new DescribeEndOffsets { Partitions = [new PartitionId(Topic, 3)] },
+        new LeaderEndOffsets([new TopicEndOffsets(Topic, [3, 4], [7, 8]) { ShownEnds = [5, 8] }]),
         new BalancerRequest(BalancerCommand.Stop),
         new BalancerAnswer(
             new BalancerStatus(true, "moving", null, 3, 1.5),

@@ -3,6 +3,7 @@ using Akka.Event;
 using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.ObjectStore.Tests;
 using Chronik.Protocol;
@@ -80,8 +81,7 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(responses, string.Join(' ', got));
         Assert.Equal(0, (await FetchAsync(end)).Records!.Length);
-        ListOffsetsRequest latest = new() { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1 }] }] };
-        Assert.Equal(end, (await _client.CallAsync(latest, 7)).Topics[0].Partitions[0].Offset);
+        Assert.Equal(end, await ListEndAsync());
     }
 
     [Theory]
@@ -100,6 +100,36 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
 
         Assert.Equal("r", LettersOf(await FetchAsync(position), out long next));
         Assert.Equal(Gap + 3, next);
+    }
+
+    [Theory]
+    [InlineData(10, "r", 1)]
+    [InlineData(11, "rJ", Gap + 1)]
+    [InlineData(12, "r", 1)]
+    public async Task The_journal_of_an_earlier_release_gets_the_jump(short version, string letters, long end)
+    {
+        Append("rJ");
+        KeyIndex keys = new("t", hasVersions: true, new KeyMemory(1 << 20), hash: default, evicted: () => { });
+        _host.Node.Show("t", view => view with { Keys = keys });
+
+        FetchResponse.PartitionData data = await FetchAsync(0, version: version);
+
+        Assert.Equal((letters, end), (LettersOf(data, out _), data.HighWatermark));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.Recoverable, Gap + 1)]
+    [InlineData(FeatureLevel.Verifiable, 1)]
+    public async Task A_jump_is_hidden_once_all_brokers_are_upgraded(int newestLevel, long end)
+    {
+        Append("rJ");
+        RegisterBroker other = new(new NodeId(8), [new BrokerEndpoint("PLAINTEXT", "localhost", 9093)], null)
+        {
+            Protocol = new ProtocolVersions(FeatureLevel.Oldest, newestLevel),
+        };
+        await _host.Node.SubmitAsync(other, TimeSpan.Zero);
+
+        Assert.Equal((end, end), ((await FetchAsync(0)).HighWatermark, await ListEndAsync()));
     }
 
     [Fact]
@@ -135,6 +165,12 @@ public sealed class ShownBatchesTests : IAsyncLifetime, IDisposable
 
     private async Task<FetchResponse.PartitionData> FetchAsync(long offset, int maxWaitMs = 0, short version = 12) =>
         (await _client.CallAsync(KafkaClient.Fetch("t", offset, maxWaitMs), version)).Responses[0].Partitions[0];
+
+    private async Task<long> ListEndAsync()
+    {
+        ListOffsetsRequest latest = new() { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1 }] }] };
+        return (await _client.CallAsync(latest, 7)).Topics[0].Partitions[0].Offset;
+    }
 
     private void Store(string letters)
     {

@@ -82,7 +82,9 @@ internal sealed class ShareRouter(NodeContext node, PartitionLocator locator, Lo
         PartitionView view = partition.View;
         if (view.Shares.Find(request.GroupId) is not { } state) return new ShareStateResult(error, -1, view.Epoch.Value, -1);
         KafkaOffset start = state.Start > view.LogStartOffset ? state.Start : view.LogStartOffset;
-        long open = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(view.ShownEnd(), view.HighWatermark);
+        KafkaOffset end = view.ShownEnd();
+        if (node.Metadata.Image.HidesJumps() && start > end && start <= view.HighWatermark) start = end;
+        long open = state.CountOpen(view.LogStartOffset, view.HighWatermark) - state.CountOpen(end, view.HighWatermark);
         return new ShareStateResult(error, start.Value, view.Epoch.Value, open);
     }
 

@@ -14,6 +14,7 @@ internal static class PartitionOffsets
 
     private const short Version = 5;
     private const short LastCopiedVersion = 9;
+    private const short EpochEndVersion = 3;
 
     /// <summary>Asks the leaders for offsets.</summary>
     /// <param name="timestamp">
@@ -53,6 +54,28 @@ internal static class PartitionOffsets
             }
 
             return (offsets, KafkaError.None);
+        });
+
+    /// <summary>True if one of the logs has reached an offset. After a recovery, a log is longer than <see cref="End"/> says.</summary>
+    public static Task<bool> HasReachedAsync(KafkaCluster cluster, string topic, IReadOnlyCollection<int> partitions, long offset) =>
+        cluster.RetryAsync(topic, async () =>
+        {
+            MetadataResponse.MetadataResponseTopic described = await cluster.TopicAsync(topic, partitions);
+            Dictionary<int, int> epochs = described.Partitions.ToDictionary(one => one.PartitionIndex, one => one.LeaderEpoch);
+            foreach (IGrouping<int, int> led in described.ByLeader(partitions))
+            {
+                // The end of the leader's own epoch is the end of its log.
+                OffsetForLeaderEpochRequest request = new() { Topics = [new() { Topic = topic }] };
+                foreach (int one in led) request.Topics[0].Partitions.Add(new() { Partition = one, LeaderEpoch = epochs[one] });
+                OffsetForLeaderEpochResponse answer = await (await cluster.BrokerAsync(led.Key)).AskAsync(request, EpochEndVersion);
+                foreach (OffsetForLeaderEpochResponse.EpochEndOffset partition in answer.Topics.SelectMany(one => one.Partitions))
+                {
+                    if (partition.ErrorCode != 0) return (false, Refusal.OfLeader(partition.ErrorCode));
+                    if (partition.EndOffset >= offset) return (true, KafkaError.None);
+                }
+            }
+
+            return (false, KafkaError.None);
         });
 
     /// <summary>The offset of a partition; null if it is unknown.</summary>

@@ -67,7 +67,7 @@ internal readonly record struct Position
     {
         if (Of != Kind.Offset || partitions.Count == 0) return;
         long end = (await PartitionOffsets.ListAsync(cluster, topic, partitions, PartitionOffsets.End)).Values.Max();
-        if (Value <= end) return;
+        if (Value <= end || await PartitionOffsets.HasReachedAsync(cluster, topic, partitions, Value)) return;
         throw new ClientException($"{topic} has no offset {Value}: it ends at {end}.{Hint(Value)}");
 
         // Users sometimes paste a timestamp, in seconds or milliseconds, where an offset is expected.

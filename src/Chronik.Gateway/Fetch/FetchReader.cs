@@ -144,13 +144,14 @@ internal sealed class FetchReader(FetchOperation operation)
     }
 
     // The journal, also that of earlier releases, fetches until it has reached the real end, which a read by key has told it.
-    private bool ShowsJump(PartitionView view) =>
+    private bool MayBeJournal(PartitionView view) =>
         view.Keys is not null && Request.Version is JournalVersion or OldJournalVersion && Body.SessionEpoch < 0;
 
     // For a consumer inside a hidden jump, the partition ends at its position. Clients report the end only if the two are equal.
     private void Describe(FetchItem item, PartitionView view, FetchResponse.PartitionData data)
     {
-        long reached = ShowsJump(view) ? long.MaxValue : item.Offset.Value;
+        bool showsJump = MayBeJournal(view) || !Services.Node.Metadata.HidesJumps();
+        long reached = showsJump ? long.MaxValue : item.Offset.Value;
         data.HighWatermark = Math.Clamp(reached, view.ShownEnd().Value, view.HighWatermark.Value);
         data.LastStableOffset = Math.Clamp(reached, view.ShownStableEnd().Value, view.LastStableOffset.Value);
         data.LogStartOffset = view.LogStartOffset.Value;

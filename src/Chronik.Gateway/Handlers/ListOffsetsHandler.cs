@@ -76,7 +76,7 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
             error = version >= 5 ? KafkaError.OffsetNotAvailable : KafkaError.LeaderNotAvailable;
         if (error != KafkaError.None) return Refused(asked, error);
 
-        KafkaOffset end = isolation == FetchOperation.ReadCommitted ? view.ShownStableEnd() : view.ShownEnd();
+        KafkaOffset end = EndOf(view, isCommitted: isolation == FetchOperation.ReadCommitted);
         switch (asked.Timestamp)
         {
             case Latest:
@@ -113,6 +113,12 @@ internal sealed class ListOffsetsHandler(GatewayServices services)
         {
             return Refused(asked, KafkaError.KafkaStorageError); // The reason was logged; clients retry.
         }
+    }
+
+    private KafkaOffset EndOf(PartitionView view, bool isCommitted)
+    {
+        if (Services.Node.Metadata.HidesJumps()) return isCommitted ? view.ShownStableEnd() : view.ShownEnd();
+        return isCommitted ? view.LastStableOffset : view.HighWatermark;
     }
 
     // At the log's end, the next batch will have the leader's own epoch.

@@ -1,4 +1,5 @@
 using Chronik.Gateway.Access;
+using Chronik.Gateway.Lookups;
 using Chronik.Gateway.Network;
 using Chronik.Metadata;
 using Chronik.Model;
@@ -31,6 +32,13 @@ internal sealed class OffsetFetchHandler(GatewayServices services)
     }
 
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest body, Request request)
+    {
+        OffsetFetchResponse response = await AskCoordinatorsAsync(body, request).ConfigureAwait(false);
+        await ShownCommits.MoveOutOfJumpsAsync(response, Services.Node).ConfigureAwait(false);
+        return response;
+    }
+
+    private async ValueTask<OffsetFetchResponse> AskCoordinatorsAsync(OffsetFetchRequest body, Request request)
     {
         if (request.Version < FirstVersionWithGroups) return await AskAsync(body.GroupId, body, request).ConfigureAwait(false);
         OffsetFetchResponse response = new();

@@ -183,6 +183,18 @@ public sealed class MetadataImage : ITopicCatalogue
         HasRestoreSources = from.HasRestoreSources;
     }
 
+    /// <summary>
+    /// True if consumers do not see the jump of a recovery before the next record. False during a rolling upgrade: older brokers show
+    /// jumps, and a group's coordinator must agree with the leaders.
+    /// </summary>
+    internal bool HidesJumps()
+    {
+        if (Level >= FeatureLevel.Verifiable) return true;
+        foreach ((_, BrokerImage broker) in Brokers)
+            if (broker.Protocol.Max < FeatureLevel.Verifiable) return false;
+        return true;
+    }
+
     private MetadataImage ChangeLevel(LevelChanged changed)
     {
         Invariant.Require(changed.Level > Level);

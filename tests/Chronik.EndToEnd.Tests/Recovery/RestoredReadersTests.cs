@@ -6,6 +6,8 @@ namespace Chronik.EndToEnd.Tests.Recovery;
 /// <summary>Clients read restored partitions that have no new record yet.</summary>
 public sealed class RestoredReadersTests : IDisposable
 {
+    private const long AfterJump = 1_000_000_003;
+
     private readonly string _store = Directory.CreateTempSubdirectory("chronik-readers-").FullName;
 
     public void Dispose() => Directory.Delete(_store, recursive: true);
@@ -19,11 +21,38 @@ public sealed class RestoredReadersTests : IDisposable
         Assert.Equal("b\nc\n", await node.RunAsync("consume plain -o -2"));
         Assert.Contains("plain\t0\t3\t3\t0", await node.RunAsync("group describe done"), StringComparison.Ordinal);
         Assert.Equal("a\n", await node.RunAsync("consume aborted"));
+        Assert.Equal("", await node.RunAsync($"consume plain -o {AfterJump}"));
 
         using IProducer<Null, string> producer = await BeginAsync(cluster, "new", "plain");
         Assert.Equal("a\nb\nc\n", await node.RunAsync("consume plain"));
         producer.CommitTransaction(Eventually.Timeout);
         Assert.Equal("new\n", await node.RunAsync("consume plain -g done -f -n 1"));
+    }
+
+    [Fact]
+    [Trait("Tier", "2")]
+    public async Task A_group_inside_the_jump_is_shown_at_the_end_by_each_coordinator()
+    {
+        await using TestCluster cluster = await RestoreAsync(nodes: 3);
+        NodeProcess node = cluster.Nodes[0];
+        TopicPartition plain = new("plain", 0);
+
+        // These groups have different coordinators, and only one node has the partition.
+        foreach (string group in (string[])["a", "b"])
+        {
+            ConsumerConfig config = new() { BootstrapServers = cluster.Brokers, GroupId = group };
+            using IConsumer<Null, string> consumer = new ConsumerBuilder<Null, string>(config).Build();
+            foreach ((long committed, long shown) in ((long, long)[])[(2, 2), (AfterJump + 1, AfterJump + 1), (50, 3), (AfterJump, 3)])
+            {
+                consumer.Commit([new TopicPartitionOffset(plain, committed)]);
+                Assert.Equal(shown, consumer.Committed([plain], Eventually.Timeout).Single().Offset.Value);
+            }
+
+            Assert.Contains("plain\t0\t3\t3\t0", await node.RunAsync($"group describe {group}"), StringComparison.Ordinal);
+        }
+
+        await node.RunAsync("produce plain", "new\n");
+        Assert.Equal("new\n", await node.RunAsync("consume plain -g a -f -n 1"));
     }
 
     [ClientFact(Client.KafkaJs)]
@@ -47,7 +76,7 @@ public sealed class RestoredReadersTests : IDisposable
         return producer;
     }
 
-    private async Task<TestCluster> RestoreAsync()
+    private async Task<TestCluster> RestoreAsync(int nodes = 1)
     {
         await using (TestCluster old = await BackedUpCluster.StartAsync(1, _store))
         {
@@ -66,7 +95,7 @@ public sealed class RestoredReadersTests : IDisposable
             await Eventually.TrueAsync(() => Directory.EnumerateFiles(topics, $"{1:D19}-{2:D19}-*", SearchOption.AllDirectories).Any());
         }
 
-        TestCluster fresh = await BackedUpCluster.StartAsync(1, _store);
+        TestCluster fresh = await BackedUpCluster.StartAsync(nodes, _store);
         await fresh.Nodes[0].RunAsync("cluster restore --force");
         return fresh;
     }

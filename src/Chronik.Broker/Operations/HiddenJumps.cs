@@ -1,0 +1,60 @@
+using Chronik.Broker.Coordinators;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Operations;
+
+/// <summary>The offsets between the end that consumers see and the high watermark. They have no records.</summary>
+internal readonly record struct HiddenJump(long ShownEnd, long HighWatermark)
+{
+    public bool Contains(long offset) => offset > ShownEnd && offset <= HighWatermark;
+}
+
+/// <summary>Finds the hidden jumps of partitions on any node (docs/decisions/shown-batches.md). Thread-safe.</summary>
+internal sealed class HiddenJumps(NodeContext node, PartitionLocator locator, LocalPartitions partitions, NodeRpcClient calls)
+{
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1); // One slow leader must not hold up a whole group.
+
+    /// <summary>A partition is missing if it was never recovered, or if its leader does not answer.</summary>
+    public async Task<Dictionary<TopicPartition, HiddenJump>> FindAsync(IEnumerable<TopicPartition> names)
+    {
+        MetadataImage image = node.Metadata.Image;
+        Dictionary<TopicPartition, HiddenJump> jumps = [];
+        if (!image.HidesJumps()) return jumps;
+        HashSet<PartitionId> elsewhere = [];
+        foreach (TopicPartition name in names)
+        {
+            if (!image.Topics.TryGetValue(name.Topic, out TopicImage? topic)) continue;
+            // A recovery skips epochs, too. So other partitions cost no request.
+            if (locator.Locate(image, topic.Id, name.Partition) is not { Epoch.Value: >= RecoveryGaps.Epochs } location) continue;
+            PartitionId id = new(topic.Id, name.Partition);
+            if (location.Isr.Contains(node.Self) && partitions.Find(id)?.View is { Failure: null, IsRestoring: false } view)
+                jumps[name] = new HiddenJump(view.ShownEnd().Value, view.HighWatermark.Value);
+            else elsewhere.Add(id);
+        }
+
+        LeaderEndOffsets?[] answers = await Task.WhenAll(elsewhere.GroupBy(locator.LeaderOf, AskAsync)).ConfigureAwait(false);
+        foreach (TopicEndOffsets topic in answers.SelectMany(answer => answer?.Topics ?? []))
+        {
+            foreach ((int partition, long shownEnd, long end) in topic.Partitions.Zip(topic.ShownEnds ?? [], topic.Ends))
+                jumps[new TopicPartition(image.TopicsById[topic.Topic].Name, partition)] = new HiddenJump(shownEnd, end);
+        }
+
+        return jumps;
+    }
+
+    private async Task<LeaderEndOffsets?> AskAsync(NodeId leader, IEnumerable<PartitionId> led)
+    {
+        try
+        {
+            Task<object?> answer = calls.AskAsync(leader, new DescribeEndOffsets { Partitions = [.. led] });
+            return await answer.WaitAsync(LongestWait).ConfigureAwait(false) as LeaderEndOffsets;
+        }
+        catch (TimeoutException)
+        {
+            return null;
+        }
+    }
+}
