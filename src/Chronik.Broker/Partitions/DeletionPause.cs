@@ -8,6 +8,7 @@ namespace Chronik.Broker.Partitions;
 /// Lets a deletion wait while a restore point copies its records. Otherwise a client that deletes the records that it has just processed,
 /// as Kafka Streams does, would spoil most points. Thread-safe.
 /// </summary>
+/// <remarks>The wait uses the machine's clock, because the client's timeout does, too.</remarks>
 internal sealed class DeletionPause
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
@@ -25,7 +26,7 @@ internal sealed class DeletionPause
     /// <summary>Returns the offset to delete to. A request for all records does not include those that arrive meanwhile.</summary>
     public async ValueTask<KafkaOffset> WaitAsync(Partition partition, KafkaOffset before)
     {
-        KafkaOffset offset = before == KafkaOffset.Unknown ? partition.Published.HighWatermark : before;
+        KafkaOffset offset = before == KafkaOffset.Unknown ? partition.Published.ShownEnd() : before;
         if (!Delays(offset, partition.Published)) return before;
         long asked = Stopwatch.GetTimestamp();
         while (Delays(offset, partition.Published) && Stopwatch.GetElapsedTime(asked) < LongestWait)

@@ -18,16 +18,34 @@ internal static class ShownOffsets
     /// Returns the log start offset for a deletion, lowered so that it keeps a recovery's jump until the next record is deleted, too.
     /// Caught-up consumers wait at the jump's first offset. Deleting that offset would reset them, and they could skip new records.
     /// </summary>
-    public static KafkaOffset KeepingJump(this StateMachine machine, KafkaOffset start) =>
+    /// <returns>Null if the disk cannot be read now.</returns>
+    public static KafkaOffset? KeepingJump(this StateMachine machine, KafkaOffset start) =>
         BeforeJump(new WholeLog(machine.LogStartOffset, machine.Log, machine.Remote, machine.Epochs), start);
 
-    private static KafkaOffset BeforeJump(PartitionView view, KafkaOffset limit) =>
-        BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit);
+    /// <summary>
+    /// As <see cref="KeepingJump"/>, for retention. The name of an object does not say whether records or only markers follow its jump. So
+    /// if only the store has that object, it expires with the next records.
+    /// </summary>
+    public static KafkaOffset? KeepingStoredJump(this StateMachine machine, KafkaOffset start)
+    {
+        if (machine.KeepingJump(start) is not { } kept) return null;
+        bool mayPrecedeRecords = kept <= machine.Log.LogStartOffset && kept != machine.KeepingJump(machine.Log.NextOffset);
+        while (mayPrecedeRecords && machine.Remote.FindFrom(new KafkaOffset(kept.Value - 1)) is { } range)
+        {
+            if (kept - range.First < RecoveryGaps.Offsets) break;
+            kept = range.First;
+        }
 
-    private static KafkaOffset BeforeJump(WholeLog log, KafkaOffset limit)
+        return kept;
+    }
+
+    private static KafkaOffset BeforeJump(PartitionView view, KafkaOffset limit) =>
+        BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit) ?? limit;
+
+    private static KafkaOffset? BeforeJump(WholeLog log, KafkaOffset limit)
     {
         KafkaOffset local = log.Local.LogStartOffset;
-        LogTail tail = log.Local.Jumps.Find(local, limit);
+        if (log.Local.Jumps.Find(local, limit) is not { } tail) return null;
         KafkaOffset end = tail.JumpStart;
         if (!tail.FollowsRecord)
             for (KafkaOffset at = local < limit ? local : limit; StoredJumpTo(log, at) is { } start; at = start) end = start;

@@ -19,7 +19,8 @@ internal sealed class JumpSearch(PartitionLog log)
 
     /// <param name="start">The start of the log.</param>
     /// <param name="limit">The end of a committed batch.</param>
-    public LogTail Find(KafkaOffset start, KafkaOffset limit)
+    /// <returns>Null if the disk cannot be read now.</returns>
+    public LogTail? Find(KafkaOffset start, KafkaOffset limit)
     {
         LogTail plain = new(limit, FollowsRecord: true);
         if (limit.Value - Volatile.Read(ref _recordEnd) is >= 0 and < RecoveryGaps.Offsets) return plain;
@@ -33,7 +34,8 @@ internal sealed class JumpSearch(PartitionLog log)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return plain; // The fetch that reads these batches reports the error.
+            // The fetch that reads these batches reports the error. Damage lasts, and must not stop retention.
+            return e is StorageException { IsDamage: true } ? plain : null;
         }
     }
 
