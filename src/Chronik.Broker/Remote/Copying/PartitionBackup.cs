@@ -210,6 +210,15 @@ internal sealed class PartitionBackup(Partition partition, LeaderEpoch epoch, lo
         }
     }
 
+    /// <summary>The objects of a later copy are not among the settled ranges, and would look given up.</summary>
+    public void ForgetSettledRanges()
+    {
+        lock (_lock)
+        {
+            if (_settled.Remote is not null) _settled = new SettledLog(_settled.Start, null);
+        }
+    }
+
     /// <summary>The store has this start, or a restore needs none.</summary>
     public void Stored(KafkaOffset start)
     {

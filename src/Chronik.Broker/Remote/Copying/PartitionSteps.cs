@@ -79,7 +79,12 @@ internal sealed class PartitionSteps
     {
         backup.MeasureBacklog(view, _context.Node.Time.GetTimestamp());
         bool hasCopy = PartitionBackup.HasCopy(view);
-        if (!hasCopy) backup.Invalidate();
+        if (!hasCopy)
+        {
+            backup.Invalidate();
+            backup.ForgetSettledRanges();
+        }
+
         backup.ForgetLost(range => !hasCopy || !view.Remote.Lists(range));
         bool isStoreEmpty = backup.Phase == BackupPhase.Checked && !backup.HasFoundRanges && !backup.HasWritten;
         // Below level 6 the store deletes at once. In the other cases, a deletion takes nothing away from a restore.
