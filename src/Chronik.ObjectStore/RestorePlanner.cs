@@ -55,6 +55,7 @@ internal sealed class RestorePlanner(IObjectStore store, int owner, int requests
             chosen.RemoveAll(range => range.Next.Value <= start);
             long from = Math.Max(start, chosen.FirstOrDefault().First.Value);
             RestoredPartition kept = now.With(chosen) with { List = key, From = from, Positions = null, Cut = null, StableEnd = null };
+            kept = kept with { OmitsCutRanges = lastEpoch == int.MaxValue && now.CutRanges is not null };
             return kept.ResumingAfter(now.Resume.Value - RecoveryGaps.Offsets);
         });
     }

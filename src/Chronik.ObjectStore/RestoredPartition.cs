@@ -62,6 +62,9 @@ public sealed record RestoredPartition
     [JsonInclude]
     internal HashSet<string>? CutRanges { get; init; }
 
+    /// <summary>For an undo: true if its time leaves out the <see cref="CutRanges"/>.</summary>
+    internal bool OmitsCutRanges { get; init; }
+
     /// <summary>About how many records the restore point leaves out; null if it cuts nothing.</summary>
     [JsonInclude]
     internal long? CutRecords { get; init; }

@@ -51,7 +51,8 @@ internal static class BackupText
         : $"The object store has these topics of the cluster {answer.ClusterId}:\n\n"
             + $"{string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"))}\n"
             + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
-            + $"{Point(answer, isLatest)}\nLater records are lost. Transactions that were still open are aborted.";
+            + $"{Point(answer, isLatest)}\n{(HasCut(answer) ? "Uncopied" : "Later")} records are lost. "
+            + "Transactions that were still open are aborted.";
 
     public static string OfTopic(RestoreAnswer answer, bool isDry) =>
         string.Join('\n', [$"{(isDry ? "would create" : "creating")} {Line(answer.Topics[0])}", .. answer.Notes ?? []]);
@@ -118,8 +119,10 @@ internal static class BackupText
         string point = $"Transactions, groups and schedules come back as of the restore point, {Utc(time)}.";
         const string Advice = "The records that are cut stay in the store. To get them, run 'chronik topic restore TOPIC --as NAME "
             + "--until TIME' with a time between the loss and this restore. A restore with --latest cuts nothing.";
-        return answer.Topics.Any(topic => topic.Cut > 0) ? $"{point}\n{Advice}" : point;
+        return HasCut(answer) ? $"{point}\n{Advice}" : point;
     }
+
+    private static bool HasCut(RestoreAnswer answer) => answer.Topics.Any(topic => topic.Cut > 0);
 
     private static string Utc(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
@@ -130,9 +133,13 @@ internal static class BackupText
 
     private static string Line(RestoredTopicAnswer topic)
     {
-        string latest = topic.LatestUpload is { } at
-            ? $"{topic.Records} records, the last ones copied at {Utc(at)}"
-            : "no records: they are lost";
+        string latest = topic switch
+        {
+            { LatestUpload: { } at, Cut: > 0 } => $"{topic.Records} records; the last copy is from {Utc(at)}",
+            { LatestUpload: { } at } => $"{topic.Records} records, the last ones copied at {Utc(at)}",
+            { Name: TopicNames.TransactionState } => "no records: a restore needs none",
+            _ => "no records: they are lost",
+        };
         string missing = topic.Missing > 0 ? $"; {topic.Missing} more are missing" : "";
         string cut = topic.Cut > 0 ? $"; {topic.Cut} later ones are cut" : "";
         return $"{topic.Name}, {topic.Partitions} partitions: {latest}{missing}{cut}";

@@ -16,6 +16,8 @@ internal sealed record RestoreRequest(bool IsDry = false, bool IsForced = false,
 /// <param name="Notes">How the new cluster differs from the old one.</param>
 internal sealed record RestoreResult(RestorePlan Plan, IReadOnlyList<string> Notes)
 {
+    public RestoreResult With(string note) => this with { Notes = [.. Notes, note] };
+
     public RestoreAnswer ToAnswer() =>
         new(Plan.ClusterId, [.. Plan.Topics.Select(NodeBackup.Describe)]) { Notes = Notes, RestoredTo = Plan.RestoredTo };
 }
@@ -31,6 +33,9 @@ public sealed class ClusterRestore
 
     private const string RepeatedTrial =
         "This cluster only continues its earlier trial, and lacks records that were copied since. For a new trial, use an empty broker.";
+
+    private const string RepeatedRestore =
+        "This cluster has begun this restore before. The command only completes it, and changes no partition that is restored.";
 
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
 
@@ -126,7 +131,7 @@ public sealed class ClusterRestore
         using IObjectStore store = StoreLocation.Open(location);
         RestorePlanner planner = new(store, LastOwner.Of(store, Stopping).Number, ConcurrentRequests.Usual, Stopping);
         RestoreResult result = await SubmitAsync(planner.PlanRestore(request.IsLatest), location, request.IsDry).ConfigureAwait(false);
-        return isRepeated ? result with { Notes = [.. result.Notes, RepeatedTrial] } : result;
+        return isRepeated ? result.With(RepeatedTrial) : result;
     }
 
     private async Task<RestoreResult> TakeStoreAsync(RestoreRequest request)
@@ -151,13 +156,14 @@ public sealed class ClusterRestore
             ? last.Owner.Restores!
             : FitToCluster(new RestorePlanner(last.Store, last.Number, _options.Transfers, Stopping).PlanRestore(request.IsLatest));
         RestoreResult checkedOnly = await SubmitAsync(plan, from: null, validateOnly: true).ConfigureAwait(false);
-        if (request.IsDry) return checkedOnly;
+        if (request.IsDry) return isOurs ? checkedOnly.With(RepeatedRestore) : checkedOnly;
         if (!isOurs) last.Replace(self, _metadata.Image.Level, plan, Stopping);
 
         // The cluster may be lost again before its controller has published a point.
         bool needsFirstPoint = _metadata.Image.Level >= FeatureLevel.Verifiable && _metadata.Image.NextProducerId < plan.NextProducerId;
         if (needsFirstPoint) RestorePoint.Before(plan).Write(last.Store, isOurs ? last.Number : last.Next, Stopping);
-        return await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
+        RestoreResult result = await SubmitAsync(plan, from: null, validateOnly: false).ConfigureAwait(false);
+        return isOurs ? result.With(RepeatedRestore) : result;
     }
 
     /// <summary>

@@ -23,12 +23,20 @@ internal static class PlanNotes
         }
     }
 
-    /// <param name="whole">The plan without the operator's limit.</param>
-    public static void AddCuts(this RestoreNotes notes, RestoredTopic topic, RestoredTopic whole)
+    /// <param name="endsEarly">By partition: true if the operator's limit leaves out records.</param>
+    public static void AddCuts(this RestoreNotes notes, RestoredTopic topic, Func<int, bool> endsEarly)
     {
-        List<int> cut = [.. Enumerable.Range(0, topic.Partitions.Count).Where(i => topic.Partitions[i].End != whole.Partitions[i].End)];
+        List<int> cut = [.. Enumerable.Range(0, topic.Partitions.Count).Where(endsEarly)];
         foreach (int i in cut) notes.Add("Records are left out", $"{topic.Topic.Name}-{i} from offset {topic.Partitions[i].End} on");
-        if (cut.Count == 0) notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
+        bool isWhole = cut.Count == 0 && !topic.Partitions.Any(partition => partition.OmitsCutRanges);
+        if (isWhole) notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
+    }
+
+    public static void AddEarlierCuts(this RestoreNotes notes, RestoredTopic topic)
+    {
+        const string Note = "Records that a restore has cut are left out; --until with the time of that loss gets them";
+        foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
+            if (partition.OmitsCutRanges) notes.Add(Note, $"{topic.Topic.Name}-{number}");
     }
 
     public static void AddPointCuts(this RestoreNotes notes, RestoredTopic topic)

@@ -1,6 +1,7 @@
 using Chronik.Model;
 using Chronik.ObjectStore;
 using Chronik.Protocol.RecordBatches;
+using Chronik.Storage;
 
 namespace Chronik.Broker.Remote;
 
@@ -36,5 +37,19 @@ internal static class RestoreCut
 
             return range.Next;
         }
+    }
+
+    /// <summary>False if only markers and the jump of a recovery come from an offset on.</summary>
+    public static bool HasRecordsFrom(SourceObjects objects, KafkaOffset from)
+    {
+        foreach (RemoteRange range in objects.Plan.Chosen().Where(range => range.Next > from))
+        {
+            if (objects.Read(range, range.First) is not var (_, content)) continue;
+            BatchWalk walk = new(content.Batches.Span, KafkaOffset.Unknown);
+            while (walk.MoveNext())
+                if (walk.Current is { RecordCount: > 0, IsControl: false } && walk.Next > from) return true;
+        }
+
+        return false;
     }
 }

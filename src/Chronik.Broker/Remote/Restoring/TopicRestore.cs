@@ -66,7 +66,12 @@ internal sealed class TopicRestore(
         if (topic.Partitions.Any(partition => partition.Cut is not null && IsCompactedBeyond(partition)))
             notes.Add("The copy was compacted after that point, so keys that were written again are missing", request.NewName);
         if (request.Until is not null || request.UntilOffsets.Count > 0)
-            notes.AddCuts(topic, Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(kept)));
+        {
+            RestoredTopic whole = Planner.LookKept(kept.Latest, objects, DateTimeOffset.MaxValue, ExpiredUntil(kept));
+            notes.AddCuts(topic, i => EndsEarly(topic.Partitions[i], ObjectsOf(whole.Partitions[i], i)));
+        }
+
+        notes.AddEarlierCuts(topic);
         notes.AddWaitingSchedule(topic);
         RestoreSource source = ClusterRestore.SourceOf(topic, store: null);
         TopicToRestore created = ClusterRestore.ToRestore(new TopicId(Guid.NewGuid()), topic.Topic) with { Source = source };
@@ -76,8 +81,24 @@ internal sealed class TopicRestore(
         return (new RestoreTopics([created], epoch, nextProducerId, request.IsDry), topic);
 
         RestoredPartition Cut(RestoredPartition plan, int number) => RestoreCut.Apply(
-            new SourceObjects(_store, new PartitionId(new TopicId(kept.Latest.Id), number), plan with { Epoch = null }, cancellation),
-            request.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue, request.UntilOffsets.GetValueOrDefault(number, long.MaxValue));
+            ObjectsOf(plan, number), request.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue,
+            request.UntilOffsets.GetValueOrDefault(number, long.MaxValue));
+
+        SourceObjects ObjectsOf(RestoredPartition plan, int number) =>
+            new(_store, new PartitionId(new TopicId(kept.Latest.Id), number), plan with { Epoch = null }, cancellation);
+    }
+
+    /// <summary>A plan for a time before a recovery has no cut, but lacks the objects of the recovered cluster.</summary>
+    private static bool EndsEarly(RestoredPartition plan, SourceObjects whole)
+    {
+        try
+        {
+            return plan.Cut is not null || RestoreCut.HasRecordsFrom(whole, plan.End);
+        }
+        catch (InvalidDataException)
+        {
+            return true; // The undo does not need these objects, so their damage must not stop it.
+        }
     }
 
     /// <summary>The mistake may have been the retention itself. It would delete the records again.</summary>
