@@ -129,6 +129,23 @@ public sealed class ErasureTests : IDisposable
     }
 
     [Fact]
+    public async Task After_a_marker_the_last_object_shows_a_restore_where_the_rewrite_has_ended()
+    {
+        await using NodeFixture node = await NodeFixture.StartAsync(objectStore: Options);
+        Partition partition = await node.CreateAsync("orders", 1, [.. Versioned, Copied, Erasing]);
+        await AppendAsync(node, partition, Batch(("anna", 1, new string('x', 1000))));
+        await EndAsync(node, partition, producer: 1, isCommit: false); // The topic refuses only the records of a transaction.
+        await UploadedAsync(partition);
+        await AppendAsync(node, partition, Batch(("bert", 1, "secret")));
+        await UploadedAsync(partition);
+        await AppendAsync(node, partition, Marks(("bert", 1)));
+        await Eventually.TrueAsync(() => partition.View.Remote.ErasedTo.Value == 4);
+
+        IEnumerable<bool> areRewritten = partition.View.Remote.Ranges.Select(range => StoreKeys.Text(range).Split('-').Length == 7);
+        Assert.Equal((false, true), (areRewritten.First(), areRewritten.Last()));
+    }
+
+    [Fact]
     public async Task An_undo_gets_an_object_that_a_later_leader_has_put_before_older_ones()
     {
         PartitionLimits quick = new() { CompactionInterval = TimeSpan.FromMilliseconds(20) }; // Each step of a round waits so long.

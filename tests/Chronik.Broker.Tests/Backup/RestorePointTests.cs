@@ -56,6 +56,7 @@ public sealed class RestorePointTests : IDisposable
         Assert.Equal(isLatest, result.Plan.RestoredTo is null);
         Assert.Equal(expected, Committed(await ServedAsync(fresh)));
         Assert.Equal("last", Committed(await ServedAsync(fresh, "other")));
+        Assert.Contains("has begun this restore before", (await fresh.Node.Restore.RestoreAsync(new RestoreRequest())).Notes[^1]);
     }
 
     [Theory]
@@ -135,6 +136,86 @@ public sealed class RestorePointTests : IDisposable
         await PublishedAsync(node, requestedAt);
         Assert.Equal(new KafkaOffset(2), orders.View.LogStartOffset);
         Assert.True(RestorePoint.ReadLatest(_store, owner: 1, default)!.Find(orders.Id) is { Start: 0, End: 2 });
+    }
+
+    [Fact]
+    public async Task A_deletion_that_waits_for_a_point_keeps_a_hidden_jump()
+    {
+        await LoseWithOpenTransactionAsync();
+        await using NodeFixture fresh = await StartWithAsync(Options);
+        _store.HoldBack(key => StoreKeys.Parse(StoreKeys.NameOf(key))?.Next.Value > Gap);
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true));
+        Partition orders = await ServedAsync(fresh);
+        fresh.Node.Backup.Backups.Points.Request();
+        await Eventually.TrueAsync(() => orders.DeletionPause?.End == orders.View.HighWatermark.Value);
+
+        Task deletion = orders.DeleteRecordsAsync(KafkaOffset.Unknown);
+        _store.Release();
+        await deletion;
+        Assert.Equal(new KafkaOffset(3), orders.View.LogStartOffset);
+    }
+
+    [Fact]
+    public async Task An_object_with_a_jump_and_a_marker_expires_with_the_next_record()
+    {
+        await LoseWithOpenTransactionAsync();
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        Partition orders = await ServedAsync(fresh);
+        await BackUpAsync(fresh);
+        await fresh.AppendAsync(orders, "new");
+        await BackUpAsync(fresh);
+
+        await RetainAsync("local.retention.ms", view => view.Log.LogStartOffset == view.HighWatermark);
+        await RetainAsync("retention.bytes", view => view.LogStartOffset > KafkaOffset.Zero);
+        Assert.InRange(orders.View.LogStartOffset.Value, 1, 3);
+        await RetainAsync("retention.ms", view => view.LogStartOffset == view.HighWatermark);
+
+        async Task RetainAsync(string key, Func<PartitionView, bool> isDone)
+        {
+            await ConfigureAsync(fresh, (key, "1"));
+            await Eventually.TrueAsync(() =>
+            {
+                orders.Replica.Tell(ApplyRetention.Instance, ActorRefs.NoSender);
+                return isDone(orders.View);
+            });
+        }
+    }
+
+    [Fact]
+    public async Task A_deleted_copy_does_not_decide_about_the_objects_of_the_next()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        Partition orders = await CreateAsync(node);
+        await node.AppendAsync(orders, "second");
+        await orders.DeleteRecordsAsync(new KafkaOffset(1));
+        await BackUpAsync(node);
+        PartitionBackup backup = node.Node.Backup.Backups.Of(orders, orders.View);
+        Assert.NotNull(backup.Settled.Remote);
+
+        await ConfigureAsync(node, (Copied.Key, "false"), ("remote.log.delete.on.disable", "true"));
+
+        await Eventually.TrueAsync(() => backup.Settled is { Start.Value: 1, Remote: null });
+    }
+
+    [Fact]
+    public async Task An_undo_names_the_records_that_it_leaves_out_after_a_cut()
+    {
+        DateTimeOffset lostAt = await LoseWithOpenTransactionAsync();
+        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        await ServedAsync(fresh);
+        await BackUpAsync(fresh);
+        Assert.Contains("Records that a restore has cut are left out", await NotesAsync(until: null));
+        Assert.DoesNotContain("none is left out", await NotesAsync(TimeProvider.System.GetUtcNow()));
+        Assert.DoesNotContain("are left out", await NotesAsync(lostAt));
+
+        await fresh.AppendAsync(await ServedAsync(fresh), "new");
+        Assert.Contains("Records are left out: undone-0 from offset", await NotesAsync(lostAt));
+
+        async Task<string> NotesAsync(DateTimeOffset? until)
+        {
+            TopicRestoreRequest request = new("orders", "undone") { Until = until, IsDry = true };
+            return string.Join('\n', (await fresh.Node.Backup.RestoreAsync(request, default)).Notes!);
+        }
     }
 
     [Fact]
@@ -231,6 +312,41 @@ public sealed class RestorePointTests : IDisposable
         await ConfigureAsync(node, ("remote.log.copy.disable", "false"));
         await CopyAsync(node, orders);
         Assert.Equal(1, RestorePlan.Make(_store, owner: 1, default).Find(orders.Id).CutRecords);
+    }
+
+    [Fact]
+    public async Task A_topic_that_had_no_copy_at_the_point_keeps_its_old_transactions()
+    {
+        await using NodeFixture node = await StartWithAsync(Options);
+        await node.CreateAsync("other", 1, Copied);
+        Partition orders = await node.CreateAsync("orders");
+        await AppendInTransactionAsync(node, orders, producer: 1, sequence: 0);
+        await EndAsync(node, orders, producer: 1, isCommit: true);
+        await BackUpAsync(node);
+        _store.HoldBack(key => key.StartsWith("points/", StringComparison.Ordinal));
+        await ConfigureAsync(node, (Copied.Key, "true"));
+        await CopyAsync(node, orders);
+        await PlannedAsync(_store.Memory, orders, plan => plan is { End.Value: 2, CutRecords: null, MissedEnd: 0 });
+    }
+
+    [Fact]
+    public async Task A_trial_takes_the_next_point_if_records_are_deleted_while_it_lists()
+    {
+        RestorePoint older;
+        await using (NodeFixture node = await StartWithAsync(Options))
+        {
+            Partition orders = await CreateAsync(node);
+            older = RestorePoint.ReadLatest(_store, owner: 1, default)!;
+            await orders.DeleteRecordsAsync(KafkaOffset.Unknown);
+            await BackUpAsync(node);
+        }
+
+        string newer = RestorePoint.FindLatest(_store, owner: 1, default)!.Value.Key;
+        older.Write(_store, owner: 1, default);
+        int listings = 0;
+        _store.IsUnlisted = key => key == newer && ++listings == 1;
+
+        Assert.True(RestorePlan.Make(_store, owner: 1, default).RestoredTo > older.Time);
     }
 
     [Fact]
