@@ -14,7 +14,7 @@ public sealed partial class TopicSettingsPageTests
         new("Compaction", @"compaction|cleanable|^delete\.", "These settings apply if `cleanup.policy` includes `compact`."),
         new("Records", @"message\.|^compression\.", "See also [limits](limits.md)."),
         new("Replication", @"^durability|replicas$|^leader\.", "See [guarantees](guarantees.md) and [data centres](data-centres.md)."),
-        new("Object store", @"^(local|remote)\.", "See [backup](backup.md)."),
+        new("Object store", @"^(local|remote)\.", "See [backup](backup.md) and [tiered storage](tiered-storage.md)."),
         new("Keys", @"^key\.", "See [keys](keys.md) and [erasure](erasure.md)."),
         new("Schemas", @"^(confluent|chronik\.schema)\.", "See the [schema registry](registry.md)."),
         new("Schedules", @"^schedule\.", "See [scheduled records](schedules.md)."),
