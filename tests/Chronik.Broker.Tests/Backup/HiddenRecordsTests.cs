@@ -15,8 +15,10 @@ public sealed class HiddenRecordsTests
 {
     private readonly MemoryStore _store = new();
 
-    [Fact]
-    public async Task Deleted_records_stay_deleted_after_the_objects_before_them_have_expired()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)] // Without the restore point, only the note of the deletion has the start.
+    public async Task Deleted_records_stay_deleted_after_the_objects_before_them_have_expired(bool isLatest)
     {
         await using (NodeFixture old = await StartWithAsync(Quick(_store) with { KeepDeleted = TimeSpan.Zero }))
         {
@@ -27,7 +29,8 @@ public sealed class HiddenRecordsTests
             await Eventually.TrueAsync(() => RangeKeys(_store, partition).Count == 1);
         }
 
-        await using NodeFixture fresh = await RestoreFromAsync(_store);
+        await using NodeFixture fresh = await StartWithAsync(Quick(_store));
+        await fresh.Node.Restore.RestoreAsync(new RestoreRequest(IsForced: true, IsLatest: isLatest));
 
         Assert.Equal(new KafkaOffset(2), (await ServedAsync(fresh)).View.LogStartOffset);
     }
