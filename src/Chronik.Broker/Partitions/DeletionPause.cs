@@ -26,8 +26,8 @@ internal sealed class DeletionPause
     /// <summary>Returns the offset to delete to. A request for all records does not include those that arrive meanwhile.</summary>
     public async ValueTask<KafkaOffset> WaitAsync(Partition partition, KafkaOffset before)
     {
-        KafkaOffset offset = before == KafkaOffset.Unknown ? partition.Published.ShownEnd() : before;
-        if (!Delays(offset, partition.Published)) return before;
+        KafkaOffset? wanted = before == KafkaOffset.Unknown ? partition.Published.FindShownEnd() : before;
+        if (wanted is not { } offset || !Delays(offset, partition.Published)) return before;
         long asked = Stopwatch.GetTimestamp();
         while (Delays(offset, partition.Published) && Stopwatch.GetElapsedTime(asked) < LongestWait)
             await Task.Delay(LookInterval).ConfigureAwait(false);

@@ -9,10 +9,13 @@ namespace Chronik.Replication;
 internal static class ShownOffsets
 {
     /// <summary>The high watermark for consumers and their lag.</summary>
-    public static KafkaOffset ShownEnd(this PartitionView view) => BeforeJump(view, view.HighWatermark);
+    public static KafkaOffset ShownEnd(this PartitionView view) => view.FindShownEnd() ?? view.HighWatermark;
+
+    /// <summary>Null if the disk cannot be read now.</summary>
+    public static KafkaOffset? FindShownEnd(this PartitionView view) => BeforeJump(view, view.HighWatermark);
 
     /// <summary>The last stable offset for consumers. An open transaction may begin right after the jump.</summary>
-    public static KafkaOffset ShownStableEnd(this PartitionView view) => BeforeJump(view, view.LastStableOffset);
+    public static KafkaOffset ShownStableEnd(this PartitionView view) => BeforeJump(view, view.LastStableOffset) ?? view.LastStableOffset;
 
     /// <summary>
     /// Returns the log start offset for a deletion, lowered so that it keeps a recovery's jump until the next record is deleted, too.
@@ -39,8 +42,8 @@ internal static class ShownOffsets
         return kept;
     }
 
-    private static KafkaOffset BeforeJump(PartitionView view, KafkaOffset limit) =>
-        BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit) ?? limit;
+    private static KafkaOffset? BeforeJump(PartitionView view, KafkaOffset limit) =>
+        BeforeJump(new WholeLog(view.LogStartOffset, view.Log, view.Remote, view.Epochs), limit);
 
     private static KafkaOffset? BeforeJump(WholeLog log, KafkaOffset limit)
     {

@@ -34,8 +34,8 @@ internal sealed class JumpSearch(PartitionLog log)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The fetch that reads these batches reports the error. Damage lasts, and must not stop retention.
-            return e is StorageException { IsDamage: true } ? plain : null;
+            // The fetch that reads these batches reports the error. Only a shortage passes; other errors must not stop retention.
+            return e is StorageException { IsShortage: true } ? null : plain;
         }
     }
 

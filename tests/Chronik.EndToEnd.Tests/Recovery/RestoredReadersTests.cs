@@ -45,10 +45,11 @@ public sealed class RestoredReadersTests : IDisposable
             foreach ((long committed, long shown) in ((long, long)[])[(2, 2), (AfterJump + 1, AfterJump + 1), (50, 3), (AfterJump, 3)])
             {
                 consumer.Commit([new TopicPartitionOffset(plain, committed)]);
-                Assert.Equal(shown, consumer.Committed([plain], Eventually.Timeout).Single().Offset.Value);
+                await Eventually.TrueAsync(() => consumer.Committed([plain], Eventually.Timeout).Single().Offset.Value == shown);
             }
 
-            Assert.Contains("plain\t0\t3\t3\t0", await node.RunAsync($"group describe {group}"), StringComparison.Ordinal);
+            await Eventually.GetAsync(
+                () => node.RunAsync($"group describe {group}"), text => text.Contains("plain\t0\t3\t3\t0", StringComparison.Ordinal));
         }
 
         await node.RunAsync("produce plain", "new\n");
