@@ -51,7 +51,7 @@ internal static class BackupText
         : $"The object store has these topics of the cluster {answer.ClusterId}:\n\n"
             + $"{string.Concat(answer.Topics.Select(topic => $"  {Line(topic)}\n"))}\n"
             + string.Concat(answer.Notes?.Select(note => note + "\n") ?? [])
-            + $"{Point(answer, isLatest)}\n{(HasCut(answer) ? "Uncopied" : "Later")} records are lost. "
+            + $"{Point(answer, isLatest)}\n{(answer.RestoredTo is null ? "Later" : "Uncopied")} records are lost. "
             + "Transactions that were still open are aborted.";
 
     public static string OfTopic(RestoreAnswer answer, bool isDry) =>
@@ -119,10 +119,8 @@ internal static class BackupText
         string point = $"Transactions, groups and schedules come back as of the restore point, {Utc(time)}.";
         const string Advice = "The records that are cut stay in the store. To get them, run 'chronik topic restore TOPIC --as NAME "
             + "--until TIME' with a time between the loss and this restore. A restore with --latest cuts nothing.";
-        return HasCut(answer) ? $"{point}\n{Advice}" : point;
+        return answer.Topics.Any(topic => topic.Cut > 0) ? $"{point}\n{Advice}" : point;
     }
-
-    private static bool HasCut(RestoreAnswer answer) => answer.Topics.Any(topic => topic.Cut > 0);
 
     private static string Utc(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
@@ -135,7 +133,7 @@ internal static class BackupText
     {
         string latest = topic switch
         {
-            { LatestUpload: { } at, Cut: > 0 } => $"{topic.Records} records; the last copy is from {Utc(at)}",
+            { LatestUpload: { } at, Cut: > 0 } => $"{topic.Records} records; the store's last upload was at {Utc(at)}",
             { LatestUpload: { } at } => $"{topic.Records} records, the last ones copied at {Utc(at)}",
             { Name: TopicNames.TransactionState } => "no records: a restore needs none",
             _ => "no records: they are lost",
