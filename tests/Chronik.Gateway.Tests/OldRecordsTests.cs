@@ -65,12 +65,14 @@ public sealed class OldRecordsTests : IDisposable
         Assert.Equal((0, 0), (late.ErrorCode, late.Records!.Length));
         Assert.True((await FetchAsync(client, 8, 600_000)).Records!.Length > 0);
         await client.CallAsync(KafkaClient.Produce("t", KafkaClient.Batch("new")), 9);
-        await client.SendAsync(KafkaClient.Fetch("t", 0, maxWaitMs: 600_000), 12);
+        // With more than one batch, the broker would read the second object ahead, before the store fails.
+        await client.SendAsync(KafkaClient.Fetch("t", 0, maxWaitMs: 600_000, partitionMaxBytes: 1), 12);
         answers.Set();
         Assert.True((await client.ReceiveAsync<FetchResponse>()).Responses[0].Partitions[0].Records!.Length > 0);
 
         _store.NextFault = () => StoreFault.Throttled;
-        FetchResponse.PartitionData refused = await FetchAsync(client, 5, 100);
+        FetchResponse.PartitionData refused =
+            await Eventually.GetAsync(() => FetchAsync(client, 5, 100), data => data is not { ErrorCode: 0, Records.Length: 0 });
         Assert.Equal(((short)KafkaError.KafkaStorageError, 0), (refused.ErrorCode, refused.Records!.Length));
         Assert.True((await FetchAsync(client, 8, 600_000)).Records!.Length > 0);
         Assert.Equal(KafkaError.OffsetOutOfRange, (KafkaError)(await FetchAsync(client, 99, 0)).ErrorCode);
