@@ -34,7 +34,7 @@ internal sealed class JumpSearch(PartitionLog log)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The fetch that reads these batches reports the error. Only a shortage passes; other errors must not stop retention.
+            // The fetch that reads these batches reports the error. A shortage ends soon; other errors must not stop retention.
             return e is StorageException { IsShortage: true } ? null : plain;
         }
     }
