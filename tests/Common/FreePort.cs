@@ -6,6 +6,9 @@ namespace Chronik.Tests;
 /// <summary>Ports on loopback for servers that cannot listen on port 0, or that must get the same port again.</summary>
 internal static class FreePort
 {
+    /// <summary>This class gives only lower ports.</summary>
+    public const int End = First + Count;
+
     // Systems give ports from 32768 on to outgoing connections, which could take a port before its server does.
     private const int First = 10_000;
     private const int Count = 22_000;

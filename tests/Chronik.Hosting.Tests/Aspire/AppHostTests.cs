@@ -19,23 +19,32 @@ public sealed class AppHostTests
             new DistributedApplicationOptions { DisableDashboard = true, AssemblyName = typeof(AppHostTests).Assembly.GetName().Name });
         builder.Configuration["DcpPublisher:CliPath"] = PathOf("dcp");
         builder.Configuration["DcpPublisher:DashboardPath"] = "none"; // The setting is required, even without a dashboard.
+
+        // Aspire chooses the broker's ports seconds before the broker binds them, and by default from the range of the other tests.
+        builder.Configuration["DcpPublisher:ProxylessEndpointPortRangeStart"] = $"{FreePort.End}";
         IResourceBuilder<ChronikResource> kafka = builder.AddChronik("events").WithCommand(PathOf("chronik")).WithSchemaRegistry();
         builder.AddChronik("others").WithCommand("no-chronik");
         builder.Services.AddLogging(logging => logging.AddProvider(log));
         await using DistributedApplication app = builder.Build();
-        using CancellationTokenSource timeout = new(Eventually.Timeout);
-        await app.StartAsync(timeout.Token);
-        await app.Services.GetRequiredService<ResourceNotificationService>().WaitForResourceHealthyAsync("events", timeout.Token);
-
-        string? servers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(timeout.Token);
-        ProducerConfig config = new() { BootstrapServers = servers };
-        using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config).Build();
-        DeliveryResult<Null, string> written = await producer.ProduceAsync("orders", new() { Value = "tea" }, timeout.Token);
-        Assert.Equal(0, written.Offset.Value);
-        using HttpClient http = new();
-        ReferenceExpression registry = ((IResourceWithConnectionString)kafka.Resource).GetConnectionProperty("SchemaRegistryUrl");
-        Assert.Equal("[]", await http.GetStringAsync($"{await registry.GetValueAsync(timeout.Token)}/subjects", timeout.Token));
-        await log.WaitForAsync("others cannot start: the tool no-chronik is not on the PATH. Install it");
+        AppSteps steps = new(app, kafka.Resource, log);
+        await steps.RunAsync("start", app.StartAsync);
+        await steps.RunAsync("become healthy", stop =>
+            app.ResourceNotifications.WaitForResourceHealthyAsync("events", WaitBehavior.StopOnResourceUnavailable, stop));
+        await steps.RunAsync("produce", async stop =>
+        {
+            ProducerConfig config = new() { BootstrapServers = await kafka.Resource.ConnectionStringExpression.GetValueAsync(stop) };
+            using IProducer<Null, string> producer = new ProducerBuilder<Null, string>(config)
+                .SetLogHandler((_, line) => log.Log(LogLevel.Warning, default, line.Message, null, (text, _) => text)).Build();
+            Assert.Equal(0, (await producer.ProduceAsync("orders", new() { Value = "tea" }, stop)).Offset.Value);
+        });
+        await steps.RunAsync("ask the registry", async stop =>
+        {
+            using HttpClient http = new();
+            ReferenceExpression registry = ((IResourceWithConnectionString)kafka.Resource).GetConnectionProperty("SchemaRegistryUrl");
+            Assert.Equal("[]", await http.GetStringAsync($"{await registry.GetValueAsync(stop)}/subjects", stop));
+        });
+        await steps.RunAsync(
+            "name the missing tool", _ => log.WaitForAsync("others cannot start: the tool no-chronik is not on the PATH. Install it"));
     }
 
     private static string PathOf(string program) =>
