@@ -8,7 +8,7 @@ internal static class GroupCommands
 {
     public static Command Create(Runner run) => new("group", "Shows consumer groups with their lag, and moves or deletes them")
     {
-        List(run), Describe(run), ResetCommand.Create(run), ConfigCommand.OfGroup(run), Delete(run),
+        List(run), Describe(run), ResetCommand.Create(run), ConfigCommand.OfGroup(run), Delete(run), DeleteOffsets(run),
     };
 
     private static Command List(Runner run)
@@ -107,6 +107,21 @@ internal static class GroupCommands
             }
 
             CommandException.ThrowIfAny(refusals);
+        });
+        return command;
+    }
+
+    private static Command DeleteOffsets(Runner run)
+    {
+        Argument<string> group = run.Group<string>("GROUP");
+        Argument<string> topic = run.Topic<string>("TOPIC");
+        Command command = new("delete-offsets", "Deletes a group's offsets of a topic that it no longer reads") { group, topic, run.Yes };
+        run.Set(command, async session =>
+        {
+            (string name, string read) = (session.Get(group), session.Get(topic));
+            session.Confirm(Harmless.Line($"Delete the offsets that {name} has in {read}?"));
+            await OffsetDeletion.DeleteAsync(session.Cluster, name, read);
+            session.Say(Harmless.Line($"The offsets of {name} in {read} are deleted"));
         });
         return command;
     }

@@ -32,6 +32,7 @@ internal static class Refusal
         KafkaError.TopicAlreadyExists => "this topic exists already.",
         KafkaError.GroupIdNotFound => "there is no such group. `chronik group list` shows all groups.",
         KafkaError.NonEmptyGroup or KafkaError.UnknownMemberId => "the group has members. Stop them first.",
+        KafkaError.GroupSubscribedToTopic => "a member of the group subscribes to this topic. Stop it first.",
         KafkaError.InvalidTopicException => "a topic's name has letters, digits, '.', '_' and '-', at most 249.",
         KafkaError.LeaderNotAvailable or KafkaError.NotLeaderOrFollower =>
             "a partition has no leader. `chronik cluster status` shows which brokers are missing.",

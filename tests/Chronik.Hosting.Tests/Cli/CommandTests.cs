@@ -68,6 +68,32 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         Assert.Equal(1, (await chronik.RunAsync("group describe crew")).Code);
     }
 
+    [Theory]
+    [InlineData("mover", "--group")]
+    [InlineData("sharer", "--share-group")]
+    public async Task A_group_loses_the_offsets_of_one_topic_and_keeps_the_others(string group, string option)
+    {
+        await chronik.OutputAsync($"group config {group} share.auto.offset.reset=earliest");
+        foreach (string topic in (string[])[$"{group}-old", $"{group}-new"])
+        {
+            await chronik.OutputAsync($"topic create {topic} -p 1");
+            await chronik.OutputAsync($"produce {topic}", "one\n");
+            await chronik.OutputAsync($"consume {topic} {option} {group} -n 1");
+        }
+
+        await chronik.OutputAsync($"group delete-offsets {group} {group}-old");
+        Assert.Equal($"{group}-new\t0\t1\t1\t0\t-\n", await chronik.OutputAsync($"group describe {group}"));
+        await chronik.RefusedAsync($"group delete-offsets {group} {group}-old", "has no offsets of");
+        await chronik.RefusedAsync($"group delete-offsets no-{group} {group}-new", "there is no such group");
+
+        using CancellationTokenSource stop = new();
+        Task<Answer> member = chronik.RunAsync($"consume {group}-new {option} {group} --follow", stop: stop.Token);
+        await Eventually.TrueAsync(async () => (await chronik.OutputAsync("group list")).Contains($"{group}\tStable"));
+        await chronik.RefusedAsync($"group delete-offsets {group} {group}-new", "Stop (it|them) first");
+        await stop.CancelAsync();
+        await member;
+    }
+
     [Fact]
     public async Task Members_of_a_group_share_partitions_and_commit_when_stopped()
     {
