@@ -225,6 +225,16 @@ groups:
           summary: 'The certificate {{ $labels.file }} of {{ $labels.instance }} expires soon'
           runbook: docs/troubleshooting.md#a-certificate-expires
 
+      # It rests on time, because a lag in records also counts the billion offsets that a restore skips.
+      # max_over_time bridges a scrape without the series, such as the first after the group's coordinator has moved.
+      - alert: ChronikGroupStuck
+        expr: max by (job, group, topic) (max_over_time(chronik_group_stalled_seconds[2m])) > 600
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The group {{ $labels.group }} has not moved in {{ $labels.topic }} for {{ $value | humanizeDuration }}'
+          runbook: docs/troubleshooting.md#a-group-is-stuck
+
       - alert: ChronikNewDeadLetters
         expr: sum by (job) (increase(chronik_dead_letters_written_total[15m])) > 0
         labels: {severity: ticket}

@@ -9,7 +9,9 @@ using Chronik.Gateway;
 using Chronik.Http;
 using Chronik.Model;
 using Chronik.Server.Configuration;
+using Chronik.Server.Logging;
 using Chronik.Storage;
+using Chronik.WebConsole;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 
@@ -31,6 +33,7 @@ internal sealed class NodeMetrics : IDisposable
     private readonly Meter _meter;
     private readonly MeterProvider _provider;
     private readonly PartitionSeries _partitions = new();
+    private readonly GroupLags _groups;
     private readonly ChronikNode _node;
     private readonly RequestDelegate _scrape;
     private readonly Histogram<double> _dispatcherDelay;
@@ -41,6 +44,10 @@ internal sealed class NodeMetrics : IDisposable
         ActorSystem system, IServiceProvider services)
     {
         _node = node;
+        ILogger log = services.GetRequiredService<ILoggerFactory>().CreateLogger("Chronik.Metrics");
+        _groups = new GroupLags(
+            node, host.Console!.View.OwnGroups, TimeProvider.System,
+            e => log.Say(LogLevel.Warning, "Could not measure the lag of groups. The next scrape tries again.", e));
         _meter = storage.Meters.Create("Chronik.Node");
         Gauge("chronik.ready", "{flag}", "1 while this node serves clients and accepts writes.",
             () => host.WhyNotReady is null && storage.HasRoom ? 1 : 0);
@@ -97,11 +104,12 @@ internal sealed class NodeMetrics : IDisposable
         _scrape = branch.Build();
     }
 
-    /// <summary>Writes the metrics of partitions, then those of the meters.</summary>
+    /// <summary>Writes the metrics of partitions and groups, then those of the meters.</summary>
     public async Task ScrapeAsync(HttpContext context)
     {
         ArrayBufferWriter<byte> own = new();
         _partitions.Write(own, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
+        GroupSeries.Write(own, _groups.Latest(), HttpCaller.Of(context).Sees);
 
         // Always the same plain format. The exporter would otherwise compress its part, or choose a format with other names and values.
         context.Request.Headers.Accept = "text/plain; version=0.0.4";

@@ -1,9 +1,6 @@
 using System.Buffers;
-using System.Globalization;
-using System.Text;
 using Chronik.Broker.Operations;
 using Chronik.Model;
-using Chronik.Replication;
 
 namespace Chronik.Server;
 
@@ -23,7 +20,7 @@ internal sealed class PartitionSeries
     /// </summary>
     public const int PartitionsMax = 100;
 
-    public static readonly IReadOnlyList<PartitionMetric> All =
+    public static readonly IReadOnlyList<GaugeFamily> All =
     [
         new(
             "chronik_raft_isr_size", "replicas", ["partition"],
@@ -42,24 +39,12 @@ internal sealed class PartitionSeries
     {
         IReadOnlyList<LedPartition> partitions = find(PartitionsMax, _shown);
         _shown = [.. partitions.Select(partition => partition.Group)];
-        if (partitions.Count == 0) return;
-        Head(target, All[0]);
-        foreach (LedPartition partition in partitions)
-            Put(target, $"{All[0].Name}{{partition=\"{partition.Name}\"}} {partition.Isr.Count}\n");
-        if (partitions.All(partition => partition.Followers.Count == 0)) return;
-        Head(target, All[1]);
-        foreach (LedPartition partition in partitions)
-            foreach (FollowerLag follower in partition.Followers)
-                Put(target, $"{All[1].Name}{{partition=\"{partition.Name}\",follower_id=\"{follower.Node}\"}} {follower.Records}\n");
+        All[0].Write(target, partitions.Select(partition => (LabelOf(partition), (long?)partition.Isr.Count)));
+        All[1].Write(target, partitions.SelectMany(
+            partition => partition.Followers,
+            (partition, follower) => ($"{LabelOf(partition)},follower_id=\"{follower.Node}\"", (long?)follower.Records)));
     }
 
-    private static void Head(IBufferWriter<byte> target, PartitionMetric metric) =>
-        Put(target, $"# HELP {metric.Name} {metric.Help}\n# TYPE {metric.Name} gauge\n");
-
     // Needs no escaping: names of topics consist of letters, digits, dots, dashes and underscores.
-    private static void Put(IBufferWriter<byte> target, FormattableString text) =>
-        Encoding.UTF8.GetBytes(text.ToString(CultureInfo.InvariantCulture), target);
+    private static string LabelOf(LedPartition partition) => $"partition=\"{partition.Name}\"";
 }
-
-/// <param name="Name">The name under which Prometheus scrapes the metric.</param>
-internal sealed record PartitionMetric(string Name, string Unit, IReadOnlyList<string> Labels, string Help);

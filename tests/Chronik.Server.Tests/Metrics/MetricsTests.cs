@@ -8,6 +8,7 @@ using Chronik.Protocol.Messages;
 using Chronik.Protocol.RecordBatches;
 using Chronik.Server.Configuration;
 using Chronik.Storage.Testing;
+using Chronik.WebConsole;
 
 namespace Chronik.Server.Tests.Metrics;
 
@@ -224,7 +225,7 @@ public sealed class MetricsTests
 
             The number of series does not grow with the number of partitions. Only `chronik_raft_isr_size` and `chronik_raft_follower_lag`
             have series per partition, for the {PartitionSeries.PartitionsMax} partitions that this node leads and that need attention most:
-            those with replicas out of sync, then those with the largest lag.
+            those with replicas out of sync, then those with the largest lag. The series [per group](#per-group) have a limit, too.
 
 
             """);
@@ -241,10 +242,28 @@ public sealed class MetricsTests
         }
 
         page.Append(CultureInfo.InvariantCulture, $"## Per partition\n\n{Head}");
-        foreach (PartitionMetric metric in PartitionSeries.All)
-            page.Append(Row(metric.Name, "gauge", metric.Labels, metric.Unit, metric.Help));
-        return page.ToString();
+        page.AppendJoin("", PartitionSeries.All.Select(Row));
+        page.Append(CultureInfo.InvariantCulture, $"\n## Per group\n\n{Head}").AppendJoin("", GroupSeries.All.Select(Row));
+        return page.Append(CultureInfo.InvariantCulture, $"""
+
+            These metrics cover consumer, share and streams groups. They are only at `/metrics`, and are not sent with OTLP.
+
+            - **Only a group's coordinator exports it.** That node can change, so query with `max by (group, topic)`.
+            - **A scrape shows what the scrape before it measured.** So the first one shows no group, and so does the first after
+              a pause of {GroupLags.ValidFor.TotalMinutes} minutes.
+            - **A node exports at most {GroupSeries.PairsMax} pairs** of a group and a topic: first those that have stalled for
+              {LagRules.StandstillMs / 1000} s, then those with the most records. The [console](console.md#groups) shows all.
+            - **An unknown value has no series**, for example while a partition has no leader. A topic that the members no longer read
+              has only a lag in records. [Delete its offsets](groups.md#lag) to remove that.
+            - **With ACLs**, the caller needs [Describe on the group and on the topic](security.md#http-port).
+            - **After a restore**, the lag in records includes the skipped offsets, about a billion, until the group reads the next
+              record. Base alerts on the metrics in seconds.
+            - A group's name with control characters, or with over {GroupSeries.NameMax} characters, is cut and ends with `~` and a hash.
+
+            """).ToString();
     }
+
+    private static string Row(GaugeFamily metric) => Row(metric.Name, "gauge", metric.Labels, metric.Unit, metric.Help);
 
     private static string Row(string name, string kind, IReadOnlyList<string> labels, string unit, string help) =>
         $"| `{name}` | {kind} | {string.Join(", ", labels.Select(label => $"`{label}`"))} | {unit} | {help} |\n";

@@ -35,6 +35,17 @@ internal sealed class GroupJudge(UnreadCache unread, TimeProvider time)
         };
     }
 
+    /// <summary>The group's lag in each of its topics, from the records that are loaded.</summary>
+    public IEnumerable<GroupLag> LagsOf(GroupReport group) => (group.Topics ?? []).Select(topic =>
+    {
+        if (topic.Lag == 0) return new GroupLag(group.Id, topic.Topic, 0, 0, 0);
+        (LagPlace Place, UnreadRecord? First)[] places =
+            [.. (topic.Places ?? []).Select(place => (place, unread.Find(BacklogOf((topic.Topic, place)))))];
+        return new GroupLag(
+            group.Id, topic.Topic, topic.Lag, places.Max(one => LagRules.AgeMs(one.First, NowMs)),
+            places.Max(one => (long?)LagRules.StalledMs(one.Place, one.First, NowMs)));
+    });
+
     /// <summary>The age of the oldest unread record of each backlog, in seconds; null if unknown.</summary>
     public async Task<long?[]> AgesAsync(IEnumerable<(string Topic, int Partition, long Offset, long Lag)> asked)
     {

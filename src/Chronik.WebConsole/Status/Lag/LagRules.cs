@@ -29,8 +29,7 @@ internal static class LagRules
     public static LagVerdict Judge(string topic, LagPlace place, UnreadRecord? first, bool hasMembers, long nowMs)
     {
         long? ageMs = AgeMs(first, nowMs);
-        bool hasRecords = first is null ? place.Lag > MarkersMax : first.Timestamp is not null;
-        LagCondition condition = hasRecords ? ConditionOf(place, ageMs, hasMembers) : LagCondition.Fine;
+        LagCondition condition = HasRecords(place, first) ? ConditionOf(place, ageMs, hasMembers) : LagCondition.Fine;
         return new LagVerdict(condition, topic, place, ageMs);
     }
 
@@ -42,7 +41,17 @@ internal static class LagRules
         _ => 0,
     };
 
+    /// <summary>
+    /// For how long a record has waited while the group did not move. New members do not reset the time that the node has watched, so it
+    /// also grows if consumers crash at one record again and again.
+    /// </summary>
+    public static long StalledMs(LagPlace place, UnreadRecord? first, long nowMs) =>
+        HasRecords(place, first) ? Math.Max(place.WatchedMs, Math.Min(place.StillMs, AgeMs(first, nowMs) ?? 0)) : 0;
+
     public static bool IsMoving(LagPlace place) => place is { Rate: not null, StillMs: < StandstillMs };
+
+    private static bool HasRecords(LagPlace place, UnreadRecord? first) =>
+        first is null ? place.Lag > MarkersMax : first.Timestamp is not null;
 
     private static LagCondition ConditionOf(LagPlace place, long? ageMs, bool hasMembers)
     {

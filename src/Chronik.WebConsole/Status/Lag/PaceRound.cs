@@ -26,12 +26,13 @@ internal sealed class PaceRound(ChronikNode node, long nowMs, PaceRound? before)
         // A share group finishes records in any order, and its coordinator's log does not have them.
         bool isShared = roster.Kind == GroupRoster.Share;
         long offset = isShared ? end - lag : committed ?? -1;
-        bool isKnown = _earlier.TryGetValue((group, partition), out Seen seen) && seen.Members == members;
+        bool wasSeen = _earlier.TryGetValue((group, partition), out Seen seen);
+        bool isKnown = wasSeen && seen.Members == members;
         if (!isKnown || seen.Pace.Offset != offset)
         {
             Pace? logged = _isAfterPause && !isShared ? LogOf(group)?.PaceOf(group, partition, offset) : null;
             Pace watched = isKnown && seen.Pace.Offset >= 0 ? seen.Pace.Then(offset, nowMs) : Pace.At(offset, nowMs);
-            seen = new Seen(logged ?? watched, nowMs, members);
+            seen = new Seen(logged ?? watched, wasSeen && seen.Pace.Offset == offset ? seen.FirstMs : nowMs, members);
         }
 
         _seen[(group, partition)] = seen;

@@ -30,7 +30,7 @@ internal sealed class TopicLags(string group, GroupRoster? roster, GroupProgress
         }
 
         IEnumerable<LagPlace> largest = places.OrderByDescending(place => place.Lag);
-        IEnumerable<LagPlace> standing = largest.Where(place => place.StillMs >= LagRules.StandstillMs);
+        IEnumerable<LagPlace> standing = largest.Where(place => Math.Max(place.StillMs, place.WatchedMs) >= LagRules.StandstillMs);
         return new TopicLag(topic, sum, worst, worstLag, committed)
         {
             Places = places.Count == 0 ? null : [.. standing.Take(PlacesOfEachKind).Union(largest.Take(PlacesOfEachKind))],

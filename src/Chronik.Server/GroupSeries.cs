@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using System.Text;
+using Chronik.Metadata;
+using Chronik.WebConsole;
+
+namespace Chronik.Server;
+
+/// <summary>Writes the metrics that have a series for each group and topic. <see cref="PartitionSeries"/> says why no meter does.</summary>
+internal static class GroupSeries
+{
+    /// <summary>How many pairs of a group and a topic have series on one node.</summary>
+    public const int PairsMax = 500;
+
+    /// <summary>A group's name may have 32 KiB, and each of its series would repeat it.</summary>
+    public const int NameMax = 200;
+
+    private const int HashBytes = 8;
+
+    private static readonly string[] Pair = ["group", "topic"];
+
+    private static readonly GaugeFamily Records = new(
+        "chronik_group_lag_records", "records", Pair, "Records of the topic that the group has not committed or finished.");
+
+    private static readonly GaugeFamily Age = new(
+        "chronik_group_lag_seconds", "seconds", Pair,
+        "Age of the oldest of these records, by its timestamp, among the partitions that lag most or stand still.");
+
+    private static readonly GaugeFamily Stalled = new(
+        "chronik_group_stalled_seconds", "seconds", Pair,
+        "For how long a record has waited while the group did not move in its partition.");
+
+    private static readonly GaugeFamily Omitted = new(
+        "chronik_group_lags_omitted", "pairs", ["reason"],
+        "Pairs of a group and a topic without series, by reason: limit (too many), acl (the caller may not describe both).");
+
+    public static IReadOnlyList<GaugeFamily> All { get; } = [Records, Age, Stalled, Omitted];
+
+    /// <param name="lags">The worst lag comes first.</param>
+    /// <param name="sees">Whether the caller may see a group or a topic.</param>
+    public static void Write(IBufferWriter<byte> target, IEnumerable<GroupLag> lags, Func<AclResourceType, string, bool> sees)
+    {
+        ILookup<bool, GroupLag> seen =
+            lags.ToLookup(lag => sees(AclResourceType.Group, lag.Group) && sees(AclResourceType.Topic, lag.Topic));
+        (string Labels, GroupLag Lag)[] shown =
+            [.. seen[true].Take(PairsMax).Select(lag => ($"group=\"{LabelOf(lag.Group)}\",topic=\"{lag.Topic}\"", lag))];
+        Records.Write(target, shown.Select(one => (one.Labels, one.Lag.Records)));
+        Age.Write(target, shown.Select(one => (one.Labels, one.Lag.AgeMs / 1000)));
+        Stalled.Write(target, shown.Select(one => (one.Labels, one.Lag.StalledMs / 1000)));
+        Omitted.Write(target, [("reason=\"limit\"", seen[true].Count() - shown.Length), ("reason=\"acl\"", seen[false].Count())]);
+    }
+
+    /// <summary>Clients choose any text as a group's name. Names of topics need no such care.</summary>
+    private static string LabelOf(string group)
+    {
+        if (group.Length > NameMax || group.Any(char.IsControl))
+        {
+            // The hash keeps two such groups apart.
+            string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(group)), 0, HashBytes);
+            string start = string.Concat(group.Take(NameMax).Select(letter => char.IsControl(letter) ? '?' : letter));
+            group = $"{start}~{hash}";
+        }
+
+        return group.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,15 @@
+# For `promtool test rules`. The group "hangs" stands still until minute 25, and its coordinator moves in minute 13. The group "restored"
+# has a huge lag of old records, but moves.
+rule_files: [../../../deploy/prometheus/alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'chronik_group_stalled_seconds{job="chronik", instance="a", group="hangs", topic="t"}', values: 0+60x12 stale}
+      - {series: 'chronik_group_stalled_seconds{job="chronik", instance="b", group="hangs", topic="t"}', values: _x14 840+60x10 0x10}
+      - {series: 'chronik_group_stalled_seconds{job="chronik", instance="a", group="restored", topic="t"}', values: 5x35}
+      - {series: 'chronik_group_lag_records{job="chronik", instance="a", group="restored", topic="t"}', values: 1000000000x35}
+      - {series: 'chronik_group_lag_seconds{job="chronik", instance="a", group="restored", topic="t"}', values: 86400x35}
+    promql_expr_test:
+      - {eval_time: 10m, expr: &firing 'count by (alertname, group) (ALERTS{alertstate="firing"})', exp_samples: []}
+      - {eval_time: 16m, expr: *firing, exp_samples: [{labels: '{alertname="ChronikGroupStuck", group="hangs"}', value: 1}]}
+      - {eval_time: 30m, expr: *firing, exp_samples: []}
