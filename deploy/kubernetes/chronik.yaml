@@ -37,6 +37,8 @@ metadata:
     app.kubernetes.io/instance: chronik
 spec:
   maxUnavailable: 1
+  # A pod that is not ready may go if all others are ready. If not, it stays: it may still complete the majority of some partitions.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       app.kubernetes.io/name: chronik
@@ -150,11 +152,12 @@ spec:
             - { name: kafka, containerPort: 9092 }
             - { name: http, containerPort: 9644 }
             - { name: nodes, containerPort: 4055 }
-          # Ready: the node serves clients. Live: the process answers. A restart would not help a node that has lost its majority.
+          # Ready: the node serves clients, and has caught up since its start. Rollouts and evictions wait for that.
           readinessProbe:
-            httpGet: { path: /health/ready, port: http }
+            httpGet: { path: "/health/ready?in-sync=true", port: http }
             periodSeconds: 5
             timeoutSeconds: 3
+          # Live: the process answers. A restart would not help a node that has lost its majority.
           livenessProbe:
             httpGet: { path: /health/live, port: http }
             initialDelaySeconds: 10

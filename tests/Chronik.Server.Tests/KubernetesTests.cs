@@ -157,6 +157,18 @@ public sealed class KubernetesTests
         Assert.Equal(asks, labels.ContainsKey("azure.workload.identity/use"));
     }
 
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData(1, "AlwaysAllow")]
+    [InlineData(3, "IfHealthyBudget")]
+    public void Rollouts_and_evictions_wait_for_a_pod_that_catches_up(int replicas, string policy)
+    {
+        List<object> objects = Render([$"replicas={replicas}"]);
+        Assert.Equal("/health/ready?in-sync=true", BrokerOf(objects).ReadinessProbe.HttpGet.Path);
+        V1PodDisruptionBudgetSpec budget = objects.OfType<V1PodDisruptionBudget>().Single().Spec;
+        Assert.Equal(("1", policy), (budget.MaxUnavailable.Value, budget.UnhealthyPodEvictionPolicy));
+    }
+
     /// <summary>For users without Helm. CHRONIK_UPDATE_DOCS=1 writes the manifest.</summary>
     [HelmFact]
     [Trait("Tier", "2")]

@@ -119,11 +119,12 @@ spec:
             {{- end }}
             - { name: http, containerPort: 9644 }
             - { name: nodes, containerPort: 4055 }
-          # Ready: the node serves clients. Live: the process answers. A restart would not help a node that has lost its majority.
+          # Ready: the node serves clients, and has caught up since its start. Rollouts and evictions wait for that.
           readinessProbe:
-            httpGet: { path: /health/ready, port: http{{ $scheme }} }
+            httpGet: { path: "/health/ready?in-sync=true", port: http{{ $scheme }} }
             periodSeconds: 5
             timeoutSeconds: 3
+          # Live: the process answers. A restart would not help a node that has lost its majority.
           livenessProbe:
             httpGet: { path: /health/live, port: http{{ $scheme }} }
             initialDelaySeconds: 10

@@ -6,6 +6,9 @@ metadata:
   labels: {{- include "chronik.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
+  # A pod that is not ready may go if all others are ready. If not, it stays: it may still complete the majority of some partitions.
+  {{- /* IfHealthyBudget would never evict the only pod while it is not ready. */}}
+  unhealthyPodEvictionPolicy: {{ eq (int .Values.replicas) 1 | ternary "AlwaysAllow" "IfHealthyBudget" }}
   selector:
     matchLabels: {{- include "chronik.labels" . | nindent 6 }}
 ---
