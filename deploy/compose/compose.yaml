@@ -6,15 +6,16 @@ name: chronik
 
 x-node: &node
   image: chronik
-  build:
-    context: ../..
-    dockerfile: deploy/compose/Dockerfile
+  pull_policy: never # chronik-1 builds the image for all nodes.
   restart: unless-stopped
   stop_grace_period: 30s
 
 services:
   chronik-1:
     <<: *node
+    build:
+      context: ../..
+      dockerfile: deploy/compose/Dockerfile
     hostname: chronik-1
     ports: ["127.0.0.1:19092:19092", "127.0.0.1:19292:19292"]
     volumes: ["chronik-1:/data"]

@@ -11,6 +11,10 @@ public sealed class ComposeTests
     public void The_registry_and_the_backup_are_off_by_default() =>
         Assert.True(OptionsOf(1, []) is { Registry: null, ObjectStore: null });
 
+    [Fact]
+    public void Only_one_service_builds_the_image() =>
+        Assert.Single(Repository.Read("deploy/compose/compose.yaml").Split('\n'), line => line == "    build:");
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
