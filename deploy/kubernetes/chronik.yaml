@@ -62,6 +62,8 @@ spec:
   ports:
     - { name: kafka, port: 9092, targetPort: kafka }
     - { name: nodes, port: 4055, targetPort: nodes }
+    # It is in this service, so that Prometheus also finds the pods that are not ready.
+    - { name: metrics, port: 9644, targetPort: http }
 ---
 # Source: chronik/templates/services.yaml
 # The first address for clients. Any ready node tells them the addresses of the others.
@@ -107,22 +109,23 @@ spec:
       # Before it stops, a node transfers its leaderships, which takes some seconds.
       terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: chronik
-                    app.kubernetes.io/instance: chronik
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/instance: chronik
+                  app.kubernetes.io/name: chronik
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       containers:
         - name: chronik
           image: "chronik:0.5.0"

@@ -23,7 +23,8 @@ public sealed class KubernetesTests
     [InlineData("external.type=LoadBalancer", "external.annotations.host=$(POD_NAME).example.com", "options={--rack=a}")]
     [InlineData("httpFrom[0].namespaceSelector.matchLabels.name=monitoring", "imagePullSecrets[0].name=registry")]
     [InlineData("envFrom[0].secretRef.name=object-store", "serviceAccountName=chronik")]
-    [InlineData("registry=null", "backup=null")] // The values of an older chart.
+    [InlineData("nodeSelector.pool=kafka", "tolerations[0].key=kafka", "priorityClassName=high", "openShift=true")]
+    [InlineData("registry=null", "backup=null", "affinity=null", "service=null", "podSecurityContext=null")] // As in an older chart.
     public void Kubernetes_and_the_broker_know_every_field_and_option_of_the_chart(params string[] values)
     {
         Succeeds(Helm.Run("lint", "--strict", Chart, values));
@@ -56,6 +57,11 @@ public sealed class KubernetesTests
     [InlineData("registry.enable=true", "'enable' not allowed")]
     [InlineData("registry.enabled=true,listeners[0].name=SSL,listeners[0].port=8081", "8081 is the registry's")]
     [InlineData("backup.store=/data/backup", "/backup/store")]
+    [InlineData("rack=$(ZONE)", "only the variables")]
+    [InlineData("podSecurityContext.runAsUser=0", "/podSecurityContext/runAsUser")]
+    [InlineData(@"podLabels.app\.kubernetes\.io/name=kafka", "finds its pods by the label")]
+    [InlineData("commandConfig=/etc/chronik/security/client.properties", "a SECRET from `secrets`")]
+    [InlineData("requireDifferentMachines=true,affinity.podAntiAffinity.rule=other", "set either")]
     public void A_value_that_is_wrong_or_misspelt_is_named(string value, string problem)
     {
         (int code, string said) = Helm.Run("template", "shop", Chart, [value]);
@@ -75,7 +81,7 @@ public sealed class KubernetesTests
                 Succeeds(Helm.Tool.Run("", "template", "chronik", Chart, "-f", $"{folder}/secure.yaml")), strict: true);
             V1PodSpec pod = objects.OfType<V1StatefulSet>().Single().Spec.Template.Spec;
             V1Container broker = pod.Containers[0];
-            V1Volume secret = Assert.Single(pod.Volumes);
+            V1Volume secret = Assert.Single(pod.Volumes, one => one.Secret is not null);
             Assert.Equal("security", secret.Secret.SecretName);
             string mount = broker.VolumeMounts.Single(one => one.Name == secret.Name).MountPath;
 
@@ -130,7 +136,7 @@ public sealed class KubernetesTests
         Assert.Equal($"0.0.0.0:{BrokerOf(objects).Ports.Single(one => one.Name == target).ContainerPort}", $"{options.Registry!.Endpoint}");
         V1NetworkPolicyIngressRule rule = objects.OfType<V1NetworkPolicy>().Single().Spec.Ingress[^1];
         Assert.Equal((target, peers.Length), (rule.Ports.Single().Port.Value, rule.FromProperty?.Count ?? 0));
-        Assert.Equal(["shop.default.svc", "shop.default.svc.cluster.local", "schemas.example"], options.HttpHosts);
+        Assert.Equal(["shop.default", "shop.default.svc", "shop.default.svc.cluster.local", "schemas.example"], options.HttpHosts);
     }
 
     [HelmTheory]
@@ -169,6 +175,45 @@ public sealed class KubernetesTests
         Assert.Equal(("1", policy), (budget.MaxUnavailable.Value, budget.UnhealthyPodEvictionPolicy));
     }
 
+    [HelmFact]
+    [Trait("Tier", "2")]
+    public void Pods_spread_over_zones_and_take_them_as_racks()
+    {
+        const string Zone = "topology.kubernetes.io/zone";
+        List<object> objects = Render([$"topologySpreadConstraints[0].topologyKey={Zone}", "rack=$(POD_ZONE)"]);
+        V1StatefulSetSpec nodes = objects.OfType<V1StatefulSet>().Single().Spec;
+        V1TopologySpreadConstraint spread = Assert.Single(nodes.Template.Spec.TopologySpreadConstraints);
+        Assert.Equal(nodes.Selector.MatchLabels, spread.LabelSelector.MatchLabels);
+        V1EnvVar variable = BrokerOf(objects).Env.Single(one => one.Name == "POD_ZONE");
+        Assert.Equal($"metadata.labels['{Zone}']", variable.ValueFrom.FieldRef.FieldPath);
+        Assert.Equal("west-1a", OptionsOf(objects, pod: 0).Gateway.Rack);
+    }
+
+    [HelmFact]
+    [Trait("Tier", "2")]
+    public void Labels_reach_all_objects_but_nothing_that_an_upgrade_may_not_change()
+    {
+        List<object> objects = Render(["commonLabels.team=shop", "podLabels.team=orders", "external.type=NodePort"]);
+        Assert.All(objects.Cast<IMetadata<V1ObjectMeta>>(), one => Assert.Equal("shop", one.Metadata.Labels["team"]));
+        V1StatefulSetSpec nodes = objects.OfType<V1StatefulSet>().Single().Spec;
+        Assert.Equal("orders", nodes.Template.Metadata.Labels["team"]);
+        Assert.False(nodes.Selector.MatchLabels.ContainsKey("team"));
+        Assert.Null(nodes.VolumeClaimTemplates.Single().Metadata.Labels);
+    }
+
+    [HelmTheory]
+    [Trait("Tier", "2")]
+    [InlineData("podSecurityContext=null", "1654 1654 1654")]
+    [InlineData("podSecurityContext.runAsUser=2000", "2000 2000 2000")]
+    [InlineData("podSecurityContext.fsGroup=3000", "1654 1654 3000")]
+    [InlineData("openShift=true", "")]
+    public void Pods_run_as_the_chosen_user_and_never_as_root(string value, string ids)
+    {
+        V1PodSecurityContext context = Render([value]).OfType<V1StatefulSet>().Single().Spec.Template.Spec.SecurityContext;
+        Assert.Equal(ids, $"{context.RunAsUser} {context.RunAsGroup} {context.FsGroup}".Trim());
+        Assert.True(context is { RunAsNonRoot: true, SeccompProfile.Type: "RuntimeDefault" });
+    }
+
     /// <summary>For users without Helm. CHRONIK_UPDATE_DOCS=1 writes the manifest.</summary>
     [HelmFact]
     [Trait("Tier", "2")]
@@ -189,7 +234,8 @@ public sealed class KubernetesTests
     private static ChronikOptions OptionsOf(List<object> objects, int pod)
     {
         string[] arguments = [.. BrokerOf(objects).Args.Select(argument => argument
-            .Replace("$(POD_NAME)", $"shop-{pod}").Replace("$(POD_INDEX)", $"{pod}").Replace("$(POD_NAMESPACE)", "default"))];
+            .Replace("$(POD_NAME)", $"shop-{pod}").Replace("$(POD_INDEX)", $"{pod}").Replace("$(POD_NAMESPACE)", "default")
+            .Replace("$(POD_ZONE)", "west-1a"))];
         return CommandLine.Parse(arguments, out string text) ?? throw new InvalidOperationException(text);
     }
 

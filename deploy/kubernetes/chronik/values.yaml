@@ -1,4 +1,4 @@
-# The number of nodes. You can add nodes later. Before you remove nodes, drain them (deploy/README.md).
+# The number of nodes. You can raise it at any time. To lower it, follow deploy/README.md.
 replicas: 3
 
 # Build the image with deploy/compose/Dockerfile, and push it to a registry that your cluster uses.
@@ -14,6 +14,7 @@ advertise: ""
 external:
   type: ""        # NodePort or LoadBalancer; empty for none.
   firstNodePort: 0 # NodePort: the port of pod 0; pod 1 gets the next one, and so on.
+  labels: {}
   annotations: {} # For example external-dns.alpha.kubernetes.io/hostname: "$(POD_NAME).example.com"
 
 # The Kafka listeners: [{ name: SASL_SSL, port: 9094 }]. Empty: PLAINTEXT at 9092. Each may have an `advertise` and a `firstNodePort`, which
@@ -37,6 +38,10 @@ backup:
 
 # Secrets with certificates, passwords or configuration files. The entries of the secret NAME are the files in /etc/chronik/NAME.
 secrets: []
+
+# The login and TLS settings for commands that you run in a pod, as for --command-config: /etc/chronik/SECRET/FILE. The commands then use
+# the first of `listeners`. Empty: they use port 9092, without a login.
+commandConfig: ""
 
 # More options, as on the command line: ["--set", "chronik.broker.num.partitions=6"].
 options: []
@@ -63,3 +68,35 @@ httpFrom: []
 
 # false: pods run on different machines if possible. true: a pod starts only on a machine of its own.
 requireDifferentMachines: false
+
+# These have the form and the meaning of the pod's fields.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+affinity: {} # A podAntiAffinity replaces the chart's own, which keeps the pods on different machines.
+
+# For example [{ topologyKey: topology.kubernetes.io/zone }]. Each constraint defaults to maxSkew 1, DoNotSchedule, and the chart's pods.
+topologySpreadConstraints: []
+
+# The broker's rack. The replicas of a partition are put in different racks. Empty: none.
+# $(POD_ZONE) is the zone of the pod's machine; it needs Kubernetes 1.35 (deploy/README.md). $(NODE_NAME) is the name of that machine.
+rack: ""
+
+# For all objects and pods, but not for volume claims.
+commonLabels: {}
+commonAnnotations: {}
+
+podLabels: {}
+podAnnotations: {}
+
+# The service for clients.
+service: { labels: {}, annotations: {} }
+
+# The service NAME-nodes, which has all pods, and the port `metrics`.
+headlessService: { labels: {}, annotations: {} }
+
+# Fields of the pod's securityContext that replace the chart's. runAsUser is 1654 by default; runAsGroup and fsGroup default to runAsUser.
+podSecurityContext: {}
+
+# true: the chart sets no user id and no group id, because OpenShift assigns them.
+openShift: false

@@ -6,20 +6,21 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels: {{- include "chronik.labels" . | nindent 4 }}
+  {{- include "chronik.metadata" (list . nil) | nindent 2 }}
 spec:
   serviceName: {{ $peers }}
   replicas: {{ .Values.replicas }}
   # Starts all nodes at the same time, because they wait for each other.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {{- include "chronik.labels" . | nindent 6 }}
+    matchLabels: {{- include "chronik.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "chronik.labels" . | nindent 8 }}
-        {{- if (.Values.backup).store | default "" | hasSuffix "?credentials=workload-identity" }}
-        azure.workload.identity/use: "true"
-        {{- end }}
+      {{- $labels := .Values.podLabels | default dict }}
+      {{- if (.Values.backup).store | default "" | hasSuffix "?credentials=workload-identity" }}
+      {{- $labels = merge (dict "azure.workload.identity/use" "true") $labels }}
+      {{- end }}
+      {{- include "chronik.metadata" (list . (dict "labels" $labels "annotations" .Values.podAnnotations)) | nindent 6 }}
     spec:
       automountServiceAccountToken: false
       {{- with .Values.serviceAccountName }}
@@ -27,31 +28,11 @@ spec:
       {{- end }}
       # Before it stops, a node transfers its leaderships, which takes some seconds.
       terminationGracePeriodSeconds: 60
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
-        fsGroup: 1654
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+      securityContext: {{- include "chronik.podSecurityContext" . | nindent 8 }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
-      affinity:
-        podAntiAffinity:
-          {{- if .Values.requireDifferentMachines }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "chronik.labels" . | nindent 18 }}
-          {{- else }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{- include "chronik.labels" . | nindent 20 }}
-          {{- end }}
+      {{- include "chronik.placement" . | nindent 6 }}
       containers:
         - name: chronik
           image: {{ .Values.image | quote }}
@@ -66,6 +47,15 @@ spec:
             - --seed={{ $name }}-{{ $node }}.{{ $peers }}.$(POD_NAMESPACE).svc:4055
             {{- end }}
             - --bootstrap-expect={{ min 3 (int .Values.replicas) }}
+            {{- with .Values.rack }}
+            {{- /* Kubernetes leaves an unknown variable as it is, which would put all pods into one rack. */}}
+            {{- if regexReplaceAll "[$][(](POD_ZONE|NODE_NAME|POD_NAME|POD_INDEX)[)]" . "" | contains "$" }}
+            {{- fail "`rack` may have only the variables $(POD_ZONE), $(NODE_NAME), $(POD_NAME) and $(POD_INDEX)" }}
+            {{- end }}
+            {{- /* Unlike --rack=, this form takes the empty zone of a pod without that label. */}}
+            - --set
+            - {{ printf "chronik.rack=%s" . | quote }}
+            {{- end }}
             {{- if .Values.listeners }}
             {{- $addresses := list }}
             {{- range $listeners }}
@@ -82,8 +72,9 @@ spec:
             {{- /* The parentheses allow for `helm upgrade --reuse-values` from a chart that lacks these values. */}}
             {{- if (.Values.registry).enabled }}
             - --registry={{ if .Values.https }}https://{{ end }}0.0.0.0:8081
-            {{- $service := printf "%s.$(POD_NAMESPACE).svc" $name }}
-            {{- $hosts := concat (list $service (printf "%s.cluster.local" $service)) (.Values.registry.hosts | default list) }}
+            {{- $short := printf "%s.$(POD_NAMESPACE)" $name }}
+            {{- $hosts := list $short (printf "%s.svc" $short) (printf "%s.svc.cluster.local" $short) }}
+            {{- $hosts = concat $hosts (.Values.registry.hosts | default list) }}
             # The registry refuses requests under host names that the broker does not know.
             - --set
             - {{ printf "chronik.http-hosts=%s" (toJson $hosts) | quote }}
@@ -104,6 +95,18 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: POD_INDEX
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
+            {{- if .Values.rack }}
+            - name: POD_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - name: NODE_NAME
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            {{- end }}
+            {{- if .Values.commandConfig }}
+            - name: CHRONIK_PROFILES
+              value: /etc/chronik-profiles
+            - name: CHRONIK_PROFILE
+              value: pod
+            {{- end }}
             # .NET's diagnostic sockets need a writable file system, and this one is read-only.
             - name: DOTNET_EnableDiagnostics
               value: "0"
@@ -141,11 +144,17 @@ spec:
             {{- range $index, $secret := .Values.secrets }}
             - { name: secret-{{ $index }}, mountPath: /etc/chronik/{{ $secret }}, readOnly: true }
             {{- end }}
+            {{- if .Values.commandConfig }}
+            - { name: profile, mountPath: /etc/chronik-profiles, readOnly: true }
+            {{- end }}
       {{- with .Values.secrets }}
       volumes:
         {{- range $index, $secret := . }}
         # The mode is 0440: only the broker's group may read the files.
         - { name: secret-{{ $index }}, secret: { secretName: {{ $secret | quote }}, defaultMode: 288 } }
+        {{- end }}
+        {{- if $.Values.commandConfig }}
+        - { name: profile, configMap: { name: {{ $name }}-profile } }
         {{- end }}
       {{- end }}
   volumeClaimTemplates:

@@ -3,23 +3,23 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}
-  labels: {{- include "chronik.labels" . | nindent 4 }}
+  {{- include "chronik.metadata" (list . nil) | nindent 2 }}
 spec:
   maxUnavailable: 1
   # A pod that is not ready may go if all others are ready. If not, it stays: it may still complete the majority of some partitions.
   {{- /* IfHealthyBudget would never evict the only pod while it is not ready. */}}
   unhealthyPodEvictionPolicy: {{ eq (int .Values.replicas) 1 | ternary "AlwaysAllow" "IfHealthyBudget" }}
   selector:
-    matchLabels: {{- include "chronik.labels" . | nindent 6 }}
+    matchLabels: {{- include "chronik.selector" . | nindent 6 }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ .Release.Name }}
-  labels: {{- include "chronik.labels" . | nindent 4 }}
+  {{- include "chronik.metadata" (list . nil) | nindent 2 }}
 spec:
   podSelector:
-    matchLabels: {{- include "chronik.labels" . | nindent 6 }}
+    matchLabels: {{- include "chronik.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - ports:
@@ -30,7 +30,7 @@ spec:
         - { port: nodes }
       from:
         - podSelector:
-            matchLabels: {{- include "chronik.labels" . | nindent 14 }}
+            matchLabels: {{- include "chronik.selector" . | nindent 14 }}
     {{- if (.Values.registry).enabled }}
     - ports:
         - { port: registry }

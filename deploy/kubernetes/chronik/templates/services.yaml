@@ -5,25 +5,27 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-nodes
-  labels: {{- include "chronik.labels" . | nindent 4 }}
+  {{- include "chronik.metadata" (list . .Values.headlessService) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
-  selector: {{- include "chronik.labels" . | nindent 4 }}
+  selector: {{- include "chronik.selector" . | nindent 4 }}
   ports:
     {{- range $listeners }}
     - { name: {{ .portName }}, port: {{ .port }}, targetPort: {{ .portName }} }
     {{- end }}
     - { name: nodes, port: 4055, targetPort: nodes }
+    # It is in this service, so that Prometheus also finds the pods that are not ready.
+    - { name: metrics, port: 9644, targetPort: http }
 ---
 # The first address for clients. Any ready node tells them the addresses of the others.
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels: {{- include "chronik.labels" . | nindent 4 }}
+  {{- include "chronik.metadata" (list . .Values.service) | nindent 2 }}
 spec:
-  selector: {{- include "chronik.labels" . | nindent 4 }}
+  selector: {{- include "chronik.selector" . | nindent 4 }}
   ports:
     {{- range $listeners }}
     - { name: {{ .portName }}, port: {{ .port }}, targetPort: {{ .portName }} }
@@ -42,13 +44,11 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $pod }}
-  labels: {{- include "chronik.labels" $ | nindent 4 }}
-  {{- with $.Values.external.annotations }}
-  annotations:
-    {{- range $key, $value := . }}
-    {{ $key }}: {{ $value | replace "$(POD_NAME)" $pod | replace "$(POD_INDEX)" (toString $node) | quote }}
-    {{- end }}
+  {{- $annotations := dict }}
+  {{- range $key, $value := $.Values.external.annotations }}
+  {{- $_ := $value | replace "$(POD_NAME)" $pod | replace "$(POD_INDEX)" (toString $node) | set $annotations $key }}
   {{- end }}
+  {{- include "chronik.metadata" (list $ (dict "labels" $.Values.external.labels "annotations" $annotations)) | nindent 2 }}
 spec:
   type: {{ $.Values.external.type }}
   # A node must be reachable as soon as it leads partitions, which may be before it counts as ready.

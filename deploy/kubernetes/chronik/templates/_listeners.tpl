@@ -1,8 +1,3 @@
-{{- define "chronik.labels" -}}
-app.kubernetes.io/name: chronik
-app.kubernetes.io/instance: {{ .Release.Name }}
-{{- end -}}
-
 {{- /* The Kafka listeners, as a YAML list. Without `listeners` there is the plain one of the image. */ -}}
 {{- define "chronik.listeners" -}}
 {{- if and .Values.listeners (or .Values.advertise .Values.external.firstNodePort) }}
