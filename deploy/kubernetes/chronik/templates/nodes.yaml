@@ -52,9 +52,7 @@ spec:
             {{- if regexReplaceAll "[$][(](POD_ZONE|NODE_NAME|POD_NAME|POD_INDEX)[)]" . "" | contains "$" }}
             {{- fail "`rack` may have only the variables $(POD_ZONE), $(NODE_NAME), $(POD_NAME) and $(POD_INDEX)" }}
             {{- end }}
-            {{- /* Unlike --rack=, this form takes the empty zone of a pod without that label. */}}
-            - --set
-            - {{ printf "chronik.rack=%s" . | quote }}
+            - {{ printf "--rack=%s" . | quote }}
             {{- end }}
             {{- if .Values.listeners }}
             {{- $addresses := list }}
