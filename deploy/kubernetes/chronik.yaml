@@ -37,6 +37,8 @@ metadata:
     app.kubernetes.io/instance: chronik
 spec:
   maxUnavailable: 1
+  # A pod that is not ready may go if all others are ready. If not, it stays: it may still complete the majority of some partitions.
+  unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels:
       app.kubernetes.io/name: chronik
@@ -60,6 +62,8 @@ spec:
   ports:
     - { name: kafka, port: 9092, targetPort: kafka }
     - { name: nodes, port: 4055, targetPort: nodes }
+    # It is in this service, so that Prometheus also finds the pods that are not ready.
+    - { name: metrics, port: 9644, targetPort: http }
 ---
 # Source: chronik/templates/services.yaml
 # The first address for clients. Any ready node tells them the addresses of the others.
@@ -105,22 +109,23 @@ spec:
       # Before it stops, a node transfers its leaderships, which takes some seconds.
       terminationGracePeriodSeconds: 60
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1654
-        runAsGroup: 1654
         fsGroup: 1654
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: { type: RuntimeDefault }
+        runAsGroup: 1654
+        runAsNonRoot: true
+        runAsUser: 1654
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels:
-                    app.kubernetes.io/name: chronik
-                    app.kubernetes.io/instance: chronik
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/instance: chronik
+                  app.kubernetes.io/name: chronik
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       containers:
         - name: chronik
           image: "chronik:0.5.0"
@@ -150,11 +155,12 @@ spec:
             - { name: kafka, containerPort: 9092 }
             - { name: http, containerPort: 9644 }
             - { name: nodes, containerPort: 4055 }
-          # Ready: the node serves clients. Live: the process answers. A restart would not help a node that has lost its majority.
+          # Ready: the node serves clients, and has caught up since its start. Rollouts and evictions wait for that.
           readinessProbe:
-            httpGet: { path: /health/ready, port: http }
+            httpGet: { path: "/health/ready?in-sync=true", port: http }
             periodSeconds: 5
             timeoutSeconds: 3
+          # Live: the process answers. A restart would not help a node that has lost its majority.
           livenessProbe:
             httpGet: { path: /health/live, port: http }
             initialDelaySeconds: 10
