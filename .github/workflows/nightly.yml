@@ -23,6 +23,7 @@ jobs:
       - uses: ./.github/actions/test-tools
       # As root it installs the clients that tests need. Git lets root clone another user's repository only if that is listed as safe.
       - run: sudo git config --system --add safe.directory '*'
+      # .ci/nightly-tools.sh finds conda through the variable CONDA, which sudo must keep.
       - run: sudo --preserve-env env "PATH=$PATH" .ci/nightly 1800
       - if: failure()
         uses: actions/upload-artifact@v4

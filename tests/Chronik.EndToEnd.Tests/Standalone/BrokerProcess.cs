@@ -29,8 +29,8 @@ internal sealed partial class BrokerProcess : IAsyncDisposable
 
     public string Bootstrap => $"127.0.0.1:{KafkaPort}";
 
-    /// <summary>The executable; by default that of this build.</summary>
-    public string File { get; init; } = Shell.Chronik;
+    /// <summary>The executable for the next start; by default that of this build.</summary>
+    public string File { get; set; } = Shell.Chronik;
 
     public List<string> Arguments { get; } = [];
 

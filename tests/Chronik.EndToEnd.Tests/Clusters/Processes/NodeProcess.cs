@@ -83,10 +83,10 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
     }
 
     /// <summary>Waits until the node is ready.</summary>
-    public Task ReadyAsync() => SaysAsync("ready", "serves");
+    public Task ReadyAsync() => PassesAsync("/health/ready", "serves");
 
     /// <summary>Waits until the process answers, ready or not.</summary>
-    public Task LiveAsync() => SaysAsync("live", "runs");
+    public Task LiveAsync() => PassesAsync("/health/live", "runs");
 
     /// <summary>Waits until the process ends by itself; returns its exit code.</summary>
     public async Task<int> EndedAsync()
@@ -141,12 +141,13 @@ internal sealed class NodeProcess(NodeId id, NodePlace place, string folder, Fun
         }
     }
 
-    private Task SaysAsync(string health, string what) => Eventually.TrueAsync(async () =>
+    /// <summary>Waits until a path of the HTTP port answers with success.</summary>
+    public Task PassesAsync(string path, string what) => Eventually.TrueAsync(async () =>
     {
         if (!IsRunning) throw new InvalidOperationException($"node {id} has ended");
         try
         {
-            using HttpResponseMessage answer = await Http.GetAsync(new Uri($"{HttpBase}/health/{health}"));
+            using HttpResponseMessage answer = await Http.GetAsync(new Uri($"{HttpBase}{path}"));
             return answer.IsSuccessStatusCode;
         }
         catch (Exception e) when (e is HttpRequestException or TaskCanceledException)

@@ -3,10 +3,8 @@ using Chronik.EndToEnd.Tests.Clusters.Wire;
 namespace Chronik.EndToEnd.Tests.Clusters.Work;
 
 /// <summary>Creates topics one after the other, despite faults. It deletes all but the last <paramref name="kept"/>.</summary>
-internal sealed class TopicMaker(ClusterClient client, string prefix, int kept)
+internal sealed class TopicMaker(ClusterClient client, string prefix, int kept, short replicas)
 {
-    private const short Replicas = 3;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly List<string> _made = [];
@@ -29,7 +27,7 @@ internal sealed class TopicMaker(ClusterClient client, string prefix, int kept)
         for (int i = 0; !_stopped; i++)
         {
             string name = $"{prefix}-{i}";
-            await client.CreateTopicAsync(name, 1, Replicas);
+            await client.CreateTopicAsync(name, 1, replicas);
             lock (_made) _made.Add(name);
             if (i >= kept) await client.DeleteTopicAsync($"{prefix}-{i - kept}");
             await Task.Delay(Pause);

@@ -24,7 +24,7 @@ internal sealed class Workload
     private readonly short _replicas;
     private readonly int _partitions;
 
-    public Workload(ClusterClient client, short replicas, int partitions = 12, int keptTopics = int.MaxValue)
+    public Workload(ClusterClient client, short replicas, int partitions = 12, int keptTopics = int.MaxValue, short madeReplicas = 3)
     {
         _partitions = partitions;
         _client = client;
@@ -33,7 +33,7 @@ internal sealed class Workload
         _writers = [.. Enumerable.Range(0, _partitions).Select(partition => new Writer(client, Topic, partition, _findings))];
         _members = [.. Enumerable.Range(0, 2).Select(_ => new GroupMember(client, Group, Topic, _ledger, NewReader, _findings))];
         _prober = new Prober(client, Topic, _partitions, AcknowledgedEnd, _findings);
-        _maker = new TopicMaker(client, MadePrefix, keptTopics);
+        _maker = new TopicMaker(client, MadePrefix, keptTopics, madeReplicas);
     }
 
     /// <summary>Number of acknowledged records in all partitions.</summary>
