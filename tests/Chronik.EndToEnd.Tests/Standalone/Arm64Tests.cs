@@ -14,7 +14,7 @@ public sealed class Arm64Tests
     {
         string lines = string.Concat(Enumerable.Range(0, 5000).Select(number => $"record {number}\n"));
         await using BrokerProcess broker = new() { File = Build! };
-        string[] orders = ["orders", "-b", broker.Bootstrap, "--timeout", $"{Eventually.Timeout.TotalSeconds:0}s"];
+        string[] orders = ["orders", "-b", broker.Bootstrap, "--timeout", $"{Eventually.Timeout.TotalSeconds:0}"];
         await broker.StartAsync();
         await Shell.RunAsync(Shell.Chronik, ["topic", "create", .. orders, "-p", "1"]);
         await Shell.RunAsync(Build!, ["produce", .. orders], lines);
