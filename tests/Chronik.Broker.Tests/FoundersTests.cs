@@ -12,7 +12,7 @@ namespace Chronik.Broker.Tests;
 /// <summary>Nodes that die before the cluster is created, and may return.</summary>
 public sealed class FoundersTests : IAsyncLifetime
 {
-    private static readonly int[] Seeds = [7001, 7002, 7003];
+    private static readonly int[] Seeds = [7002, 7001, 7003]; // Node 1 dies in these tests, and the first seed node must not.
     private readonly BootstrapWorld _world = new();
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -42,10 +42,28 @@ public sealed class FoundersTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nodes_find_each_other_without_the_first_seed_node()
+    public async Task New_nodes_wait_for_the_first_seed_node_and_join_its_cluster()
+    {
+        BootstrapNode old = _world.Start(1, expect: 1);
+        _world.Introduce(old);
+        await BootstrapWorld.FormedAsync(old);
+        await _world.StopAsync(old);
+
+        BootstrapNode[] nodes = [.. Enumerable.Range(2, 3).Select(id => _world.Start(id, seeds: [7001, 7002, 7003]))];
+        await SaysAsync(nodes[0], "waiting for the first seed node, which may belong to a cluster already");
+        Assert.DoesNotContain(nodes, node => node.Storage.Identity.IsFormed);
+
+        BootstrapNode again = _world.Start(1, disk: old.Disk.Crash(), seeds: [7001, 7002, 7003]);
+        await BootstrapWorld.FormedAsync(nodes);
+        Assert.All(nodes, node => Assert.Equal(again.ClusterId, node.ClusterId));
+        Assert.Equal([1], nodes[0].Founders);
+    }
+
+    [Fact]
+    public async Task Nodes_find_each_other_without_one_of_the_seed_nodes()
     {
         BootstrapNode[] nodes = [.. Enumerable.Range(2, 3).Select(id => _world.Start(id, seeds: Seeds))];
-        await BootstrapWorld.FormedAsync(nodes); // Without the first seed node, Akka.Cluster has no members and introduces no nodes.
+        await BootstrapWorld.FormedAsync(nodes); // Akka.Cluster introduces no nodes here.
         Assert.Single(nodes.Select(node => node.ClusterId).Distinct());
         Assert.Equal([2, 3, 4], nodes[0].Founders);
     }

@@ -99,6 +99,9 @@ internal sealed class Founding(ClusterBootstrapSetup setup, KnownNodes met, IFou
         HashSet<string> addresses = [.. there.Select(facts => facts.Address)];
         if (there.Any(facts => facts.Seeds.Count > 0 && facts.Seeds.Count(addresses.Contains) * 2 <= facts.Seeds.Count))
             return "waiting for more than half of the seed nodes";
+        // A cluster that grows looks like a new one to its new nodes, until they reach an old one. That is the first on their list.
+        if (there.Any(facts => facts.Seeds is [var first, ..] && !addresses.Contains(first)))
+            return "waiting for the first seed node, which may belong to a cluster already";
         if (TooFewReason(there.Select(facts => facts.Id)) is { } tooFew) return tooFew;
         if (met.All.Values.Any(node => node.Facts is null && !met.HasTimedOut(node))) return "waiting for a node that was seen earlier";
         List<MetadataVoter> participants = VotersOf(there);

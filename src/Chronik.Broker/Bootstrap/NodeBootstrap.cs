@@ -26,10 +26,10 @@ internal interface IBootstrapEffects
 /// time.
 /// </summary>
 /// <remarks>
-/// A cluster is created once. This needs as many nodes as expected, more than half of the seed nodes, and that all of them have greeted
-/// each other and belong to no cluster. Then the node with the lowest id proposes. Each node writes its promise to disk before it accepts.
-/// When all have accepted, the proposer writes the cluster into its data directory and tells the others, which do the same. A node that
-/// meets a member of a cluster joins that cluster. Kept on disk: the cluster, and the promises until then.
+/// A cluster is created once. This needs as many nodes as expected, and more than half of the seed nodes, including the first. All of them
+/// must have greeted each other, and belong to no cluster. Then the node with the lowest id proposes. Each node writes its promise to disk
+/// before it accepts. When all have accepted, the proposer writes the cluster into its data directory and tells the others, which do the
+/// same. A node that meets a member of a cluster joins that cluster. Kept on disk: the cluster, and the promises until then.
 /// </remarks>
 internal sealed class NodeBootstrap : IFoundingEffects
 {
@@ -58,8 +58,8 @@ internal sealed class NodeBootstrap : IFoundingEffects
     public bool IsRefused { get; private set; }
 
     /// <summary>
-    /// A member of the Akka cluster knows all members that joined before it. But without the first seed node, no node becomes a member, and
-    /// that one may be lost for good. So after searching for a while, this node continues with the nodes that it knows.
+    /// A member of the Akka cluster knows all members that joined before it. But no node becomes a member without the first contact point,
+    /// which may be lost for good. So after searching for a while, this node continues with the nodes that it knows.
     /// </summary>
     public bool KnowsEarlierMembers => _isMember || AgeMs >= 3 * _setup.SilenceTimeout.TotalMilliseconds;
 

@@ -29,6 +29,9 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
 
     public bool IsUp => _storage is not null;
 
+    /// <summary>True if the next start has the settings of a single broker.</summary>
+    public bool IsAlone { get; set; }
+
     public int Life { get; private set; }
 
     /// <summary>Why the node cannot be in the cluster that it met, or null.</summary>
@@ -179,10 +182,10 @@ internal sealed class FoundingNode(FoundingRun run, int id) : IBootstrapEffects
     }
 
     private ClusterBootstrapSetup Setup(NodeContext context) => new(
-        context, Address, new Guid(id, (short)Life, 7, new byte[8]), run.Parameters.Expect, (_, _) => ActorRefs.Nobody, new PeerRegistry(),
-        _ => { }, HasMembership: false, reason => Refusal = reason)
+        context, Address, new Guid(id, (short)Life, 7, new byte[8]), IsAlone ? 1 : run.Parameters.Expect, (_, _) => ActorRefs.Nobody,
+        new PeerRegistry(), _ => { }, HasMembership: false, reason => Refusal = reason)
     {
-        Seeds = run.Seeds,
+        Seeds = IsAlone ? [Address] : run.Seeds,
         Discovers = run.Seeds.Count == 0,
         SilenceTimeout = TimeSpan.FromMicroseconds(run.Parameters.SilenceTimeoutMicros),
         IsLed = () => run.IsLed(_storage!.Identity),

@@ -50,6 +50,12 @@ internal sealed record FoundingParameters
     /// <summary>True when a standby takes over at the end, while the other nodes still run.</summary>
     public bool TakesOver { get; init; }
 
+    /// <summary>
+    /// True when the first node has created a cluster alone. The others then start with settings for a new cluster of all nodes, and may
+    /// not resolve its name for a long time.
+    /// </summary>
+    public bool Grows { get; init; }
+
     public static FoundingParameters Draw(ulong seed)
     {
         SimRandom random = new(seed ^ 0xF0);
@@ -77,6 +83,7 @@ internal sealed record FoundingParameters
             Disturbances = random.Chance(0.7) ? random.Unit() : 0,
             Knows = 0.1 + (random.Unit() * 0.5),
             TakesOver = random.Chance(0.3),
+            Grows = hasSeeds && random.Chance(0.4),
         };
     }
 }

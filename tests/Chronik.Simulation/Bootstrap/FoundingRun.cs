@@ -111,6 +111,7 @@ internal sealed class FoundingRun
 
     private void Run()
     {
+        if (Parameters.Grows) BeginAlone();
         foreach (FoundingNode node in Nodes) After(Random.Between(0, Parameters.DownMax), node.Start);
         Repeat(Parameters.CrashEvery, () => Restart(Random.Pick(Nodes), node => node.Crash()));
         Repeat(Parameters.TearEvery, () => Random.Pick(Nodes).Tear());
@@ -121,7 +122,7 @@ internal sealed class FoundingRun
         Repeat(Parameters.TellEvery, () => TellAnything(Random.Pick(Nodes)));
         Repeat(Parameters.CutEvery, CutAnywhere);
         if (Random.Chance(0.3)) CutAnywhere();
-        Step(until: Parameters.Duration, () => false);
+        Step(until: _queue.Now + Parameters.Duration, () => false);
         _isCalm = true;
         _cuts.Clear();
         Repeat(1_000_000, TellAll);
@@ -130,6 +131,18 @@ internal sealed class FoundingRun
             throw new SimulationFailure($"not all nodes belong to a cluster: {Describe()}");
         if (Check.AbleToLead.Count != 1) throw new SimulationFailure($"no cluster can have a leader: {Describe()}");
         if (Parameters is { TakesOver: true, Nodes: > 1 }) TakeOver();
+    }
+
+    /// <summary>The first node creates a cluster. Then its name, or those of the others, cannot be resolved for a while.</summary>
+    private void BeginAlone()
+    {
+        FoundingNode first = Nodes[0];
+        first.IsAlone = true;
+        first.Start();
+        if (!Step(FoundedWithin, () => first.Identity is { IsFormed: true }))
+            throw new SimulationFailure("a single node creates no cluster");
+        first.IsAlone = false;
+        Cut([first]);
     }
 
     /// <summary>A standby takes over although the other nodes run. Each of them must stop when it learns of that.</summary>
