@@ -54,6 +54,7 @@ internal sealed class LeadershipChanges(
         machine.CountProducers();
         statistics.StopLeading();
         sending.Stop();
+        membershipChange.End();
         view.Publish();
         purgatory.Refuse(KafkaError.NotLeaderOrFollower, "this node no longer leads the partition");
         if (served) group.Effects.LeadershipEnded(led.ToLeaderEpoch());

@@ -36,6 +36,14 @@ internal sealed class MembershipChange(GroupContext group, Leadership leadership
         if (IsInProgress) group.Effects.Schedule(ReplicaTask.ChangeMembers);
     }
 
+    /// <summary>
+    /// Called when leadership ends. Only the controller chooses the members of the metadata, so its choice is outdated by its next term.
+    /// </summary>
+    public void End()
+    {
+        if (group.IsMetadata) _wanted = null;
+    }
+
     public void Continue()
     {
         if (IsInProgress) TakeNextStep(_wanted!);
