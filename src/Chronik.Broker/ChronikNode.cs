@@ -10,6 +10,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Groups;
@@ -139,6 +140,10 @@ public sealed class ChronikNode : IBrokerNode
     public ClusterRestore Restore => _parts.Restore;
 
     internal NodeBackup Backup => _parts.Backup;
+
+    internal CatchUpProbe CatchUp => _parts.CatchUp;
+
+    internal StopCheck StopCheck => _parts.StopCheck;
 
     /// <summary>True if the node stops as if its process were killed.</summary>
     internal bool IsAbandoned => _isAbandoned;

@@ -27,6 +27,7 @@ internal sealed class CommandConverter : JsonConverter<MetadataCommand>
         ["drain-broker"] = typeof(DrainBroker),
         ["change-isr"] = typeof(ChangeIsr),
         ["alter-reassignments"] = typeof(AlterReassignments),
+        ["change-replication-factor"] = typeof(ChangeReplicationFactor),
         ["complete-reassignment"] = typeof(CompleteReassignment),
         ["unregister-broker"] = typeof(UnregisterBroker),
         ["create-acls"] = typeof(CreateAcls),

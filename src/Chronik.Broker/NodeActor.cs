@@ -7,6 +7,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
@@ -58,7 +59,7 @@ internal sealed class NodeActor : ReceiveActor
         Context.ActorOf(
             Props.Create(() => new RpcActor(
                 controller, leaderships, setup.Partitions, setup.Node.Peers, setup.Requests, setup.TransactionRouter, setup.Markers,
-                setup.Shares, setup.SchemaLog, setup.Schedules, setup.Backup.Backups)),
+                setup.Shares, setup.SchemaLog, setup.Schedules, setup.Backup.Backups, setup.Sync)),
             RpcActor.Name);
         Context.ActorOf(Props.Create(() => new StandbyActor(setup.Node, setup.Partitions, setup.Router)), StandbyActor.Name);
         IActorRef membership = ActorRefs.Nobody;
@@ -152,6 +153,7 @@ internal sealed record NodeSetup(
     SchemaLog SchemaLog,
     ScheduleIds Schedules,
     NodeBackup Backup,
+    SyncCheck Sync,
     ControllerSetup Controller,
     CommandRouter Router,
     LeadershipsSetup Leaderships,

@@ -10,6 +10,7 @@ using Chronik.Broker.ObjectStore;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
@@ -35,6 +36,7 @@ internal sealed class NodeParts : IDisposable
     private readonly ControllerSetup _controller;
     private readonly TopicSource _topics;
     private readonly SchemaLog _schemaLog;
+    private readonly SyncCheck _sync;
 
     public NodeParts(
         ActorSystem system, NodeStorage storage, BufferPool buffers, TimeProvider time, string dataDirectory, ChronikNodeOptions options)
@@ -125,6 +127,10 @@ internal sealed class NodeParts : IDisposable
             new SchemaFollower(Node, _schemaLog, metadata.ReadAsync, Logging.GetLogger(system, typeof(NodeSchemas))), _schemaLog,
             () => Coordinators.EnsureTopicAsync(TopicNames.Schemas), time, options.Settings.SchemaMemory));
         Requests = new NodeRequests(identity.NodeId, peers, _others, Published);
+        RestartSetup restarts = new(Node, Partitions, peers, Locator.InSyncOf, calls.AskAsync);
+        _sync = new SyncCheck(restarts);
+        CatchUp = new CatchUpProbe(_sync, time);
+        StopCheck = new StopCheck(restarts, _sync);
         Published.Changed += Readiness.Check;
         peers.Leaders.Changed += Readiness.Settle;
     }
@@ -176,6 +182,10 @@ internal sealed class NodeParts : IDisposable
 
     public NodeRequests Requests { get; }
 
+    public CatchUpProbe CatchUp { get; }
+
+    public StopCheck StopCheck { get; }
+
     public Task<NodeActors> Actors => _actors.Task;
 
     public Task<string> Refused => _refused.Task;
@@ -201,6 +211,7 @@ internal sealed class NodeParts : IDisposable
         _schemaLog,
         Schedules,
         Backup,
+        _sync,
         _controller,
         Router,
         new LeadershipsSetup(Node, Partitions, Locator, Published, _others) { ElectionTimeout = options.ElectionTimeout },

@@ -5,6 +5,7 @@ using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Broker.Transport;
@@ -30,6 +31,7 @@ namespace Chronik.Broker;
 ///   another node's gateway - FindWaiting ---------------> rpc -- FindIds ---------> replicas that lead here, which answer
 ///   another node's backup -- DescribeCopies ------------> rpc, which answers
 ///   the controller's backup - PointRequest -------------> rpc, which answers
+///   another node's check --- DescribeSync --------------> rpc, which answers when this node's replicas have had time to catch up
 ///   another node's page ---- AskNode -------------------> rpc -- asks this node's own page, which answers
 /// </code>
 /// </remarks>
@@ -40,7 +42,7 @@ internal sealed class RpcActor : ReceiveActor
     public RpcActor(
         IActorRef controller, IActorRef leaderships, LocalPartitions partitions, PeerHub peers, NodeRequests requests,
         TransactionRouter? transactions, MarkerWriter? markers, ShareRouter? shares, SchemaLog? schemas, ScheduleIds? schedules,
-        PartitionBackups? backups)
+        PartitionBackups? backups, SyncCheck? sync)
     {
         Receive<Submit>(controller.Forward);
         Receive<MoveLeaders>(leaderships.Forward);
@@ -56,6 +58,7 @@ internal sealed class RpcActor : ReceiveActor
         if (schedules is not null) Receive<FindWaiting>(question => schedules.Search.FindHereAsync(question).PipeTo(Sender));
         if (backups is not null) Receive<DescribeCopies>(request => Sender.Tell(backups.Answer(request)));
         if (backups is not null) Receive<PointRequest>(request => Sender.Tell(backups.Points.Answer(request)));
+        if (sync is not null) Receive<DescribeSync>(_ => Task.Run(sync.AnswerAsync).PipeTo(Sender));
         Receive<AwaitMetadata>(wait => requests.AnswerAsync(wait).PipeTo(Sender));
         Receive<AskNode>(ask => requests.AnswerAsync(ask).PipeTo(Sender));
         Receive<DescribeMetadataQuorum>(_ =>

@@ -7,6 +7,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
@@ -41,6 +42,7 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(DrainBroker))]
 [JsonSerializable(typeof(ChangeIsr))]
 [JsonSerializable(typeof(AlterReassignments))]
+[JsonSerializable(typeof(ChangeReplicationFactor))]
 [JsonSerializable(typeof(CompleteReassignment))]
 [JsonSerializable(typeof(UnregisterBroker))]
 [JsonSerializable(typeof(CreateAcls))]
@@ -67,6 +69,8 @@ namespace Chronik.Broker;
 [JsonSerializable(typeof(NodeDescribed))]
 [JsonSerializable(typeof(DescribeEndOffsets))]
 [JsonSerializable(typeof(LeaderEndOffsets))]
+[JsonSerializable(typeof(DescribeSync))]
+[JsonSerializable(typeof(SyncDescribed))]
 [JsonSerializable(typeof(BalancerRequest))]
 [JsonSerializable(typeof(BalancerAnswer))]
 [JsonSerializable(typeof(LeaveCluster))]

@@ -7,6 +7,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Leadership;
 using Chronik.Broker.Operations;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 
@@ -38,6 +39,8 @@ internal sealed class RpcSerializer(ExtendedActorSystem system) : SerializerWith
         ["node-described-1"] = typeof(NodeDescribed),
         ["describe-ends-1"] = typeof(DescribeEndOffsets),
         ["led-ends-1"] = typeof(LeaderEndOffsets),
+        ["describe-sync-1"] = typeof(DescribeSync),
+        ["sync-described-1"] = typeof(SyncDescribed),
         ["balancer-request-1"] = typeof(BalancerRequest),
         ["balancer-answer-1"] = typeof(BalancerAnswer),
         ["leave-1"] = typeof(LeaveCluster),

@@ -24,6 +24,7 @@ internal sealed record PlanAnswer(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(OperationAnswer))]
 [JsonSerializable(typeof(PlanAnswer))]
+[JsonSerializable(typeof(StopAnswer))]
 [JsonSerializable(typeof(FailureReport))]
 [JsonSerializable(typeof(JsonNode))]
 [JsonSerializable(typeof(RestoreAnswer))]

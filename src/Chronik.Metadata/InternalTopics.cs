@@ -7,19 +7,21 @@ namespace Chronik.Metadata;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class InternalTopics
 {
+    internal const string OffsetsFactor = "offsets.topic.replication.factor";
+    internal const string TransactionStateFactor = "transaction.state.log.replication.factor";
+
     /// <summary>Describes __consumer_offsets, which a broker creates when the first group needs it.</summary>
     /// <param name="expected">
     /// How many nodes created the cluster. The default of 3 replicas is lowered to this number, or to the number of registered brokers if
     /// that is larger. A configured number is used as it is, and refused while too few brokers are live.
     /// </param>
     public static NewTopic ConsumerOffsets(MetadataImage image, NodeId node, BrokerSettings settings, int expected) => Of(
-        TopicNames.ConsumerOffsets, "offsets.topic.num.partitions", "offsets.topic.replication.factor", image, node, settings, expected);
+        TopicNames.ConsumerOffsets, "offsets.topic.num.partitions", OffsetsFactor, image, node, settings, expected);
 
     /// <summary>Describes __transaction_state, which a broker creates when the first transactional producer needs it.</summary>
     /// <param name="expected">See <see cref="ConsumerOffsets"/>.</param>
     public static NewTopic TransactionState(MetadataImage image, NodeId node, BrokerSettings settings, int expected) => Of(
-        TopicNames.TransactionState, "transaction.state.log.num.partitions", "transaction.state.log.replication.factor", image, node,
-        settings, expected);
+        TopicNames.TransactionState, "transaction.state.log.num.partitions", TransactionStateFactor, image, node, settings, expected);
 
     /// <summary>Draining brokers, which include standbys, get no replicas.</summary>
     private static int MostReplicas(MetadataImage image, int expected)

@@ -70,6 +70,10 @@ public static class MetadataMachine
             case AlterReassignments alter:
                 results.AddRange(ReassignmentCommands.Alter(draft, alter));
                 break;
+            case ChangeReplicationFactor change:
+                results.Add(FactorCommands.Change(draft, change));
+                validateOnly = change.ValidateOnly || results[0].Error != KafkaError.None;
+                break;
             case CompleteReassignment complete:
                 results.Add(ReassignmentCommands.Complete(draft, complete));
                 break;

@@ -230,6 +230,9 @@ public sealed class ChronikHost : IAsyncDisposable
     /// <summary>Tells the node that a test has set its clock ahead.</summary>
     internal void NoteTime() => _node?.NoteTime();
 
+    /// <summary>Null if the node has caught up since its start. Ask only a node that is ready.</summary>
+    internal Task<string?> WhyNotCaughtUpAsync() => _node!.CatchUp.WhyNotAsync();
+
     /// <summary>Null until the node is ready. The metrics are built right after that; the result is null for a node without them.</summary>
     internal Task<NodeMetrics?>? Metrics => _ready.Task.IsCompletedSuccessfully ? _metricsBuilt.Task : null;
 

@@ -218,6 +218,7 @@ public sealed class RpcSerializerTests : IAsyncLifetime
         new ChangeLiveness(new NodeId(1), false),
         new ChangeLevel(2, ValidateOnly: true),
         new DrainBroker(new NodeId(1), true) { ThenRemove = true },
+        new ChangeReplicationFactor(Topic: null, 3),
         new CompleteReassignment(Topic, 3, new LeaderEpoch(4), [new NodeId(2), new NodeId(1)]) { Move = new KafkaOffset(17) },
         new CreateAcls([Rule]),
         new DeleteAcls([new AclFilter(AclResourceType.Topic, "t", AclPatternType.Match)]),

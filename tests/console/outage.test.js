@@ -23,6 +23,14 @@ function only(report) {
 
 test('partitions that start or move are no problem', () => assert.deepEqual(findings(cluster({ starting: 3, moving: 2 })), []));
 
+test('topics at risk are one message with their cures', () => {
+  const atRisk = ['a', 'b'].map(topic => ({ topic, loss: 'node', reason: 'it has 1 replica', cure: `chronik topic replicas ${topic} 3` }));
+  const { kind, what, more, todo } = only({ ...cluster({}), atRisk, atRiskCount: 9 });
+  assert.deepEqual([kind, what], ['warn', 'The loss of one node would stop 9 topics.']);
+  assert.equal(more, 'a: it has 1 replica. b: it has 1 replica. And 7 more.');
+  assert.match(todo, /^Run chronik topic replicas a 3; chronik topic replicas b 3\./);
+});
+
 test('a lost node is one message, and clients go on', () => {
   const { what, more, clients, command } = only(cluster({ down: [3], underReplicated: 72 }));
   assert.match(what, /^Node 3 has been unreachable since 19/);

@@ -191,6 +191,7 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
         Down = _downSince.ToDictionary(down => down.Key, down => _setup.Node.Time.GetElapsedTime(down.Value)),
         Stopping = Image.Brokers.Keys.Where(_setup.Node.Peers.IsStopping).ToHashSet(),
         MaxReplicasPerBroker = _setup.Settings.MaxPartitionsPerBroker,
+        Settings = _setup.Settings,
         LeaderDataCenter = topic =>
             TopicConfigs.Value(Image, topic, _setup.Node.Self, _setup.Settings, TopicConfigs.LeaderDataCenter),
     };
@@ -290,7 +291,11 @@ internal sealed class BalancerActor : ReceiveActor, IWithTimers
     {
         if (Balancer.WhyPaused(Image, input) is { } reason) return (BalancerScope.Dead, "paused", reason);
         if (!_setup.Balances && !_isStarted)
-            return (BalancerScope.Draining, "off", "chronik.balancer.enabled is off on the controller: only draining brokers are emptied");
+        {
+            string limit = "only draining brokers are emptied, and missing replicas are added";
+            return (BalancerScope.Draining, "off", $"chronik.balancer.enabled is off on the controller: {limit}");
+        }
+
         if (IsQuiet || _isStarted) return (BalancerScope.All, "moving", null);
         string why = _setup.OperatorMoves.IsInGracePeriod(Image)
             ? $"an operator placed partitions less than {OperatorMoves.GracePeriod.TotalMinutes} minutes ago; "

@@ -84,6 +84,7 @@ public sealed class ClusterOperator
             Backup = BackupStatus.Of(
                 facts.Values.Select(known => known?.Backup), image, RemoteConfigs.Uncopied(image, Self, _setup.Settings)),
             Restores = restores,
+            AtRisk = new TopicRisks(image, _setup.Settings).All().FindAll(risk => topic is null || risk.Topic == topic),
             IsStarting = isStarting,
         };
 
@@ -141,6 +142,10 @@ public sealed class ClusterOperator
     /// <exception cref="MetadataAppendException">The result is unknown.</exception>
     public Task<ItemResult> RaiseLevelAsync(int level, bool validateOnly) => SubmitOneAsync(new ChangeLevel(level, validateOnly));
 
+    /// <exception cref="TimeoutException">There is no controller, or it did not answer.</exception>
+    /// <exception cref="MetadataAppendException">The result is unknown.</exception>
+    internal Task<ItemResult> ChangeFactorAsync(ChangeReplicationFactor change) => SubmitOneAsync(change);
+
     /// <summary>The balancer's plan, and the reason if it does not carry it out.</summary>
     public async Task<PlannedBalance> PlanAsync()
     {
@@ -190,6 +195,7 @@ public sealed class ClusterOperator
     {
         Down = Image.Brokers.Keys.Where(node => !_setup.Node.Peers.IsAlive(node)).ToDictionary(node => node, _ => TimeSpan.Zero),
         MaxReplicasPerBroker = _setup.Settings.MaxPartitionsPerBroker,
+        Settings = _setup.Settings,
     };
 
     private NodeStatus Describe(BrokerImage broker, MetadataImage image, NodeDescribed? facts, Census census, int stuck)

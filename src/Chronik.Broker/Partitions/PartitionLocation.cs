@@ -25,6 +25,10 @@ internal sealed class PartitionLocator(NodeId self, LocalPartitions partitions, 
 {
     public NodeId LeaderOf(PartitionId partitionId) => Lead(partitionId).Leader;
 
+    /// <summary>The in-sync replicas by the leader: none before its announcement arrives, and null without a leader.</summary>
+    public IReadOnlyList<NodeId>? InSyncOf(PartitionId partitionId) =>
+        Lead(partitionId) is { Leader.IsSome: true } known ? known.Isr ?? [] : null;
+
     /// <summary>Returns the location of a partition; null when the metadata do not contain it.</summary>
     public PartitionLocation? Locate(MetadataImage image, TopicId topic, int partition)
     {

@@ -51,6 +51,9 @@ internal sealed class ClusterClient : IDisposable
         }
     }
 
+    public Task<StopAnswer> CanStopAsync(int node, CancellationToken stop) => SendAsync(
+        HttpMethod.Get, $"/cluster/nodes/{node}/can-stop", ClusterJson.Default.StopAnswer, stop, takesConflict: true);
+
     public Task<PlanAnswer> PlanAsync(CancellationToken stop) =>
         SendAsync(HttpMethod.Post, "/cluster/balance?dry-run=true", ClusterJson.Default.PlanAnswer, stop);
 
@@ -105,9 +108,10 @@ internal sealed class ClusterClient : IDisposable
     /// <param name="eachLine">
     /// For an answer of several lines of JSON. The time limit is then for each line, and the last is returned.
     /// </param>
+    /// <param name="takesConflict">True if the status 409 has an answer of the same type.</param>
     private async Task<T> SendAsync<T>(
         HttpMethod method, string path, JsonTypeInfo<T> type, CancellationToken stop, TimeSpan? timeout = null,
-        Func<T, Task>? eachLine = null)
+        Func<T, Task>? eachLine = null, bool takesConflict = false)
     {
         TimeSpan most = timeout ?? RequestTimeout;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -119,7 +123,7 @@ internal sealed class ClusterClient : IDisposable
         {
             using HttpRequestMessage request = new(method, path);
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
-            isGranted = response.IsSuccessStatusCode;
+            isGranted = response.IsSuccessStatusCode || (takesConflict && response.StatusCode == HttpStatusCode.Conflict);
             isUnavailable = response.StatusCode == HttpStatusCode.ServiceUnavailable;
             bool hasLines = eachLine is not null && response.Content.Headers.ContentType?.MediaType == "application/x-ndjson";
             body = hasLines ? await ReadLinesAsync(response) : await response.Content.ReadAsStringAsync(limit.Token);

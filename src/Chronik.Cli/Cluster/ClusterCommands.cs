@@ -19,7 +19,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     private readonly Option<bool> _leaves = new(LeavesAtOnce) { Description = "Return at once; the operation continues" };
 
-    private readonly Option<bool> _waits = new(Waits) { Description = "Follow the operation; only add does not do so by itself" };
+    private readonly Option<bool> _waits = new(Waits) { Description = "Follow the operation; only add and can-stop do not by themselves" };
 
     private readonly Option<double> _timeout = new("--timeout")
     {
@@ -91,6 +91,8 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
     {
         common.Brokers,
         Verb("status", "Shows the nodes, problems and moves of the cluster", run => run.StatusAsync()),
+        Verb("can-stop", "Ends with 0 if all partitions work without a broker, else with 3; --wait asks until they do",
+            run => run.CanStopAsync(), _node),
         Verb("add", "Prints the command that starts and joins a new node; --wait follows it until it is balanced",
             run => run.AddAsync(), _next),
         Verb("drain", "Moves all leaders and replicas of a broker to others; it gets no new ones",
@@ -161,7 +163,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
                     IsDry = parsed.GetValue(_dry),
                     Cancels = parsed.GetValue(_cancel),
                     IsJson = parsed.GetValue(common.Json),
-                    Waits = wait is null ? name != "add" : wait == Waits,
+                    Waits = wait is null ? name is not ("add" or "can-stop") : wait == Waits,
                     Timeout = seconds > 0 ? TimeSpan.FromSeconds(seconds) : null,
                 };
                 return await action(run, parsed);

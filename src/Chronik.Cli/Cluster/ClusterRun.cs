@@ -64,6 +64,32 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         return await Follow.JoinAsync(node);
     }
 
+    public async Task<int> CanStopAsync()
+    {
+        long began = TimeProvider.System.GetTimestamp();
+        StopAnswer answer = await client.CanStopAsync(Node!.Value, stop);
+        string? said = null;
+        while (!answer.Ok && Waits && !(TimeProvider.System.GetElapsedTime(began) >= Timeout))
+        {
+            string text = RiskText.Of(answer);
+            if (text != said) await errors.WriteLineAsync(text);
+            said = text;
+            await Task.Delay(Following.Interval, stop);
+            answer = await client.CanStopAsync(Node.Value, stop);
+        }
+
+        await ShowAsync(answer, ClusterJson.Default.StopAnswer, RiskText.Of);
+        return answer.Ok ? ExitCodes.Done : ExitCodes.NotDone;
+    }
+
+    /// <param name="topic">Null for all.</param>
+    public async Task<int> ChangeFactorAsync(string? topic, int factor)
+    {
+        string path = topic is null ? "/cluster/replicas" : $"/cluster/topics/{Uri.EscapeDataString(topic)}/replicas";
+        await AskAsync(HttpMethod.Post, $"{path}?count={factor}{(IsDry ? "&dry-run=true" : "")}");
+        return IsDry ? ExitCodes.Done : await Follow.FactorAsync(topic, factor);
+    }
+
     /// <summary>Drains or removes a broker, makes it a standby, or cancels that.</summary>
     public async Task<int> EmptyAsync()
     {

@@ -82,6 +82,7 @@ internal static class ClusterText
             text.AppendLine("... and more; --json names a hundred");
         }
 
+        foreach (string line in RiskText.LinesOf(status.AtRisk ?? [])) text.AppendLine(line);
         return text.ToString().ReplaceLineEndings("\n").TrimEnd(); // On Windows, AppendLine writes CRLF.
     }
 

@@ -11,7 +11,8 @@ internal sealed record FollowLine(bool Ended, int? ExitCode, string Message);
 /// <summary>Follows an operation until it is done. Prints its progress and the estimated time once a second.</summary>
 internal sealed class Following(ClusterRun run, ClusterClient client, CancellationToken stop)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30); // How long the node may fail to answer.
 
     /// <summary>Follows until a broker has no replicas and leads no partition, or is removed.</summary>
@@ -81,6 +82,23 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
         Step step = BalanceStep(status);
         return step with { Text = $"broker {node} has {broker.Replicas} replicas and leads {broker.Leaders}; {step.Text}" };
     });
+
+    /// <summary>Follows until the partitions have their replicas, and these are in sync.</summary>
+    /// <param name="topic">Null for all.</param>
+    public Task<int> FactorAsync(string? topic, int factor)
+    {
+        return FollowAsync(Step, topic: topic);
+
+        Step Step(ClusterStatus status)
+        {
+            PartitionCounts count = status.Partitions;
+            if (count is { UnderReplicated: 0, Moving: 0 })
+                return new(ExitCodes.Done, $"each partition of {topic ?? "all topics"} has {factor} replica(s)");
+            if (status is { Balancer.State: "stopped", Moves.Count: 0 })
+                return new(ExitCodes.NotDone, $"no replicas are added: {status.Balancer.Reason}");
+            return new(null, $"{count.UnderReplicated} partitions lack replicas{Progress(status.Moves)}{Estimate(status)}{Reason(status)}");
+        }
+    }
 
     /// <summary>Follows until every restored partition has a leader.</summary>
     public Task<int> RestoreAsync() => FollowAsync(status =>
@@ -198,6 +216,7 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
     {
         "add" => "the node can still join",
         BackupCommands.TopicRestore => "it continues; chronik cluster status shows it, and deleting the new topic cancels it",
+        ReplicasCommand.Verb => "it continues; the same command follows it again",
         "restore" => "it continues; chronik cluster restore follows it again",
         var verb => $"it continues; chronik cluster {verb}{(run.Node is { } node ? $" {node}" : string.Empty)} --cancel cancels it",
     };

@@ -61,7 +61,7 @@ internal static class CommandTree
         };
         Command[] others =
         [
-            TopicCommands.Create(run, new BackupCommands(cluster, terminal)),
+            TopicCommands.Create(run, cluster, new BackupCommands(cluster, terminal)),
             ProduceCommand.Create(run), ConsumeCommand.Create(run), GroupCommands.Create(run),
             new GetCommand(run).Create(), ScheduleCommands.Create(run), new DeadLetterCommands(run).Create(),
             new SchemaCommands(run).Create(),

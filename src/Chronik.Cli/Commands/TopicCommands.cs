@@ -8,10 +8,11 @@ namespace Chronik.Cli;
 /// <summary><c>chronik topic</c>: lists, describes and changes topics.</summary>
 internal static class TopicCommands
 {
-    public static Command Create(Runner run, BackupCommands backup) => new("topic", "Lists, describes and changes topics")
+    public static Command Create(Runner run, ClusterCommands cluster, BackupCommands backup) => new(
+        "topic", "Lists, describes and changes topics")
     {
         List(run), Describe(run), Add(run), TopicDeletion.Empty(run), TopicDeletion.Delete(run), ConfigCommand.Create(run), Grow(run),
-        backup.List(), backup.Restore(),
+        ReplicasCommand.Create(cluster), backup.List(), backup.Restore(),
     };
 
     private static Command List(Runner run)

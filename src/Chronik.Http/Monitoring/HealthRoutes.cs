@@ -2,12 +2,14 @@ namespace Chronik.Http;
 
 /// <summary>
 /// /health/live: 200 while the process answers. /health/ready: 200 while the node serves clients, and then every other route serves, too;
-/// otherwise 503 with the reason.
+/// otherwise 503 with the reason. With ?in-sync=true, the node must also have caught up since its start.
 /// </summary>
 /// <param name="whyNotReady">Why the node does not serve clients; null if it does.</param>
+/// <param name="whyNotCaughtUp">Asked only while the node serves clients. Returns null if it has caught up.</param>
 /// <param name="remark">A problem of a node that serves clients, such as a full disk; null if there is none.</param>
 /// <param name="notFound">The answer for other paths below /health.</param>
-internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<string?> remark, string notFound) : RouteFamily
+internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<Task<string?>> whyNotCaughtUp, Func<string?> remark, string notFound)
+    : RouteFamily
 {
     private static readonly RouteAccess Probes = new(HttpAudience.Probes);
 
@@ -23,9 +25,18 @@ internal sealed class HealthRoutes(Func<string?> whyNotReady, Func<string?> rema
 
     public override Task NotFoundAsync(HttpContext context) => PlainText.WriteAsync(context, StatusCodes.Status404NotFound, notFound);
 
-    private Task ReadyAsync(HttpContext context)
+    private async Task ReadyAsync(HttpContext context)
     {
-        if (whyNotReady() is { } reason) return PlainText.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, reason);
-        return PlainText.WriteAsync(context, StatusCodes.Status200OK, remark() is { } problem ? $"ready, but {problem}" : "ready");
+        (int status, string text) = await JudgeAsync(context.Request.Query["in-sync"].ToString()).ConfigureAwait(false);
+        await PlainText.WriteAsync(context, status, text).ConfigureAwait(false);
+    }
+
+    private async Task<(int Status, string Text)> JudgeAsync(string inSync)
+    {
+        if (inSync is not ("" or "false" or "true")) return (StatusCodes.Status400BadRequest, "in-sync is true or false");
+        string? reason = whyNotReady();
+        if (reason is null && inSync == "true") reason = await whyNotCaughtUp().ConfigureAwait(false);
+        if (reason is not null) return (StatusCodes.Status503ServiceUnavailable, reason);
+        return (StatusCodes.Status200OK, remark() is { } problem ? $"ready, but {problem}" : "ready");
     }
 }

@@ -16,6 +16,9 @@ public sealed record BalancerInput
         topic => topic.Configs.GetValueOrDefault(TopicConfigs.LeaderDataCenter, "");
 
     public int MaxReplicasPerBroker { get; init; } = int.MaxValue;
+
+    /// <summary>The controller's settings, which may keep internal topics at fewer replicas.</summary>
+    internal BrokerSettings Settings { get; init; } = new();
 }
 
 /// <summary>A change of a partition's replicas, or only of their order, which selects another preferred leader.</summary>
@@ -39,6 +42,7 @@ public enum BalancerScope
     /// <summary>Only replicas of dead, draining brokers. This repairs under-replicated partitions.</summary>
     Dead,
 
+    /// <summary>Also replicas of other draining brokers, and those that a topic lacks for its replication factor.</summary>
     Draining,
 
     All,
@@ -55,7 +59,7 @@ public sealed record BalancerPlan(IReadOnlyList<BalancerMove> Moves, IReadOnlyLi
 /// </summary>
 /// <remarks>
 /// The goals, most important first. No step may harm an earlier goal.
-/// 1. Draining brokers hold no replicas, and topics have the replication factor that they had before a recovery.
+/// 1. Draining brokers hold no replicas, and topics have the replicas that <see cref="ReplicationFactors.Wanted"/> names.
 /// 2. A partition's replicas are in as many data centres as possible, and in as many racks. The topic's leader data centre has one more.
 /// 3. Brokers hold the same number of replicas, in total and of each topic.
 /// 4. Preferred leaders are in the topic's leader data centre.
@@ -133,7 +137,7 @@ public static class Balancer
     {
         BalancerModel model = new(image, input);
         BalancerSteps steps = new(model);
-        while (steps.Evacuate(onlyDead: false) || steps.ReturnToFactor() || steps.SpreadRacks() || steps.SpreadReplicas())
+        while (steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas() || steps.SpreadRacks() || steps.SpreadReplicas())
         {
         }
 
@@ -160,8 +164,8 @@ public static class Balancer
         while (more && model.Changed < moves)
         {
             more = steps.Evacuate(onlyDead: true)
-                || (scope >= BalancerScope.Draining && steps.Evacuate(onlyDead: false))
-                || (scope == BalancerScope.All && (steps.ReturnToFactor() || steps.SpreadRacks() || steps.SpreadReplicas()));
+                || (scope >= BalancerScope.Draining && (steps.Evacuate(onlyDead: false) || steps.AddMissingReplicas()))
+                || (scope == BalancerScope.All && (steps.SpreadRacks() || steps.SpreadReplicas()));
         }
 
         if (model.Changed > 0 || moves == 0 || model.IsMoving || scope == BalancerScope.Dead) return model.Moves();

@@ -38,6 +38,7 @@ internal sealed class BalancerModel
         for (int topic = 0; topic < topics.Length; topic++)
         {
             int leaderCenter = Array.IndexOf(centers, input.LeaderDataCenter(topics[topic]));
+            int wantedFactor = ReplicationFactors.Wanted(image, topics[topic], input.Settings);
             for (int i = 0; i < topics[topic].Partitions.Length; i++)
             {
                 PartitionImage current = topics[topic].Partitions[i];
@@ -46,7 +47,7 @@ internal sealed class BalancerModel
                 BalancerPartition partition = new(topic, i, replicas, current.IsMoving, hasMajority)
                 {
                     LeaderCenter = leaderCenter,
-                    WantedFactor = topics[topic].WantedFactor,
+                    WantedFactor = wantedFactor,
                 };
                 IsMoving |= partition.IsMoving;
                 Partitions.Add(partition);

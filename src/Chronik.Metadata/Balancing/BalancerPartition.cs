@@ -12,7 +12,7 @@ internal sealed class BalancerPartition(int topic, int index, int[] replicas, bo
 
     public int[] Replicas { get; set; } = replicas;
 
-    /// <inheritdoc cref="TopicImage.WantedFactor"/>
+    /// <summary>See <see cref="ReplicationFactors.Wanted"/>.</summary>
     public required int WantedFactor { get; init; }
 
     public bool IsMoving { get; } = isMoving;

@@ -29,8 +29,8 @@ internal sealed class BalancerSteps(BalancerModel model)
         return false;
     }
 
-    /// <summary>Adds the replicas that a recovery has taken from a partition, as far as there are brokers.</summary>
-    public bool ReturnToFactor()
+    /// <summary>Adds the replicas that a partition lacks for its wanted factor, as far as there are brokers.</summary>
+    public bool AddMissingReplicas()
     {
         const string Reason = "replication factor";
         for (; _nextOfFactors < model.Partitions.Count; _nextOfFactors++)

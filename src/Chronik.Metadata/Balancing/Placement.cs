@@ -55,6 +55,27 @@ internal static class Placement
         return partitions.MoveToImmutable();
     }
 
+    /// <summary>
+    /// Chooses which replicas stay when a partition gets fewer: first those that are reachable and in sync, then those on brokers that do
+    /// not drain, then those in other data centres and racks. They keep their order.
+    /// </summary>
+    public static ImmutableArray<NodeId> Keep(MetadataImage image, PartitionImage partition, int factor, Func<BrokerImage, bool> isAway)
+    {
+        List<NodeId> kept = [];
+        while (kept.Count < factor) kept.Add(partition.Target.Except(kept).MinBy(Rank));
+        return [.. partition.Target.Where(kept.Contains)];
+
+        (bool, bool, int, int) Rank(NodeId node)
+        {
+            BrokerImage? broker = image.Brokers.GetValueOrDefault(node);
+            bool isBehind = broker is null || isAway(broker) || !partition.Isr.Contains(node) || partition.Adding.Contains(node);
+            return (isBehind, broker is { IsDraining: true }, KeptBeside(node, DataCenterOf), KeptBeside(node, RackOf));
+        }
+
+        int KeptBeside(NodeId node, Func<NodeId, BrokerImage?, string> placeOf) => kept.Count(
+            other => placeOf(other, image.Brokers.GetValueOrDefault(other)) == placeOf(node, image.Brokers.GetValueOrDefault(node)));
+    }
+
     /// <summary>A partition on these brokers, with their current data directories.</summary>
     public static PartitionImage On(MetadataImage image, ImmutableArray<NodeId> replicas) =>
         new(replicas, [.. replicas.Select(replica => image.Brokers.GetValueOrDefault(replica)?.Directory ?? Guid.Empty)]);

@@ -106,7 +106,8 @@ internal static class BrokerCommands
         if (largest is not null && Factor(largest) > open)
         {
             return $"Topic '{largest.Name}' has {Factor(largest)} replicas of each partition, and without broker {broker.Id} only {open} " +
-                   "broker(s) would be live and not draining: add a broker first, or delete the topic.";
+                   "broker(s) would be live and not draining: add a broker first, or delete the topic. " +
+                   "chronik topic replicas gives it fewer replicas.";
         }
 
         foreach (TopicImage topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))

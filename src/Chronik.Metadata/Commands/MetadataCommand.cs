@@ -218,6 +218,17 @@ public sealed record AlterReassignments(IReadOnlyList<Reassignment> Items, bool 
     public override int Since => FeatureLevel.Operable;
 }
 
+/// <summary>
+/// Changes the number of replicas. Returns one <see cref="ItemResult"/>: all topics change, or none. After a success, its message says
+/// what happens. Repeating the command changes nothing.
+/// </summary>
+/// <param name="Topic">Null for all topics.</param>
+/// <param name="ValidateOnly">True to check the command without changing anything.</param>
+internal sealed record ChangeReplicationFactor(string? Topic, int Factor, bool ValidateOnly = false) : MetadataCommand
+{
+    public override int Since => FeatureLevel.Verifiable;
+}
+
 /// <param name="Target">The new brokers, the preferred leader first; null to cancel the current move.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Reassignment(string Topic, int Partition, IReadOnlyList<NodeId>? Target);

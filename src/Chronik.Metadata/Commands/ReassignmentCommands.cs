@@ -60,7 +60,7 @@ internal static class ReassignmentCommands
         return new ItemResult(KafkaError.None, null);
     }
 
-    private static ItemResult AlterOne(Draft draft, Reassignment item, bool allowFactorChange)
+    public static ItemResult AlterOne(Draft draft, Reassignment item, bool allowFactorChange)
     {
         if (item.Topic == TopicNames.ClusterMetadata)
         {
@@ -100,8 +100,7 @@ internal static class ReassignmentCommands
         }
 
         if (!IsSame(now, next)) draft.Add(next.ToRecord(topic.Id, item.Partition));
-        // The balancer must not add the replicas again that an operator removes.
-        if (topic.WantedFactor > 0 && item.Target?.Count < now.Target.Length) draft.Add(new FactorWanted(topic.Id, 0));
+        if (item.Target?.Count < now.Target.Length) ReplicationFactors.StopGrowth(draft, topic.Id);
         return new ItemResult(KafkaError.None, null);
     }
 

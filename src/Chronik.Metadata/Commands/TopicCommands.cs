@@ -94,6 +94,8 @@ internal static class TopicCommands
         draft.Add(new TopicCreated(topic.Name, id, partitions, configs.ToImmutable()));
         AddIsr(draft, id, 0);
         TopicImage created = draft.Image.TopicsById[id];
+        int possible = Math.Min(ReplicationFactors.Safe, ReplicationFactors.UsableBrokers(draft.Image));
+        if (kind == TopicChangeKind.Create && created.ReplicationFactor < possible) ReplicationFactors.StopGrowth(draft, id);
         return new TopicResult(KafkaError.None, null, topic.Name, id)
         {
             PartitionCount = created.Partitions.Length,

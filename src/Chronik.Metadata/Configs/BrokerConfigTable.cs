@@ -31,7 +31,7 @@ internal static class BrokerConfigTable
             "After this time a client has to log in again, in milliseconds; 0: never."),
         Own(
             DefaultReplicationFactor, ConfigType.Int, "1", Range(1),
-            "Replicas of a topic that is created without a number; 3 by default in a cluster that 3 or more nodes created."),
+            "Replicas of a topic that is created without a number; 3 by default in a cluster of 3 or more nodes."),
         Own(
             "delegation.token.expiry.time.ms", ConfigType.Long, "86400000", Range(1),
             "How long a delegation token holds unless it is renewed, in milliseconds."),
@@ -79,8 +79,8 @@ internal static class BrokerConfigTable
         Own("offsets.retention.minutes", ConfigType.Int, "10080", Range(1), "How long an empty group's offsets are kept."),
         Own("offsets.topic.num.partitions", ConfigType.Int, "50", Range(1), "Partitions of __consumer_offsets when it is created."),
         Own(
-            "offsets.topic.replication.factor", ConfigType.Int, "3", Range(1),
-            "Replicas of __consumer_offsets when it is created; the default is lowered if the cluster has fewer brokers."),
+            InternalTopics.OffsetsFactor, ConfigType.Int, "3", Range(1),
+            "Replicas of __consumer_offsets and _schemas. By default a smaller cluster begins with fewer, and adds them as it grows."),
         Own("producer.id.expiration.ms", ConfigType.Int, "86400000", Range(1), "How long an idle producer's state is kept."),
         Own(
             ReplicaLagTimeMaxMs, ConfigType.Long, "10000", Range(1),
@@ -149,8 +149,8 @@ internal static class BrokerConfigTable
             "transaction.state.log.num.partitions", ConfigType.Int, "50", Range(1),
             "Partitions of __transaction_state when it is created."),
         Own(
-            "transaction.state.log.replication.factor", ConfigType.Int, "3", Range(1),
-            "Replicas of __transaction_state when it is created; the default is lowered if the cluster has fewer brokers."),
+            InternalTopics.TransactionStateFactor, ConfigType.Int, "3", Range(1),
+            "Replicas of __transaction_state. By default a smaller cluster begins with fewer, and adds them as it grows."),
         Own(
             "transactional.id.expiration.ms", ConfigType.Int, "604800000", Range(1),
             "How long an unused transactional id is remembered, in milliseconds."),

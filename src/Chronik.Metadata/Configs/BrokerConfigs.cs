@@ -17,7 +17,6 @@ public static class BrokerConfigs
     public const string StandardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
     internal const string DefaultReplicationFactor = "default.replication.factor";
-    private const int ReplicasOfCluster = 3;
 
     private static readonly ConfigKey[] Table = BrokerConfigTable.Keys;
     private static readonly BrokerSettings NoSettings = new();
@@ -27,14 +26,11 @@ public static class BrokerConfigs
 
     public static ConfigKey? Find(string name) => ByName.GetValueOrDefault(name);
 
-    /// <summary>
-    /// The defaults that a new cluster records for itself: 3 replicas per topic if 3 or more nodes create it. Clusters without this record
-    /// are older, and keep their default of 1 replica.
-    /// </summary>
+    /// <summary>The defaults that a new cluster records for itself: 3 replicas per topic if 3 or more nodes create it.</summary>
     /// <param name="founders">How many nodes create the cluster.</param>
-    public static IReadOnlyList<MetadataRecord> AtFounding(int founders) => founders < ReplicasOfCluster
+    public static IReadOnlyList<MetadataRecord> AtFounding(int founders) => founders < ReplicationFactors.Safe
         ? []
-        : [new ConfigChanged(ConfigResource.ClusterDefaults, DefaultReplicationFactor, $"{ReplicasOfCluster}")];
+        : [new ConfigChanged(ConfigResource.ClusterDefaults, DefaultReplicationFactor, $"{ReplicationFactors.Safe}")];
 
     /// <summary>
     /// The effective value on a broker: its dynamic config, the dynamic config of all brokers, its configuration file, or the default.
@@ -122,8 +118,15 @@ public static class BrokerConfigs
         return synonyms;
     }
 
-    private static string Default(MetadataImage image, string key) =>
-        Changed(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
+    private static string Default(MetadataImage image, string key)
+    {
+        if (key == DefaultReplicationFactor && HasGrown(image)) return $"{ReplicationFactors.Safe}";
+        return Changed(image, ConfigResource.ClusterDefaults, key) ?? ByName[key].Default;
+    }
+
+    /// <summary>Below level 7 the controller may be of a version that keeps the default of its first nodes.</summary>
+    private static bool HasGrown(MetadataImage image) =>
+        image.Level >= FeatureLevel.Verifiable && ReplicationFactors.UsableBrokers(image) >= ReplicationFactors.Safe;
 
     private static string? Changed(MetadataImage image, ConfigResource resource, string key) =>
         image.BrokerConfigs.TryGetValue(resource.Name, out ImmutableSortedDictionary<string, string>? configs)

@@ -28,7 +28,9 @@ public sealed record TopicImage
     /// <summary>The number of replicas of new partitions.</summary>
     public int ReplicationFactor => Partitions[0].Target.Length;
 
-    /// <summary>The replication factor that a recovery had to lower, and to which the balancer returns. Otherwise 0.</summary>
+    /// <summary>
+    /// The balancer adds replicas up to this number. An operator has asked for it, or a recovery had to lower the factor. Otherwise 0.
+    /// </summary>
     internal int WantedFactor { get; init; }
 
     /// <summary>The replication factor that the topic has once there are enough brokers.</summary>

@@ -46,6 +46,10 @@ public sealed record ClusterStatus
     [JsonInclude]
     internal IReadOnlyList<RestoreStatus>? Restores { get; init; }
 
+    /// <summary>Null from a node of an older version.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<TopicRisk>? AtRisk { get; init; }
+
     /// <summary>True while the answering node's metadata may be older than its start. Nodes of older versions never say so.</summary>
     [JsonInclude]
     internal bool IsStarting { get; init; }

@@ -58,7 +58,7 @@ internal sealed class HostHttp
     {
         RouteFamily[] families =
         [
-            new HealthRoutes(() => host.WhyNotReady, () => host.Remark, NotFound),
+            new HealthRoutes(() => host.WhyNotReady, host.WhyNotCaughtUpAsync, () => host.Remark, NotFound),
             new MetricsRoutes(context => ScrapeAsync(host, context)),
             .. NodeConsole.Routes(() => host.Console, audit),
         ];

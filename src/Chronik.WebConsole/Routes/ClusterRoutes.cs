@@ -17,9 +17,9 @@ namespace Chronik.WebConsole;
 /// controller.
 /// </summary>
 /// <remarks>
-/// 200 accepted, 400 malformed, 403 sent by a page of another site or under an unknown host name, 404 no such broker, 405, 409 refused with
-/// the reason, 503 no controller. Without chronik.kafka.acls, every client that reaches the port may send commands. Browsers are protected
-/// from pages of other sites that try to send commands through them.
+/// 200 accepted, 400 malformed, 403 sent by a page of another site or under an unknown host name, 404 no such broker or topic, 405, 409
+/// refused with the reason, 503 no controller. Without chronik.kafka.acls, every client that reaches the port may send commands. Browsers
+/// are protected from pages of other sites that try to send commands through them.
 /// </remarks>
 /// <param name="node">Returns null while the node is starting.</param>
 internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog commands) : RouteFamily
@@ -31,6 +31,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     public override IEnumerable<HttpRoute> Routes =>
     [
         new("GET", "/cluster/status", Operators, StatusAsync),
+        new("GET", "/cluster/nodes/{node}/can-stop", Operators, context => WithBrokerAsync(context, CanStopAsync)),
         new("POST", "/cluster/nodes/{node}/drain", Operators, context => WithBrokerAsync(context, DrainAsync)),
         new("POST", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, RemoveAsync)),
         new("POST", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, MakeStandbyAsync)),
@@ -38,6 +39,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         new("DELETE", "/cluster/nodes/{node}/remove", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
         new("DELETE", "/cluster/nodes/{node}/standby", Operators, context => WithBrokerAsync(context, UseAgainAsync)),
         new("POST", "/cluster/balance", Operators, context => WithDryRunAsync(context, BalanceAsync)),
+        new("POST", "/cluster/replicas", Operators, context => WithDryRunAsync(context, ChangeFactorAsync)),
+        new("POST", "/cluster/topics/{topic}/replicas", Operators, context => WithDryRunAsync(context, ChangeFactorAsync)),
         new("DELETE", "/cluster/moves", Operators, CancelMovesAsync),
         new("POST", "/cluster/level", Operators, context => WithDryRunAsync(context, RaiseLevelAsync)),
         new("POST", "/cluster/restore", Operators, context => WithDryRunAsync(context, RestoreAsync)),
@@ -93,9 +96,10 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
 
     public override Task NotFoundAsync(HttpContext context) => FailAsync(
         context, StatusCodes.Status404NotFound,
-        "There are /cluster/status, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
-        + "/cluster/balance, /cluster/moves, /cluster/level, /cluster/restore, /cluster/restore/trial, /cluster/backup, "
-        + "/cluster/backup/verify, /cluster/backup/topics and /cluster/backup/topics/NAME/restore.");
+        "There are /cluster/status, /cluster/nodes/N/can-stop, /cluster/nodes/N/drain, /cluster/nodes/N/remove, /cluster/nodes/N/standby, "
+        + "/cluster/balance, /cluster/replicas, /cluster/topics/NAME/replicas, /cluster/moves, /cluster/level, /cluster/restore, "
+        + "/cluster/restore/trial, /cluster/backup, /cluster/backup/verify, /cluster/backup/topics and "
+        + "/cluster/backup/topics/NAME/restore.");
 
     private static Task WithBrokerAsync(HttpContext context, Func<HttpContext, NodeId, Task> command)
     {
@@ -116,18 +120,19 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             : FailAsync(context, StatusCodes.Status400BadRequest, $"{name} is true or false");
     }
 
-    /// <param name="granted">The message if the command succeeds.</param>
-    private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
+    /// <param name="granted">The message if the command succeeds; null for that of the controller.</param>
+    private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string? granted)
     {
         ItemResult result = await command.ConfigureAwait(false);
         if (result.Error == KafkaError.None)
         {
-            OperationAnswer done = new(true, null, granted);
+            OperationAnswer done = new(true, null, granted ?? result.Message!);
             await WriteAsync(context, StatusCodes.Status200OK, done, ClusterJson.Default.OperationAnswer).ConfigureAwait(false);
             return;
         }
 
-        int status = result.Error == KafkaError.BrokerIdNotRegistered ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict;
+        bool isUnknown = result.Error is KafkaError.BrokerIdNotRegistered or KafkaError.UnknownTopicOrPartition;
+        int status = isUnknown ? StatusCodes.Status404NotFound : StatusCodes.Status409Conflict;
         await FailAsync(context, status, result.Message ?? "refused", result.Error).ConfigureAwait(false);
     }
 
@@ -146,6 +151,31 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     {
         ClusterStatus status = await Node.Operator.DescribeAsync(context.Request.Query["topic"]).ConfigureAwait(false);
         await WriteAsync(context, StatusCodes.Status200OK, status, ClusterJson.Default.ClusterStatus).ConfigureAwait(false);
+    }
+
+    private async Task CanStopAsync(HttpContext context, NodeId id)
+    {
+        if (await Node.StopCheck.RunAsync(id).ConfigureAwait(false) is not { } answer)
+        {
+            string unknown = $"No broker has the id {id}.";
+            await FailAsync(context, StatusCodes.Status404NotFound, unknown, KafkaError.BrokerIdNotRegistered).ConfigureAwait(false);
+            return;
+        }
+
+        int status = answer.Ok ? StatusCodes.Status200OK : StatusCodes.Status409Conflict;
+        await WriteAsync(context, status, answer, ClusterJson.Default.StopAnswer).ConfigureAwait(false);
+    }
+
+    /// <summary>The route without a topic changes all topics.</summary>
+    private Task ChangeFactorAsync(HttpContext context, bool isDry)
+    {
+        if (context.Request.Query.ContainsKey("topic"))
+            return FailAsync(context, StatusCodes.Status400BadRequest, "the topic belongs into the path: /cluster/topics/NAME/replicas");
+        string text = context.Request.Query["count"].ToString();
+        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count))
+            return FailAsync(context, StatusCodes.Status400BadRequest, $"count={text} is not a number of replicas; such as ?count=3");
+        ChangeReplicationFactor change = new(context.Request.RouteValues["topic"] as string, count, isDry);
+        return AnswerAsync(context, Node.Operator.ChangeFactorAsync(change), granted: null);
     }
 
     private Task DrainAsync(HttpContext context, NodeId id) =>

@@ -11,6 +11,8 @@ namespace Chronik.WebConsole;
 /// </summary>
 internal sealed class ClusterView : IDisposable
 {
+    private const int RisksShown = 6;
+
     private static readonly TimeSpan Age = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Watch = TimeSpan.FromSeconds(Samples.StepSeconds);
 
@@ -116,6 +118,7 @@ internal sealed class ClusterView : IDisposable
         Dictionary<NodeId, NodeReply> byNode = answers.ToDictionary(one => one.Node);
         IEnumerable<BrokerImage> brokers = image.Brokers.Values.OrderBy(broker => broker.Id.Value);
         PartitionTally tally = new(_node, image, States);
+        List<TopicRisk> risks = new TopicRisks(image, _node.Settings).All();
         return new ClusterReport
         {
             ClusterId = _node.ClusterId,
@@ -133,6 +136,8 @@ internal sealed class ClusterView : IDisposable
                     Holds = image.ReplicaCounts.GetValueOrDefault(broker.Id),
                 }),
             ],
+            AtRisk = [.. risks.Take(RisksShown)],
+            AtRiskCount = risks.Count,
             Backup = _node.Backup.SumUp(answers.Select(one => one.Answer?.Self?.Backup)),
             Samples = _heard.Together(),
         };

@@ -177,6 +177,12 @@ internal sealed record ClusterReport
 
     public required IReadOnlyList<NodeRow> Nodes { get; init; }
 
+    /// <summary>The first topics that the loss of one node or rack would stop.</summary>
+    public required IReadOnlyList<TopicRisk> AtRisk { get; init; }
+
+    /// <summary>The number of all such topics.</summary>
+    public required int AtRiskCount { get; init; }
+
     /// <summary>Null without an object store.</summary>
     public BackupStatus? Backup { get; init; }
 

@@ -1,6 +1,7 @@
 // Turns the report of the cluster into messages. An outage is one message, however many of its symptoms the report has.
 import { backupFindings } from './backup.js';
 import { clock, count, known, plural } from './format.js';
+import { riskFindings } from './risks.js';
 
 /**
  * @typedef {{id: number, state: string, why?: string, heardAt?: number, use?: string, rack?: string, address: string, leads: number,
@@ -8,7 +9,7 @@ import { clock, count, known, plural } from './format.js';
  * @typedef {{all: number, leaderless: number, underMinIsr: number, underReplicated: number, moving: number, starting: number}} Counts
  * @typedef {{from: number, to: number, replicas: number}} Move
  * @typedef {{self: number, controller: number, nodes: Node[], partitions: Counts, moves: Move[],
- *   backup?: import('./backup.js').Backup}} Cluster
+ *   atRisk?: import('./risks.js').Risk[], atRiskCount?: number, backup?: import('./backup.js').Backup}} Cluster
  */
 
 /**
@@ -139,5 +140,5 @@ export function findings(cluster) {
   const problems = [...new Set(unexplained.flatMap(node => node.report?.problem ?? []))];
   const ofNodes = problems.map(text =>
     ({ kind: 'warn', what: sentence(`${named(cluster.nodes.filter(node => node.report?.problem === text))}: ${text}`) }));
-  return [main, silence(cluster), ...ofNodes, ...backupFindings(cluster.backup)].filter(one => one !== null);
+  return [main, silence(cluster), ...ofNodes, ...riskFindings(cluster), ...backupFindings(cluster.backup)].filter(one => one !== null);
 }

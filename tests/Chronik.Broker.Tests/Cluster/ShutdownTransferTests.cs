@@ -372,7 +372,7 @@ public sealed class ShutdownTransferTests
             NodeRequests requests = new(id, node.Hub, new PeerRegistry(), new PublishedMetadata());
             IActorRef rpc = node.ActorOf(
                 Props.Create(() => new RpcActor(
-                    ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null, null, null, null)));
+                    ActorRefs.Nobody, leaderships, node.Replicas, node.Hub, requests, null, null, null, null, null, null, null)));
             _nodes[id] = (leaderships, rpc, setup);
         }
     }

@@ -1,0 +1,50 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Restarts;
+
+/// <summary>Answers "may this node stop?": asks all other nodes whether their replicas have caught up. Thread-safe.</summary>
+internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
+{
+    private static readonly TimeSpan AnswerTimeout = SyncCheck.LeaderTimeout + SyncCheck.CatchUpTime + TimeSpan.FromSeconds(2);
+
+    /// <summary>Null if no broker has the id.</summary>
+    public async Task<StopAnswer?> RunAsync(NodeId stopping)
+    {
+        MetadataImage before = setup.Node.Metadata.Image;
+        if (!before.Brokers.ContainsKey(stopping)) return null;
+        Task<SyncDescribed> here = own.RunAsync();
+        Dictionary<NodeId, Task<SyncDescribed>> asked = before.Brokers.Keys.Where(node => node != stopping).OrderBy(node => node.Value)
+            .ToDictionary(node => node, node => node == setup.Node.Self ? here : AskAsync(node));
+        Dictionary<NodeId, SyncDescribed> answers = [];
+        foreach ((NodeId node, Task<SyncDescribed> answer) in asked) answers[node] = await answer;
+        if ((await here).Behind.Contains(PartitionId.Metadata) || setup.Partitions.Find(PartitionId.Metadata)?.Published is not { } quorum)
+            return Refusal($"node {setup.Node.Self} cannot tell, because it does not reach a controller");
+        foreach (NodeId node in asked.Keys.Where(setup.Nodes.IsStopping)) answers[node] = Unusable("is stopping");
+        StopVerdict verdict = new(stopping, answers, new TopicRisks(setup.Node.Metadata.Image, setup.Node.Settings));
+        List<StopObstacle> obstacles = [.. verdict.OfMetadata(quorum), .. verdict.OfTopics(before, setup.Node.Metadata.Image)];
+        return obstacles.Count == 0
+            ? new StopAnswer(true, $"node {stopping} may stop: all partitions work without it", [])
+            : Refusal($"{obstacles.Sum(obstacle => obstacle.Partitions)} partition(s) need it") with { Obstacles = obstacles };
+
+        StopAnswer Refusal(string reason) => new(false, $"node {stopping} must not stop now: {reason}", []);
+    }
+
+    private static SyncDescribed Unusable(string problem) => new([], []) { Problem = problem };
+
+    private async Task<SyncDescribed> AskAsync(NodeId node)
+    {
+        if (!setup.Nodes.IsAlive(node)) return Unusable("is down");
+        if (setup.Nodes.LevelWith(node) < FeatureLevel.Verifiable) return ByInSyncReplicas(node);
+        return await setup.AskAsync<SyncDescribed>(node, DescribeSync.Instance, AnswerTimeout) ?? Unusable("does not answer");
+    }
+
+    /// <summary>An older version cannot be asked. In a rolling upgrade it has not restarted yet, so the in-sync replicas tell.</summary>
+    private SyncDescribed ByInSyncReplicas(NodeId node)
+    {
+        IEnumerable<PartitionId> all = setup.Node.Metadata.Image.Topics.Values
+            .SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i)));
+        return new SyncDescribed([.. all.Where(id => setup.InSync(id)?.Contains(node) != true)], []);
+    }
+}

@@ -1,0 +1,79 @@
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Restarts;
+
+/// <summary>Finds the partitions that would stop with a node. In doubt, a partition counts as one of them. Pure.</summary>
+/// <param name="answers">Of the other nodes.</param>
+internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, SyncDescribed> answers, TopicRisks risks)
+{
+    private readonly HashSet<(NodeId, PartitionId)> _late =
+    [
+        .. from answer in answers
+           from id in answer.Value.Behind.Concat(answer.Value.Unavailable)
+           select (answer.Key, id),
+    ];
+
+    /// <param name="quorum">This node's replica of the metadata.</param>
+    public IEnumerable<StopObstacle> OfMetadata(PartitionView quorum)
+    {
+        string? reason = quorum.AreReplicasSettled ? WhyNeeded(PartitionId.Metadata, quorum.Replicas, 1) : "its voters are changing";
+        if (reason is not null) yield return new StopObstacle(TopicNames.ClusterMetadata, 1, reason);
+    }
+
+    /// <param name="asked">The metadata when the nodes were asked. Their answers do not cover replicas that were placed later.</param>
+    public IEnumerable<StopObstacle> OfTopics(MetadataImage asked, MetadataImage now)
+    {
+        foreach (TopicImage topic in now.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            int minInSync = risks.MinInSync(topic);
+            List<string> reasons = [];
+            for (int i = 0; i < topic.Partitions.Length; i++)
+            {
+                PartitionId id = new(topic.Id, i);
+                if (WhyNeeded(id, asked.Find(id), topic.Partitions[i], minInSync) is { } reason) reasons.Add($"partition {i}: {reason}");
+            }
+
+            if (reasons.Count == 0) continue;
+            TopicRisk? risk = risks.OfNode(topic);
+            yield return new StopObstacle(topic.Name, reasons.Count, risk?.Reason ?? reasons[0], risk?.Cure);
+        }
+    }
+
+    private string? WhyNeeded(PartitionId id, PartitionImage? asked, PartitionImage now, int minInSync)
+    {
+        if (!now.Replicas.Contains(stopping)) return null;
+        if (now.IsMoving) return "it is being moved"; // Only its leader knows which replicas vote at the moment.
+        if (asked is null || now.Replicas.Except(asked.Origin).Any()) return "it has just got new replicas";
+        return WhyNeeded(id, now.Replicas, minInSync);
+    }
+
+    private string? WhyNeeded(PartitionId id, IReadOnlyList<NodeId> voters, int minInSync)
+    {
+        if (!voters.Contains(stopping)) return null;
+        List<NodeId> able = [];
+        List<string> problems = [];
+        foreach (NodeId node in voters.Where(node => node != stopping))
+        {
+            if (ProblemOf(node, id, able) is { } problem) problems.Add($"node {node} {problem}");
+            else able.Add(node);
+        }
+
+        int needed = TopicRisks.Needed(voters.Count, minInSync);
+        if (able.Count >= needed) return null;
+        return problems.Count > 0 ? string.Join(", ", problems) : $"it needs {needed} of its {voters.Count} replica(s)";
+    }
+
+    /// <param name="able">The replicas that count so far. They must reach each other, because any of them may become leader.</param>
+    private string? ProblemOf(NodeId node, PartitionId id, List<NodeId> able)
+    {
+        if (!answers.TryGetValue(node, out SyncDescribed? answer)) return "has not registered";
+        if (answer.Problem is { } problem) return problem;
+        bool knowsItsReplicas = !_late.Contains((node, PartitionId.Metadata));
+        if (!knowsItsReplicas || _late.Contains((node, id))) return "is behind";
+        foreach (NodeId other in able)
+            if (answer.Unreachable.Contains(other) || answers[other].Unreachable.Contains(node)) return $"does not reach node {other}";
+        return null;
+    }
+}

@@ -1,0 +1,131 @@
+using Chronik.Broker.Controller;
+using Chronik.Broker.Operations;
+using Chronik.Broker.Partitions;
+using Chronik.Metadata;
+using Chronik.Model;
+using Chronik.Replication;
+
+namespace Chronik.Broker.Restarts;
+
+/// <summary>To /user/chronik/rpc: asks which replicas of a node are behind. Answered with <see cref="SyncDescribed"/>.</summary>
+internal sealed class DescribeSync : IRpcMessage
+{
+    public static readonly DescribeSync Instance = new();
+}
+
+/// <param name="Behind">Replicas that lack records, or whose leader has not said how many there are.</param>
+/// <param name="Unavailable">Replicas that cannot catch up: they have failed, or their partition has no leader.</param>
+internal sealed record SyncDescribed(IReadOnlyList<PartitionId> Behind, IReadOnlyList<PartitionId> Unavailable) : IRpcMessage
+{
+    /// <summary>The brokers that the node is not in contact with.</summary>
+    public IReadOnlyList<NodeId> Unreachable { get; init; } = [];
+
+    /// <summary>Why none of the node's replicas can be counted on, as the rest of a sentence; null if they can.</summary>
+    public string? Problem { get; init; }
+}
+
+/// <param name="InSync">The in-sync replicas that a partition's leader has announced; null if no leader is known.</param>
+/// <param name="Ask">Asks another node; returns null if no answer comes.</param>
+internal sealed record RestartSetup(
+    NodeContext Node,
+    LocalPartitions Partitions,
+    INodes Nodes,
+    Func<PartitionId, IReadOnlyList<NodeId>?> InSync,
+    Func<NodeId, IRpcMessage, Task<object?>> Ask)
+{
+    /// <summary>Null if no answer comes in time.</summary>
+    public async Task<TAnswer?> AskAsync<TAnswer>(NodeId node, IRpcMessage request, TimeSpan timeout)
+        where TAnswer : class
+    {
+        Task<object?> answer = Ask(node, request);
+        await Task.WhenAny(answer, Task.Delay(timeout, Node.Time));
+        return answer.IsCompleted ? await answer as TAnswer : null;
+    }
+}
+
+/// <summary>Finds the replicas of this node that have not caught up. Thread-safe.</summary>
+/// <remarks>
+/// The in-sync replicas alone do not tell: a follower stays among them for replica.lag.time.max.ms after its node has stopped. So this
+/// class asks the leaders where their logs end, and gives the replicas a moment to get there. Leaders of older versions answer, too.
+/// The simulator runs this folder in virtual time, so its classes await without ConfigureAwait(false).
+/// </remarks>
+internal sealed class SyncCheck(RestartSetup setup)
+{
+    /// <summary>A replica has caught up if it needs no longer for the rest. Producers wait that long if another node stops then.</summary>
+    public static readonly TimeSpan CatchUpTime = TimeSpan.FromSeconds(1);
+
+    public static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
+
+    private const int ListedMax = 1_000; // An answer must fit into one message.
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private NodeId Self => setup.Node.Self;
+
+    private PublishedMetadata Metadata => setup.Node.Metadata;
+
+    public async Task<SyncDescribed> RunAsync()
+    {
+        Dictionary<PartitionId, long> ends = await AskLeadersAsync();
+        long began = setup.Node.Time.GetTimestamp();
+        while (Voters().Any(id => ends.ContainsKey(id) && !HasCaughtUp(id, ends)) && setup.Node.Time.GetElapsedTime(began) < CatchUpTime)
+            await Task.Delay(PollInterval, setup.Node.Time);
+        ILookup<bool, PartitionId> late = Voters().Where(id => !HasCaughtUp(id, ends)).ToLookup(CanCatchUp);
+        return new SyncDescribed(Behind: [.. late[true]], Unavailable: [.. late[false]])
+        {
+            Unreachable = [.. Metadata.Image.Brokers.Keys.Where(node => !setup.Nodes.IsAlive(node))],
+            Problem = setup.Node.Storage.HasRoom ? null : "has a full disk",
+        };
+    }
+
+    /// <summary>As <see cref="RunAsync"/>, but short enough for another node.</summary>
+    public async Task<SyncDescribed> AnswerAsync()
+    {
+        SyncDescribed found = await RunAsync();
+        int late = found.Behind.Count + found.Unavailable.Count;
+        return late <= ListedMax ? found : new SyncDescribed([], []) { Problem = $"has {late} replicas that are behind" };
+    }
+
+    /// <summary>The metadata, and the partitions that have a voter on this node. A replica that a move adds has no vote yet.</summary>
+    private IEnumerable<PartitionId> Voters()
+    {
+        yield return PartitionId.Metadata;
+        foreach (TopicImage topic in Metadata.Image.Topics.Values)
+            for (int i = 0; i < topic.Partitions.Length; i++)
+                if (topic.Partitions[i].Origin.Contains(Self)) yield return new PartitionId(topic.Id, i);
+    }
+
+    private async Task<Dictionary<PartitionId, long>> AskLeadersAsync()
+    {
+        List<Task<LeaderEndOffsets?>> others =
+        [
+            .. Metadata.Image.Brokers.Keys.Where(node => node != Self).OrderBy(node => node.Value)
+                .Select(node => setup.AskAsync<LeaderEndOffsets>(node, DescribeEndOffsets.Instance, LeaderTimeout)),
+        ];
+        List<TopicEndOffsets> topics = [.. LeaderEndOffsets.Of(setup.Partitions, DescribeEndOffsets.Instance).Topics];
+        foreach (Task<LeaderEndOffsets?> answer in others) topics.AddRange((await answer)?.Topics ?? []);
+        Dictionary<PartitionId, long> ends = [];
+        foreach (TopicEndOffsets topic in topics)
+        {
+            for (int i = 0; i < topic.Partitions.Count; i++)
+            {
+                PartitionId id = new(topic.Topic, topic.Partitions[i]);
+                ends[id] = Math.Max(topic.Ends[i], ends.GetValueOrDefault(id)); // Two nodes answer if the leader has changed meanwhile.
+            }
+        }
+
+        return ends;
+    }
+
+    private bool HasCaughtUp(PartitionId id, Dictionary<PartitionId, long> ends)
+    {
+        if (!ends.TryGetValue(id, out long end) || setup.Partitions.Find(id)?.Published is not { Failure: null } view) return false;
+        if (id != PartitionId.Metadata)
+            return !view.IsRecovering && view.HighWatermark.Value >= end && setup.InSync(id)?.Contains(Self) == true;
+        bool lacksVote = view.IsRecovering && view.Replicas.Contains(Self);
+        return !lacksVote && Metadata.Latest.End.Value >= end;
+    }
+
+    private bool CanCatchUp(PartitionId id) =>
+        id == PartitionId.Metadata || (setup.InSync(id) is not null && !setup.Partitions.HasFailed(id));
+}

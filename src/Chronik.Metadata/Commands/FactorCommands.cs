@@ -1,0 +1,75 @@
+using Chronik.Model;
+
+namespace Chronik.Metadata;
+
+/// <summary>
+/// Changes the replication factor of topics. Removing a replica copies nothing, so those moves all begin at once. New replicas are left to
+/// the balancer, which adds a few at a time.
+/// </summary>
+internal static class FactorCommands
+{
+    public static ItemResult Change(Draft draft, ChangeReplicationFactor change)
+    {
+        if (Refuse(draft, change) is { } refusal) return refusal.ToResult();
+        TopicImage[] topics = change.Topic is { } name
+            ? [draft.Image.Topics[name]]
+            : [.. draft.Image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal)];
+        if (RefuseLoad(draft, topics, change.Factor) is { } tooMany) return tooMany.ToResult();
+        foreach (TopicImage topic in topics)
+        {
+            if (RemoveReplicas(draft, topic, change.Factor) is { } refused) return refused;
+            if (draft.Image.TopicsById[topic.Id].WantedFactor != change.Factor) draft.Add(new FactorWanted(topic.Id, change.Factor));
+        }
+
+        return new ItemResult(KafkaError.None, Describe(topics, change));
+    }
+
+    private static Refusal? Refuse(Draft draft, ChangeReplicationFactor change)
+    {
+        if (draft.Requires(FeatureLevel.Recoverable, "Changing the replication factor") is { } tooLow) return tooLow;
+        if (change.Topic is { } name && !draft.Image.Topics.ContainsKey(name))
+            return new(KafkaError.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
+        int brokers = ReplicationFactors.UsableBrokers(draft.Image);
+        if (change.Factor >= 1 && change.Factor <= brokers) return null;
+        string message = $"The replication factor must be from 1 to {brokers}, the number of brokers that do not drain; " +
+                         $"it is {change.Factor}.";
+        return new(KafkaError.InvalidReplicationFactor, message);
+    }
+
+    private static Refusal? RefuseLoad(Draft draft, TopicImage[] topics, int factor)
+    {
+        long added = topics.SelectMany(topic => topic.Partitions).Sum(partition => (long)factor - partition.Target.Length);
+        long all = draft.Image.ReplicaCounts.Values.Sum() + added;
+        long limit = draft.Context.Settings.MaxPartitionsPerBroker;
+        int brokers = ReplicationFactors.UsableBrokers(draft.Image);
+        if (added <= 0 || all <= limit * brokers) return null;
+        string message = $"{all} replicas are more than {brokers} broker(s) may hold: " +
+                         $"the limit is {limit} for each ({BrokerSettings.MaxPartitionsPerBrokerKey}).";
+        return new(KafkaError.PolicyViolation, message);
+    }
+
+    /// <summary>Returns the first refusal, or null.</summary>
+    private static ItemResult? RemoveReplicas(Draft draft, TopicImage topic, int factor)
+    {
+        for (int i = 0; i < topic.Partitions.Length; i++)
+        {
+            if (topic.Partitions[i].Target.Length <= factor) continue;
+            Reassignment move = new(topic.Name, i, Placement.Keep(draft.Image, topic.Partitions[i], factor, draft.IsAway));
+            ItemResult result = ReassignmentCommands.AlterOne(draft, move, allowFactorChange: true);
+            if (result.Error != KafkaError.None) return new ItemResult(result.Error, $"{topic.Name}-{i}: {result.Message}");
+        }
+
+        return null;
+    }
+
+    private static string Describe(TopicImage[] topics, ChangeReplicationFactor change)
+    {
+        int[] factors = [.. topics.SelectMany(topic => topic.Partitions).Select(partition => partition.Target.Length)];
+        string would = change.ValidateOnly ? "would " : "";
+        string warning = change.Factor < ReplicationFactors.Safe
+            ? $" With fewer than {ReplicationFactors.Safe} replicas, the loss of one node stops a partition."
+            : "";
+        return $"Of {factors.Length} partition(s) in {topics.Length} topic(s), {factors.Count(factor => factor < change.Factor)} " +
+               $"{would}get more replicas, and {factors.Count(factor => factor > change.Factor)} fewer.{warning}";
+    }
+}

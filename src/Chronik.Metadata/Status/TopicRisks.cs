@@ -1,0 +1,81 @@
+using Chronik.Model;
+
+namespace Chronik.Metadata;
+
+/// <summary>A topic that the loss of one node or rack would stop, even with all replicas in sync.</summary>
+/// <param name="Loss">"node" or "rack".</param>
+/// <param name="Reason">For people.</param>
+/// <param name="Cure">The command that ends the risk, or the first one that is needed for that.</param>
+internal sealed record TopicRisk(string Topic, string Loss, string Reason, string Cure);
+
+/// <summary>Finds the topics that are at risk because of their placement and their settings. Pure.</summary>
+internal sealed class TopicRisks(MetadataImage image, BrokerSettings settings)
+{
+    /// <summary>The replicas that a partition needs to have a leader, and to accept writes with acks=all.</summary>
+    public static int Needed(int replicas, int minInSync) => Math.Max(Majority(replicas), Math.Min(minInSync, replicas));
+
+    /// <summary>By name. Empty for a single broker, whose operator knows that nothing works without it.</summary>
+    public List<TopicRisk> All()
+    {
+        List<BrokerImage> brokers = [.. image.Brokers.Values.Where(broker => !broker.IsStandby)];
+        if (brokers.Count < 2) return [];
+        bool hasRacks = brokers.Exists(broker => broker.Rack is not null) && brokers.DistinctBy(broker => RackOf(broker.Id)).Count() > 1;
+        return
+        [
+            .. image.Topics.Values.Select(topic => OfNode(topic) ?? (hasRacks ? OfRack(topic) : null)).OfType<TopicRisk>()
+                .OrderBy(risk => risk.Topic, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>Null if each partition of the topic works without any one node.</summary>
+    public TopicRisk? OfNode(TopicImage topic)
+    {
+        int replicas = topic.Partitions.Min(partition => partition.Origin.Length);
+        int minInSync = MinInSync(topic);
+        if (replicas > Needed(replicas, minInSync)) return null;
+        string reason = replicas switch
+        {
+            1 => "it has 1 replica",
+            2 => "it has 2 replicas, and a majority needs both",
+            _ => $"it has {replicas} replicas, and {TopicConfigs.MinInsyncReplicas}={minInSync}",
+        };
+        int brokers = Math.Max(replicas, ReplicationFactors.UsableBrokers(image));
+        return Risk(topic, "node", reason, replicas, brokers);
+    }
+
+    public int MinInSync(TopicImage topic) =>
+        ConfigValues.Int(TopicConfigs.Value(image, topic, NodeId.None, settings, TopicConfigs.MinInsyncReplicas));
+
+    private static int Majority(int replicas) => (replicas / 2) + 1;
+
+    private TopicRisk? OfRack(TopicImage topic)
+    {
+        int minInSync = MinInSync(topic);
+        for (int i = 0; i < topic.Partitions.Length; i++)
+        {
+            int replicas = topic.Partitions[i].Origin.Length;
+            IGrouping<string, NodeId> fullest = topic.Partitions[i].Origin.GroupBy(RackOf).MaxBy(rack => rack.Count())!;
+            if (replicas - fullest.Count() >= Needed(replicas, minInSync)) continue;
+            string? rack = image.Brokers.GetValueOrDefault(fullest.First())?.Place;
+            string reason = $"partition {i} has {fullest.Count()} of its {replicas} replicas in rack {rack}";
+            int racks = image.Brokers.Values.Where(broker => !broker.IsDraining).DistinctBy(broker => RackOf(broker.Id)).Count();
+            return Risk(topic, "rack", reason, replicas, racks);
+        }
+
+        return null;
+    }
+
+    /// <param name="places">The number of nodes or racks over which the replicas can be spread.</param>
+    private TopicRisk Risk(TopicImage topic, string loss, string reason, int replicas, int places)
+    {
+        if (places < ReplicationFactors.Safe) return new(topic.Name, loss, $"{reason}; a third {loss} is missing", "chronik cluster add");
+        int leftAtBest = replicas - ((replicas + places - 1) / places);
+        if (leftAtBest < Majority(replicas)) return Cured($"topic replicas {topic.Name} {ReplicationFactors.Safe}");
+        if (leftAtBest < MinInSync(topic)) return Cured($"topic config {topic.Name} {TopicConfigs.MinInsyncReplicas}={leftAtBest}");
+        return Cured("cluster balance");
+
+        TopicRisk Cured(string command) => new(topic.Name, loss, reason, $"chronik {command}");
+    }
+
+    private string RackOf(NodeId node) => Placement.RackOf(node, image.Brokers.GetValueOrDefault(node));
+}

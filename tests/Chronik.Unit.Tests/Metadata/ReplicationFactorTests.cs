@@ -1,0 +1,130 @@
+using Chronik.Model;
+
+namespace Chronik.Metadata.Tests;
+
+public sealed class ReplicationFactorTests
+{
+    private const string Offsets = TopicNames.ConsumerOffsets;
+
+    [Theory]
+    [InlineData(TopicNames.ConsumerOffsets)]
+    [InlineData(TopicNames.TransactionState)]
+    [InlineData(TopicNames.Schemas)]
+    public void An_internal_topic_gets_three_replicas_once_there_are_three_brokers(string name)
+    {
+        World world = World.Operable(1);
+        World.Granted(world.Create(name, 4, 1));
+        World.Granted(world.Create("orders", 4, 1));
+        world.Register(1);
+        Balance(world);
+        Assert.Equal([1], Factors(world, name)); // Two replicas would stop with either broker.
+
+        for (int id = 2; id < 5; id++) world.Register(id);
+        Balance(world, BalancerScope.Draining); // As with chronik.balancer.enabled = false.
+
+        Assert.Equal([3], Factors(world, name));
+        Assert.Equal([1], Factors(world, "orders"));
+    }
+
+    [Theory]
+    [InlineData("setting")]
+    [InlineData("command")]
+    [InlineData("move")]
+    [InlineData("creation")]
+    public void An_internal_topic_keeps_the_one_replica_that_an_operator_chose(string way)
+    {
+        World world = World.Operable(way == "setting" ? 1 : 3, way == "setting" ? new([new(InternalTopics.OffsetsFactor, "1")]) : null);
+        World.Granted(world.Create(Offsets, 1, way is "setting" or "creation" ? 1 : 3));
+        if (way == "command") Assert.Equal(KafkaError.None, Change(world, Offsets, 1).Error);
+        if (way == "move") World.Granted(world.Do(new AlterReassignments([new(Offsets, 0, World.Nodes(1))])).Results.Single());
+        for (int id = 1; id < 4; id++) world.Register(id);
+
+        Balance(world);
+
+        Assert.Equal([1], Factors(world, Offsets));
+    }
+
+    [Fact]
+    public void New_topics_get_three_replicas_by_default_once_there_are_three_brokers()
+    {
+        World world = World.Operable(2);
+        Assert.Equal(1, world.Create("two").ReplicationFactor);
+        world.Register(2);
+        Assert.Equal(3, world.Create("three").ReplicationFactor);
+        World.Granted(world.Do(new DrainBroker(new NodeId(2), true) { AsStandby = true }).Results.Single());
+        Assert.Equal(1, world.Create("standby").ReplicationFactor);
+    }
+
+    [Fact]
+    public void One_command_raises_and_lowers_all_topics_and_covers_added_partitions()
+    {
+        World world = World.Operable(5);
+        world.Create("few", 3, 1);
+        world.Create("many", 2, 5);
+        ItemResult dry = world.Do(new ChangeReplicationFactor(null, 3, ValidateOnly: true)).Results.Single();
+        Assert.Equal("Of 5 partition(s) in 2 topic(s), 3 would get more replicas, and 2 fewer.", dry.Message);
+        Assert.Equal([5], Factors(world, "many"));
+
+        Assert.Equal(KafkaError.None, Change(world, null, 3).Error);
+        World.Granted(world.Extend("few", 6));
+        Balance(world);
+
+        Assert.Equal([3], Factors(world, "few").Union(Factors(world, "many")));
+        Assert.Empty(world.Do(new ChangeReplicationFactor(null, 3)).Records);
+    }
+
+    [Fact]
+    public void The_replicas_that_stay_are_live_and_in_different_racks()
+    {
+        World world = World.Operable(0);
+        foreach ((int id, string rack) in ((int, string)[])[(0, "a"), (1, "a"), (2, "b"), (3, "b"), (4, "c")]) world.Register(id, rack);
+        World.Granted(world.Create(World.Assigned("t", [0, 1, 2, 3, 4])));
+        world.Fence(2);
+
+        Change(world, "t", 3);
+
+        Assert.Equal(World.Nodes(0, 3, 4), world.Image.Topics["t"].Partitions[0].Target.ToArray());
+    }
+
+    [Fact]
+    public void An_impossible_change_is_refused_with_its_cause_and_changes_no_topic()
+    {
+        World world = World.Operable(3);
+        World.Granted(world.Create(World.Assigned("a", [0])));
+        World.Granted(world.Create(World.Assigned("b", [0, 1, 2])));
+        int records = world.Log.Count;
+
+        World.Refused(Change(world, "c", 3), KafkaError.UnknownTopicOrPartition, "'c'");
+        World.Refused(Change(world, "a", 4), KafkaError.InvalidReplicationFactor, "from 1 to 3");
+        World.Refused(Change(world, "a", 0), KafkaError.InvalidReplicationFactor, "it is 0");
+        World.Refused(Change(new World(3), null, 3), KafkaError.UnsupportedVersion, "chronik cluster level 6");
+        Assert.Equal(records, world.Log.Count);
+
+        world.Fence(1);
+        world.Fence(2);
+        World.Refused(Change(world, null, 1), KafkaError.InvalidReplicaAssignment, "b-0", "majority");
+        Assert.Equal(0, world.Image.Topics["a"].WantedFactor);
+    }
+
+    private static ItemResult Change(World world, string? topic, int factor) =>
+        world.Do(new ChangeReplicationFactor(topic, factor)).Results.Single();
+
+    private static IEnumerable<int> Factors(World world, string topic) =>
+        world.Image.Topics[topic].Partitions.Select(partition => partition.Replicas.Length).Distinct();
+
+    /// <summary>Carries out all moves, as the controller and the leaders do.</summary>
+    private static void Balance(World world, BalancerScope scope = BalancerScope.All)
+    {
+        BalancerInput input = new() { Settings = world.Context.Settings };
+        while (true)
+        {
+            foreach (TopicImage topic in world.Image.Topics.Values)
+                for (int i = 0; i < topic.Partitions.Length; i++)
+                    world.Do(new CompleteReassignment(topic.Id, i, new LeaderEpoch(1), topic.Partitions[i].Target));
+            IReadOnlyList<BalancerMove> moves = Balancer.Next(world.Image, input, scope, moves: 4, leaders: 32);
+            if (moves.Count == 0) return;
+            AlterReassignments alter = new([.. moves.Select(move => new Reassignment(move.Topic, move.Partition, move.To))]);
+            Assert.All(world.Do(alter).Results, World.Granted);
+        }
+    }
+}
