@@ -116,7 +116,8 @@ internal sealed class Clients(Simulation sim, SimRandom random)
         string topic = $"topic{random.Next(_topics + 1)}";
         return random.Next(6) switch
         {
-            0 or 1 => new CreateTopics([new NewTopic { Name = $"topic{_topics++}", PartitionCount = 1 + random.Next(4) }]),
+            0 or 1 => new CreateTopics(
+                [new NewTopic { Name = $"topic{_topics++}", PartitionCount = 1 + random.Next(4), ReplicationFactor = 1 }]),
             2 => new DeleteTopics([TopicReference.ByName(topic)]),
             3 => new CreatePartitions([new MorePartitions(topic, 1 + random.Next(8))]),
             4 => new IncrementalAlterConfigs([new ConfigAlteration(

@@ -27,7 +27,8 @@ internal sealed class ControllerCommands(ReplicaHost host)
     public void Balance()
     {
         MetadataImage image = host.Metadata!.Image;
-        IReadOnlyList<BalancerMove> moves = Balancer.Next(image, new BalancerInput(), BalancerScope.All, moves: 2, leaders: 4);
+        BalancerInput input = new() { Settings = host.Sim.Decisions.Settings };
+        IReadOnlyList<BalancerMove> moves = Balancer.Next(image, input, BalancerScope.All, moves: 2, leaders: 4);
         if (moves.Count == 0) return;
         if (host.Sim.Trace.IsOn) host.Line($"balances: {string.Join(", ", moves)}");
         Submit(new AlterReassignments([.. moves.Select(move => new Reassignment(move.Topic, move.Partition, move.To))]));

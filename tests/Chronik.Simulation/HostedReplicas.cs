@@ -16,7 +16,7 @@ internal sealed class HostedReplicas(Simulation sim, Node node)
     /// <summary>A group has been created. Unless it is one of the first, its replica waits for <see cref="Learn"/>.</summary>
     public void Add(Group group)
     {
-        _placed[group.Index] = !sim.Parameters.IsPlaced || group.First.Contains(node.Self);
+        _placed[group.Index] = !sim.Parameters.IsPlaced || group.IsMetadata || group.First.Contains(node.Self);
         bool needsSettings = sim.Parameters.FollowsSettings && group.FirstConfig.RestoredEpoch > 0; // They have its first term.
         _known[group.Index] = group.Index < sim.Topics.FirstGroups && !needsSettings;
         _first[group.Index] = group.First;

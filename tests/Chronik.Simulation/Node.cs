@@ -109,6 +109,7 @@ internal sealed class Node
     public void Start()
     {
         if (IsUp || (_sim.Standby is { IsAlone: true } standby && standby.Node != this)) return;
+        if (_sim.Growth?.IsAdded(this) == false) return;
         Incarnation++;
         Disk.Start();
         SlowDisk.Start();

@@ -181,7 +181,10 @@ internal sealed record Parameters
     /// <summary>The standby is lost, too, and a voter takes over.</summary>
     public bool VoterSurvives { get; init; }
 
-    public int VotingNodes => HasStandby ? Nodes - 1 : Nodes;
+    public int VotingNodes => Grows ? 1 : HasStandby ? Nodes - 1 : Nodes;
+
+    /// <summary>True if the cluster begins with one node. At the end, its nodes restart in turn.</summary>
+    public bool Grows { get; init; }
 
     // Clients.
     public long ProduceEvery { get; init; } = 20_000;
@@ -405,6 +408,18 @@ internal sealed record Parameters
         long bytes = random.Chance(0.5) ? 1 : random.Logarithmic(100, 2_000);
         return this with { DirectBytes = bytes, DirectQueueBytes = random.Chance(0.7) ? 0 : 2 * bytes, MayRelax = false };
     }
+
+    /// <summary>Only the controller places replicas. No disk is damaged, because it may have the only replica.</summary>
+    public Parameters WithGrowth() => this with
+    {
+        Grows = true,
+        IsPlaced = true,
+        Replicas = 1,
+        WipeEvery = 0,
+        BitFlipEvery = 0,
+        MembershipEvery = 0,
+        MoveEvery = 0,
+    };
 
     /// <summary>Lets disks run full often, and often just when a batch begins a segment.</summary>
     public Parameters WithFullDisks() => this with { FullDiskEvery = 2_000_000, SegmentBytes = Math.Min(SegmentBytes, 2 << 10) };

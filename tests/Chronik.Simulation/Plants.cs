@@ -102,6 +102,12 @@ internal enum ShellFault
 
     /// <summary>The nodes hear of a restore point before it is published.</summary>
     AnnounceEarly,
+
+    /// <summary>A node that is asked whether another one may stop says that its replicas have caught up.</summary>
+    ClaimInSync,
+
+    /// <summary>Such a node does not say which nodes it cannot reach.</summary>
+    HideUnreachable,
 }
 
 /// <summary>A planted fault with its name for the command line and the documentation.</summary>
@@ -135,6 +141,7 @@ internal sealed record Plant(string Name, PlantedFault Core, ShellFault Shell, R
     public RunKind Kind => Replica == ReplicaFault.CompactUncopied || Store == CopyFault.CopyCompactedAgain ? RunKind.Compacted
         : Shell is >= ShellFault.EndBackupEarly and <= ShellFault.UndoWithoutDeleted ? RunKind.Undo
         : Store is CopyFault.DeleteBeforeCopy or CopyFault.DropTopicBeforeCopy ? RunKind.Undo
+        : Shell is ShellFault.ClaimInSync or ShellFault.HideUnreachable ? RunKind.Growing
         : Shell == ShellFault.InheritWithoutPlan ? RunKind.Heir
         : Shell is >= ShellFault.NotePositionsLast and <= ShellFault.AnnounceEarly ? RunKind.Points
         : Store != CopyFault.None || Shell is >= ShellFault.DeleteEarly and <= ShellFault.PositionBeforeCopy ? RunKind.Positions

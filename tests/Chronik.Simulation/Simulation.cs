@@ -6,6 +6,7 @@ using Chronik.Replication;
 using Chronik.Simulation.Checks;
 using Chronik.Simulation.Members;
 using Chronik.Simulation.Moves;
+using Chronik.Simulation.Restarts;
 using Chronik.Simulation.Services;
 using Chronik.Simulation.Store;
 using Chronik.Simulation.World;
@@ -65,6 +66,7 @@ internal sealed class Simulation
         Recovery = new RecoveryChecker(this);
         Leases = new LeaseChecker(this);
         if (parameters.HasStandby) Standby = new Standby(this, RandomOf(0x5B));
+        if (parameters.Grows) Growth = new Growth(this, RandomOf(0x69));
         if (parameters.OperatorEvery > 0 || (parameters.HasSchedule && former is not null)) Operator = new Operator(this, RandomOf(0x65));
         if (parameters.HasUndo) Undo = new OperatorUndo(this, RandomOf(0x67));
         if (parameters.HasTransactions) Workloads.Add(Transactions = new TransactionClient(this, RandomOf(0x7A)));
@@ -95,6 +97,9 @@ internal sealed class Simulation
 
     /// <summary>The standby, or null.</summary>
     public Standby? Standby { get; }
+
+    /// <summary>Null if all nodes are there from the start.</summary>
+    public Growth? Growth { get; }
 
     /// <summary>Null without an object store.</summary>
     public SimulatedStore? Store { get; }
@@ -201,6 +206,7 @@ internal sealed class Simulation
         foreach (IWorkload workload in Workloads) workload.Begin();
         Operator?.Begin();
         Standby?.Begin();
+        Growth?.Begin();
         Store?.Backup.Begin();
         Undo?.Begin();
         if (Parameters.Store is { LosesAllAtOnce: true } store)
@@ -217,6 +223,7 @@ internal sealed class Simulation
         StopClients();
         Heal();
         Operator?.Repair();
+        Growth?.Finish();
         Store?.IsCalm = true;
         Store?.AwayUntil = 0;
         Undo?.Stop();

@@ -39,6 +39,9 @@ public sealed class WorldTests(ITestOutputHelper output)
         RequireSeedWith(Feature.PointCuts, run => run is { HasTransactions: true, Store.LosesAllAtOnce: true });
 
     [Fact]
+    public void A_default_seed_grows_from_one_node() => RequireSeedWith(Feature.Growth, run => run.Grows);
+
+    [Fact]
     public void A_default_seed_undoes_a_mistake() => RequireSeedWith(Feature.Undo, run => run.HasUndo);
 
     [Fact]

@@ -2,6 +2,8 @@ using System.Text.Json;
 using Chronik.Broker;
 using Chronik.Broker.Controller;
 using Chronik.Broker.Coordinators;
+using Chronik.Broker.Operations;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Model;
@@ -25,7 +27,7 @@ internal sealed class NodeCalls(Simulation sim, SimRandom random)
         if (!to.IsSome) return Task.FromResult<object?>(null);
         Node other = sim.Nodes[to.Value];
         TaskCompletionSource<object?> answer = new();
-        from.Plan(TimeoutMicros, () => answer.TrySetResult(null));
+        if (request is not DescribeSync) from.Plan(TimeoutMicros, () => answer.TrySetResult(null)); // That one has its own, longer limit.
         Send(from, other, request, arrived => other.Services!.Tasks.Run(async () =>
             Send(other, from, await AnswerAsync(other.Services, arrived), reply => answer.TrySetResult(reply))));
         return answer.Task;
@@ -35,11 +37,20 @@ internal sealed class NodeCalls(Simulation sim, SimRandom random)
     {
         AppendMove move => await services.Moves.AppendHereAsync(move),
         FindWaiting question => await services.Schedules.Search.FindHereAsync(question),
+        DescribeEndOffsets ends => LeaderEndOffsets.Of(services.Partitions, ends),
+        DescribeSync => WithPlant(await services.Sync.AnswerAsync()),
         AppendSchemas append => await services.SchemaLog.AppendHereAsync(append),
         _ => WithPlant(await services.SchemaLog.ReadHereAsync((ReadSchemas)request)),
     };
 
     private SchemaPage WithPlant(SchemaPage page) => sim.Plant.Shell == ShellFault.MissTombstones ? page with { TombstonesTo = 0 } : page;
+
+    private SyncDescribed WithPlant(SyncDescribed answer) => sim.Plant.Shell switch
+    {
+        ShellFault.ClaimInSync => answer with { Behind = [] },
+        ShellFault.HideUnreachable => answer with { Unreachable = [] },
+        _ => answer,
+    };
 
     private void Send(Node from, Node to, object message, Action<object> arrived)
     {

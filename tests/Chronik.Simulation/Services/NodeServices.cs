@@ -3,6 +3,7 @@ using Chronik.Broker.Coordinators;
 using Chronik.Broker.Liveness;
 using Chronik.Broker.Partitions;
 using Chronik.Broker.Remote;
+using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
@@ -26,6 +27,12 @@ internal sealed class NodeServices : IDisposable
         Moves = new MoveRouter(Context, Partitions, leaders);
         Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), Moves, time);
         SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
+        RestartSetup restarts = new(
+            Context, Partitions, node.Contacts, id => sim.Leader(sim.IndexOf(id))?.View.Isr,
+            (to, request) => sim.Calls.AskAsync(node, to, request));
+        Sync = new SyncCheck(restarts);
+        CatchUp = new CatchUpProbe(Sync, time);
+        StopCheck = new StopCheck(restarts, Sync);
     }
 
     public ClusterClock Clock { get; }
@@ -43,6 +50,12 @@ internal sealed class NodeServices : IDisposable
     public ScheduleIds Schedules { get; }
 
     public SchemaLog SchemaLog { get; }
+
+    public SyncCheck Sync { get; }
+
+    public CatchUpProbe CatchUp { get; }
+
+    public StopCheck StopCheck { get; }
 
     /// <summary>Its topic exists from the start of the run.</summary>
     public NodeSchemas Schemas => field ??= new NodeSchemas(

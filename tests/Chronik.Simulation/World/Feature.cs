@@ -35,4 +35,7 @@ internal enum Feature
     Undo,
     StoreTakenOver,
     PointCuts,
+
+    // Not in runs with a store, a standby or an operator.
+    Growth,
 }
