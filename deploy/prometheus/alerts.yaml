@@ -58,6 +58,15 @@ groups:
           summary: '{{ $value }} partitions have replicas out of sync'
           runbook: docs/troubleshooting.md#partitions-are-under-replicated
 
+      # max_over_time bridges a change of the controller. A new node needs a while to get its replicas.
+      - alert: ChronikTopicAtRisk
+        expr: max by (job, topic, loss, cure) (max_over_time(chronik_topic_at_risk[2m])) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The loss of one {{ $labels.loss }} would stop the topic {{ $labels.topic }}. Cure: {{ $labels.cure }}'
+          runbook: docs/troubleshooting.md#a-topic-is-at-risk
+
       - alert: ChronikUnderMinIsr
         expr: sum(chronik_under_min_isr_partitions) > 0
         for: 1m

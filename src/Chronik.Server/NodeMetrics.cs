@@ -7,6 +7,7 @@ using Chronik.Broker;
 using Chronik.Broker.Operations;
 using Chronik.Gateway;
 using Chronik.Http;
+using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Server.Configuration;
 using Chronik.Server.Logging;
@@ -104,12 +105,13 @@ internal sealed class NodeMetrics : IDisposable
         _scrape = branch.Build();
     }
 
-    /// <summary>Writes the metrics of partitions and groups, then those of the meters.</summary>
+    /// <summary>Writes the metrics of partitions, groups and topics, then those of the meters.</summary>
     public async Task ScrapeAsync(HttpContext context)
     {
         ArrayBufferWriter<byte> own = new();
         _partitions.Write(own, (most, shown) => _node.FindLed(most, PartitionOrder.Trouble, shown: shown));
         GroupSeries.Write(own, _groups.Latest(), HttpCaller.Of(context).Sees);
+        if (_node.Controller == _node.Id) RiskSeries.Write(own, new TopicRisks(_node.Metadata, _node.Settings).All());
 
         // Always the same plain format. The exporter would otherwise compress its part, or choose a format with other names and values.
         context.Request.Headers.Accept = "text/plain; version=0.0.4";

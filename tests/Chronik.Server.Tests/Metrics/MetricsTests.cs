@@ -243,6 +243,8 @@ public sealed class MetricsTests
 
         page.Append(CultureInfo.InvariantCulture, $"## Per partition\n\n{Head}");
         page.AppendJoin("", PartitionSeries.All.Select(Row));
+        page.Append(CultureInfo.InvariantCulture, $"\n## Topics at risk\n\nOnly the controller exports these.\n\n{Head}");
+        page.AppendJoin("", RiskSeries.All.Select(Row));
         page.Append(CultureInfo.InvariantCulture, $"\n## Per group\n\n{Head}").AppendJoin("", GroupSeries.All.Select(Row));
         return page.Append(CultureInfo.InvariantCulture, $"""
 
