@@ -23,6 +23,8 @@ use_arm64_release() { # ARCHIVE
   from_conda_forge "$arm/openssl" --platform linux-aarch64 openssl || return
   cat >"$arm/chronik" <<END
 #!/bin/sh
+# .NET otherwise writes its code through a second mapping, with which a start in the emulator can crash.
+export DOTNET_EnableWriteXorExecute=0
 exec qemu-aarch64 -L /usr/aarch64-linux-gnu -E 'LD_LIBRARY_PATH=$arm/openssl/lib' '$arm/program/chronik' "\$@"
 END
   chmod +x "$arm/chronik" && export CHRONIK_ARM64_BUILD=$arm/chronik

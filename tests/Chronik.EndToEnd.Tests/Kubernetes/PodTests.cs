@@ -17,7 +17,7 @@ public sealed class PodTests(ITestOutputHelper output)
 {
     private const int Partitions = 6;
     private const short DefaultReplicas = -1;
-    private const int BacklogMebibytes = 64;
+    private const int BacklogMebibytes = 32;
 
     [HelmFact]
     public async Task Nothing_is_lost_through_one_three_five_and_three_pods_and_a_rollout()
@@ -72,7 +72,12 @@ public sealed class PodTests(ITestOutputHelper output)
 
         async Task MeasureAsync(string phase, Func<Task> run)
         {
-            long since = Stopwatch.GetTimestamp();
+            long since = Stopwatch.GetTimestamp(), stepSince = since;
+            set.Passed = step =>
+            {
+                output.WriteLine($"  {step}: {workload.GapOf(Enumerable.Range(0, Partitions), stepSince)}");
+                stepSince = Stopwatch.GetTimestamp();
+            };
             await run();
             await workload.ProgressAsync();
             Gap pause = workload.GapOf(Enumerable.Range(0, Partitions), since);

@@ -18,6 +18,9 @@ internal sealed partial class StatefulSet
     /// <summary>All pods by their index, also those that do not run.</summary>
     public IReadOnlyList<NodeProcess> Pods { get; }
 
+    /// <summary>Is told when a step of a restart has ended.</summary>
+    public Action<string> Passed { get; set; } = _ => { };
+
     /// <summary>Installs or upgrades the chart. New pods start together. If the template has changed, the old pods restart then.</summary>
     public async Task ScaleAsync(int replicas)
     {
@@ -43,9 +46,12 @@ internal sealed partial class StatefulSet
         foreach (NodeProcess pod in pods.Reverse())
         {
             await StopAsync(pod);
+            Passed($"pod {pod.Id} stops");
             await whileDown();
+            Passed($"pod {pod.Id} is down");
             Start(pod);
             await ReadyAsync(pod);
+            Passed($"pod {pod.Id} starts and catches up");
         }
     }
 
