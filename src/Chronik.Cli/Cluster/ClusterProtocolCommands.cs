@@ -18,7 +18,7 @@ internal static class ClusterProtocolCommands
             short? level = session.Get(wanted) is { } text ? (short)WholeNumbers.Read(text, "a level", short.MaxValue) : null;
             if (level is null && session.Get(dry)) throw new CommandException("--dry-run needs the new level", ExitCodes.Usage);
             ClusterLevel now = await ClusterLevel.ReadAsync(session.Cluster);
-            if (level is not null) await now.RaiseAsync(session.Cluster, level.Value, isDry: true);
+            if (level is not null && await now.RaiseAsync(session.Cluster, level.Value, isDry: true) is { } note) session.Note(note);
             if (session.Get(dry))
             {
                 session.Say($"level {level} is possible; nothing has changed");

@@ -70,7 +70,7 @@ internal static class ConfigCommands
             return Refused(KafkaError.InvalidRequest, $"Error due to duplicate config keys: {string.Join(", ", keysTwice)}");
 
         ImmutableSortedDictionary<string, string> before = draft.Image.ConfigsOf(resource);
-        ImmutableSortedDictionary<string, string> after = replacesAll ? MetadataImage.NoConfigs : before;
+        ImmutableSortedDictionary<string, string> after = replacesAll ? Lasting(before) : before;
         foreach (ConfigChange change in changes)
         {
             refusal = ApplyChange(draft, resource, change, ref after);
@@ -87,6 +87,12 @@ internal static class ConfigCommands
             if (before.GetValueOrDefault(key) != value) draft.Add(new ConfigChanged(resource, key, value));
         return new ConfigResult(KafkaError.None, null, resource);
     }
+
+    /// <summary>A program that is older than the scope of ids cannot name it. A reset would make its records replace each other.</summary>
+    private static ImmutableSortedDictionary<string, string> Lasting(ImmutableSortedDictionary<string, string> configs) =>
+        configs.GetValueOrDefault(ScheduleConfigs.IdScope) == ScheduleConfigs.PartitionScope
+            ? MetadataImage.NoConfigs.Add(ScheduleConfigs.IdScope, ScheduleConfigs.PartitionScope)
+            : MetadataImage.NoConfigs;
 
     private static Refusal? ApplyChange(
         Draft draft, ConfigResource resource, ConfigChange change, ref ImmutableSortedDictionary<string, string> configs)

@@ -9,7 +9,9 @@ namespace Chronik.Metadata;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Decision(IReadOnlyList<MetadataRecord> Records, IReadOnlyList<ItemResult> Results);
 
-/// <param name="Message">The reason of a refusal, with the limit, its value and its key if there is one; null after success.</param>
+/// <param name="Message">
+/// The reason of a refusal, with the limit, its value and its key if there is one. After success: null, or a note for the operator.
+/// </param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public record ItemResult(KafkaError Error, string? Message);
 

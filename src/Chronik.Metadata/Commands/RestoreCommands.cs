@@ -37,6 +37,8 @@ internal static class RestoreCommands
                 draft.Add(new FactorWanted(wanted.Id, wanted.Topic.ReplicationFactor));
         }
 
+        // Only a backup from below level 6 has no settings.
+        if (!isUndo && restore.Settings is null) OldSchedules.KeepIds(draft, draft.Image.Topics.Values, notes);
         return new ItemResult(KafkaError.None, notes.Text);
     }
 

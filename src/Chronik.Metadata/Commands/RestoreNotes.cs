@@ -1,6 +1,6 @@
 namespace Chronik.Metadata;
 
-/// <summary>Tells the operator how a restored cluster differs from the old one. Thousands of topics may share one line.</summary>
+/// <summary>Tells the operator how a restored or upgraded cluster differs from the old one. Many topics may share one line.</summary>
 internal sealed class RestoreNotes
 {
     private const int NamesShown = 5;

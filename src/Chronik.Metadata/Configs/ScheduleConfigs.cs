@@ -9,6 +9,7 @@ internal static class ScheduleConfigs
     public const string Target = "schedule.target";
     public const string ResumeAt = "schedule.resume.at";
     public const string IdScope = "schedule.id.scope";
+    public const string PartitionScope = "partition";
 
     private const string Delay = "schedule.delay.ms";
     private const string MaxDelay = "schedule.max.delay.ms";
@@ -36,7 +37,7 @@ internal static class ScheduleConfigs
             ResumeAt, ConfigType.String, "", text => text.Length == 0 ? null : DeliveryTime.Parse(Encoding.UTF8.GetBytes(text), out _),
             "After a restore or a take-over: deliver all records that were due from this time on, also a second time."),
         Key(
-            IdScope, ConfigType.String, "topic", ConfigValues.OneOf("topic", "partition"),
+            IdScope, ConfigType.String, "topic", ConfigValues.OneOf("topic", PartitionScope),
             "Whether an id replaces and cancels records in the whole topic, or only in the partition that it is written to.")
             with { Since = FeatureLevel.Recoverable },
     ];
@@ -106,7 +107,7 @@ internal static class ScheduleConfigs
     /// <summary>True if an id that is written to one partition must be looked for in the others.</summary>
     public static bool SharesIds(MetadataImage image, TopicImage topic) =>
         topic is { Partitions.Length: > 1, Configs.IsEmpty: false } && image.Level >= FeatureLevel.Recoverable
-        && TargetOf(topic.Configs) is not null && topic.Configs.GetValueOrDefault(IdScope) != "partition";
+        && TargetOf(topic.Configs) is not null && topic.Configs.GetValueOrDefault(IdScope) != PartitionScope;
 
     private static ConfigKey Key(string name, ConfigType type, string value, Func<string, string?> check, string doc) =>
         new() { Name = name, Type = type, Default = value, Check = check, Since = FeatureLevel.RecordAware, Doc = doc };

@@ -122,7 +122,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         ItemResult result = await command.ConfigureAwait(false);
         if (result.Error == KafkaError.None)
         {
-            OperationAnswer done = new(true, null, granted);
+            OperationAnswer done = new(true, null, result.Message is { } note ? $"{granted} {note}" : granted);
             await WriteAsync(context, StatusCodes.Status200OK, done, ClusterJson.Default.OperationAnswer).ConfigureAwait(false);
             return;
         }

@@ -144,6 +144,7 @@ public sealed class TopicRulesTests
     private ItemResult Restore(params (string Name, string Settings)[] topics)
     {
         TopicToRestore[] wanted = [.. topics.Select(one => new TopicToRestore(new(Guid.NewGuid()), Topic(one.Name, one.Settings)))];
-        return _restored.Do(new RestoreTopics(Topics: wanted, Epoch: 1, NextProducerId: 0)).Results.Single();
+        SettingsToRestore none = new([], MetadataImage.NoConfigs);
+        return _restored.Do(new RestoreTopics(Topics: wanted, Epoch: 1, NextProducerId: 0) { Settings = none }).Results.Single();
     }
 }
