@@ -21,6 +21,7 @@ internal ref struct ScheduleHeaders
     private ReadOnlySpan<byte> _spentTime;
     private ReadOnlySpan<byte> _spentId;
     private SpentMark? _mark;
+    private int _obeyed; // One bit for each of the names.
 
     public long? AtMs { get; private set; }
 
@@ -63,17 +64,19 @@ internal ref struct ScheduleHeaders
             seen |= 1 << index;
         }
 
+        read._obeyed = seen;
         return read.IsCancellation && !int.IsPow2(seen) ? new() { Flaw = "a cancellation must have no other header of schedules" } : read;
     }
 
-    /// <summary>Only for new records: stored ones may have such a header beside a right one, and keep their meaning.</summary>
-    public static string? FindMisspelling(in RecordView record)
+    /// <summary>Only for new records. Beside the right header, a similar one is the application's own.</summary>
+    public readonly string? FindMisspelling(in RecordView record)
     {
         foreach (RecordHeaderView header in record.Headers)
         {
             if (IndexOf(header.Key) >= 0) continue;
-            foreach (string name in Names)
-                if (NearMiss.Of(header.Key, name)) return $"a header looks like {name}, but must be spelt exactly so";
+            for (int i = 0; i < Names.Length; i++)
+                if ((_obeyed & (1 << i)) == 0 && NearMiss.Of(header.Key, Names[i]))
+                    return $"a header looks like {Names[i]}, but must be spelt exactly so";
         }
 
         return null;

@@ -45,7 +45,7 @@ internal static class ScheduleRules
             if (room < 0)
                 return new(KafkaError.MessageTooLarge, $"expands beyond {Expansion} x max.message.bytes ({group.Config.MaxMessageBytes})");
             ScheduleHeaders headers = ScheduleHeaders.Read(record);
-            if ((headers.Flaw ?? ScheduleHeaders.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(number, flaw);
+            if ((headers.Flaw ?? headers.FindMisspelling(record)) is { } flaw) return BatchRefusal.Of(number, flaw);
             if (level < FeatureLevel.Recoverable && headers.NewerPart is { } part)
                 return BatchRefusal.Of(number, $"{part} needs {FeatureLevel.HowToReach(FeatureLevel.Recoverable, level)}");
             if (isClockDisputed && headers.NamedOffset is null) return WithoutTime;

@@ -56,6 +56,15 @@ public sealed class DeletionMarkTests : RecordRig
     }
 
     [Fact]
+    public void A_record_with_a_version_and_a_value_may_have_the_header_and_erases_nothing()
+    {
+        LeadAlone();
+        Write("v1");
+        Assert.Equal(KafkaError.None, Send(Record("key", "event", $"{VersionHeader.Name}=2", $"{DeletionMark.Name}=1").Build()).Error);
+        Assert.Equal(KafkaError.None, Write("v3").Error);
+    }
+
+    [Fact]
     public void Without_the_setting_a_mark_can_only_begin_a_key()
     {
         Config = Config with { EraseMs = null };

@@ -67,6 +67,13 @@ public sealed class SpentHeaderTests : MoveRig
     public void A_near_miss_is_refused(string name, bool isRefused) =>
         Assert.Equal(isRefused ? KafkaError.InvalidRecord : KafkaError.None, Produce(Record("key", "a", $"{name}=1")));
 
+    [Fact]
+    public void A_near_miss_beside_the_right_header_is_the_applications_own()
+    {
+        Assert.Equal(KafkaError.None, Produce(Record("key", "a", In(1), "Chronik-Deliver-At=noon")));
+        Assert.Equal(KafkaError.InvalidRecord, Produce(Record("key", "a", In(1), "Chronik-Schedule-Id=7")));
+    }
+
     [Theory]
     [InlineData(".4377")]
     [InlineData(",5")]
