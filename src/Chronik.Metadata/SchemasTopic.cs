@@ -64,8 +64,7 @@ internal static class SchemasTopic
     public static string? RefuseChange(TopicChange change)
     {
         if (!IsGuarded(change.Draft, change.Before)) return null;
-        return Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs)
-            ?? (change.Value(TopicConfigs.Durability) == "relaxed" ? NeedsFsync : null);
+        return Flaw(change.Before.Partitions.Length + change.AddedPartitions, change.Configs);
     }
 
     /// <summary>Why such a topic could lose schemas, or their order; null if it is safe.</summary>

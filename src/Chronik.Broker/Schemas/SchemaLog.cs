@@ -41,7 +41,7 @@ internal sealed class SchemaLog(NodeContext node, LocalPartitions partitions, Le
     {
         if (partitions.Find(PartitionOf(append.Topic)) is not { } partition) return new(KafkaError.NotLeaderOrFollower, NoLeader);
 
-        // Only the leader knows the durability in effect, which may be its broker's default.
+        // A leader that serves no registry follows its broker's default.
         if (partition.View.Config.Durability == Durability.Relaxed) return new(KafkaError.InvalidConfig, SchemasTopic.NeedsFsync);
         byte[] bytes = append.Build(node.NowMs);
         int limit = partition.View.Config.MaxMessageBytes;

@@ -68,6 +68,8 @@ public static class TopicConfigs
     public static string Value(MetadataImage image, TopicImage topic, NodeId node, BrokerSettings settings, string key)
     {
         if (topic.Configs.TryGetValue(key, out string? value)) return value;
+        // An older version created the registry's topic without this setting.
+        if (key == Durability && SchemasTopic.IsOfRegistry(topic.Name, settings)) return "fsync";
         ConfigKey known = ByName[key];
         return known.BrokerKey is null ? known.Default : BrokerConfigs.Value(image, node, settings, known.BrokerKey);
     }

@@ -11,7 +11,11 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     private const int MaxOpenChoices = 1 << 20;
     private const int MaxTriedBits = 1 << 26;
 
+    /// <summary>The register with the index of the newest capture. Backtracking restores it, and so frees the later ones.</summary>
+    private const int NewestCapture = 0;
+
     private readonly List<Way> _ways = [];
+    private readonly List<Captured> _captures = [];
     private int[] _registers = [];
     private string _text = "";
     private BitArray? _tried;
@@ -62,6 +66,9 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
         PatternCode.Loop => Loop(step, (Repeat)step.Node!, at),
         PatternCode.EndPass => EndPass(step, (Repeat)step.Node!, at),
         PatternCode.Mark => Store(step, at),
+        PatternCode.Capture => Capture(step, Math.Min(_registers[step.Register], at), Math.Max(_registers[step.Register], at)),
+        PatternCode.Balance => Balance(step, at),
+        PatternCode.Condition => (step.Test is null ? _registers[step.Register + 1] : Match(step.Test, at)) < 0 ? step.Other : step.Next,
         PatternCode.Reference => TakeGroup(step, ref at) ? step.Next : null,
         PatternCode.Look => (Match(step.Other, at) < 0) == ((Look)step.Node!).IsNegative ? step.Next : null,
         PatternCode.Atomic => (at = Match(step.Other, at)) < 0 ? null : step.Next,
@@ -137,9 +144,34 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
 
     private PatternStep? Store(PatternStep step, int value)
     {
-        Keep(new Way(null, step.Register, _registers[step.Register]));
-        _registers[step.Register] = value;
+        Set(step.Register, value);
         return step.Next;
+    }
+
+    private void Set(int register, int value)
+    {
+        Keep(new Way(null, register, _registers[register]));
+        _registers[register] = value;
+    }
+
+    private PatternStep? Capture(PatternStep step, int start, int end)
+    {
+        int index = _registers[NewestCapture] + 1;
+        _captures.RemoveRange(index, _captures.Count - index);
+        _captures.Add(new Captured(start, end, Previous: _registers[step.Register + 1]));
+        Set(NewestCapture, index);
+        Set(step.Register + 1, index);
+        return step.Next;
+    }
+
+    private PatternStep? Balance(PatternStep step, int at)
+    {
+        if (_registers[step.OtherRegister + 1] < 0) return null;
+        Captured other = _captures[_registers[step.OtherRegister + 1]];
+        Set(step.OtherRegister + 1, other.Previous);
+        int firstEnd = Math.Min(other.End, Math.Max(_registers[step.Register], at));
+        int lastStart = Math.Max(other.Start, Math.Min(_registers[step.Register], at));
+        return Capture(step, Math.Min(firstEnd, lastStart), Math.Max(firstEnd, lastStart));
     }
 
     private void Keep(Way way)
@@ -177,9 +209,9 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
     /// <summary>As in JavaScript, a group that has not matched is empty.</summary>
     private bool TakeGroup(PatternStep step, ref int at)
     {
-        (int one, int other) = (_registers[step.Register], _registers[step.Register + 1]);
-        if (one < 0 || other < 0) return true;
-        ReadOnlySpan<char> group = _text.AsSpan(Math.Min(one, other), Math.Abs(one - other));
+        if (_registers[step.Register + 1] < 0) return true;
+        Captured last = _captures[_registers[step.Register + 1]];
+        ReadOnlySpan<char> group = _text.AsSpan(last.Start..last.End);
         budget.SpendOnText(group.Length);
         StringComparison cases = ((Reference)step.Node!).IgnoresCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         bool isThere = step.Direction > 0 ? _text.AsSpan(at).StartsWith(group, cases) : _text.AsSpan(0, at).EndsWith(group, cases);
@@ -206,4 +238,7 @@ internal sealed class PatternMatcher(JsonSchemaBudget budget)
 
     /// <summary>A step to try at each position from First to Last. Without a step: a register, and the value that it gets back.</summary>
     private readonly record struct Way(PatternStep? Step, int First, int Last);
+
+    /// <param name="Previous">The index of the group's capture before this one; -1 for none.</param>
+    private readonly record struct Captured(int Start, int End, int Previous);
 }

@@ -17,6 +17,13 @@ internal abstract record PatternNode(bool MayBeEmpty)
 
     public sealed record Capture(PatternNode Body, int Group) : PatternNode(Body.MayBeEmpty);
 
+    /// <summary>.NET's balancing group: takes the last capture from another group, and captures the text between the two.</summary>
+    public sealed record Balance(Capture Own, string Other) : PatternNode(Own.MayBeEmpty);
+
+    /// <summary>.NET's conditional: asks whether the group with this name has a capture. Without such a group, it tries the test.</summary>
+    public sealed record Condition(string? Name, PatternNode Test, PatternNode Yes, PatternNode No)
+        : PatternNode(Yes.MayBeEmpty || No.MayBeEmpty);
+
     /// <param name="Group">A group's number or name.</param>
     public sealed record Reference(string Group, bool IgnoresCase) : PatternNode(true);
 

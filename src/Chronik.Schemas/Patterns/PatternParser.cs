@@ -33,17 +33,20 @@ internal sealed class PatternParser(string text)
     private static int Hex(string digits) =>
         int.TryParse(digits, NumberStyles.AllowHexSpecifier, null, out int code) && code is >= 0 and <= 0x10FFFF ? code : throw Invalid();
 
+    private static bool IsName(string name) => name.All(letter => char.IsLetterOrDigit(letter) || letter is '_' or '$');
+
     private PatternNode Alternatives()
     {
-        List<PatternNode> choices = [];
-        do
-        {
-            List<PatternNode> parts = [];
-            while (IsQuoted() || Rest is [not ('|' or ')'), ..]) parts.Add(Repeated(_isQuoting ? Literal(Next()) : Atom()));
-            choices.Add(parts is [PatternNode only] ? only : new Sequence(parts));
-        }
-        while (Take("|"));
+        List<PatternNode> choices = [Branch()];
+        while (Take("|")) choices.Add(Branch());
         return choices is [PatternNode single] ? single : new Choice(choices);
+    }
+
+    private PatternNode Branch()
+    {
+        List<PatternNode> parts = [];
+        while (IsQuoted() || Rest is [not ('|' or ')'), ..]) parts.Add(Repeated(_isQuoting ? Literal(Next()) : Atom()));
+        return parts is [PatternNode only] ? only : new Sequence(parts);
     }
 
     /// <summary>Passes \Q and \E. True if the next character stands between them.</summary>
@@ -91,11 +94,12 @@ internal sealed class PatternParser(string text)
     {
         if (!Take("?")) return Captured(null);
         if (Take(">")) return new Atomic(Body());
-        if (Take("'")) return Captured(Until('\''));
+        if (Take("(")) return Body(Conditional);
+        if (Take("'")) return Named(Until('\''));
         bool isBehind = Take("<") || Take("P<");
         if (Take("=")) return new Look(Body(), isBehind, IsNegative: false);
         if (Take("!")) return new Look(Body(), isBehind, IsNegative: true);
-        if (isBehind) return Captured(Until('>'));
+        if (isBehind) return Named(Until('>'));
         RegexOptions outer = _options;
         ReadOptions();
         if (Next() == ')') return new Sequence([]);
@@ -123,20 +127,38 @@ internal sealed class PatternParser(string text)
         }
     }
 
+    private Condition Conditional()
+    {
+        int start = _at;
+        PatternNode test = Rest is ['?', ..] ? Group() : Body();
+        string? name = text[start..(_at - 1)] is { Length: > 0 } word && IsName(word) ? word : null;
+        HasReferences |= name is not null;
+        return new Condition(name, test, Branch(), Take("|") ? Branch() : new Sequence([]));
+    }
+
+    private PatternNode Named(string name)
+    {
+        if (name.Split('-') is not [string own, string other]) return Captured(name);
+        HasReferences = true;
+        return new Balance(Captured(own.Length > 0 ? own : null), other);
+    }
+
     private Capture Captured(string? name)
     {
         int number = ++GroupCount;
-        if (name is not null && !name.All(letter => char.IsLetterOrDigit(letter) || letter is '_' or '$')) throw Invalid();
+        if (name is not null && !IsName(name)) throw Invalid();
         if (name is not null && !Groups.TryAdd(name, number)) number = Groups[name];
         Groups.TryAdd($"{GroupCount}", number);
         return new Capture(Body(), number);
     }
 
-    private PatternNode Body()
+    private PatternNode Body() => Body(Alternatives);
+
+    private PatternNode Body(Func<PatternNode> content)
     {
         if (++_depth > SchemaLimits.Depth) throw Refused($"exceeds the limit of {SchemaLimits.Depth} levels of nesting");
         RegexOptions outer = _options;
-        PatternNode body = Alternatives();
+        PatternNode body = content();
         _options = outer;
         _depth--;
         return Take(")") ? body : throw Invalid();
@@ -185,6 +207,9 @@ internal sealed class PatternParser(string text)
         {
             if (Member(named) is not int first) continue;
             int? last = !IsQuoted() && Rest is ['-', not ']', ..] && Take("-") ? Member(named) : first;
+
+            // A range of second halves after one first half, as in [\uD83D\uDE00-\uDE4F].
+            if (first > char.MaxValue && last is >= 0xDC00 and <= 0xDFFF) last = (first & ~0x3FF) | (last & 0x3FF);
             if (last < first) throw Invalid();
             ranges.Add((first, last ?? first));
             if (last is null) ranges.Add(('-', '-')); // As in [+-\d].

@@ -25,6 +25,15 @@ internal enum PatternCode
 
     /// <summary>Stores the position in Register.</summary>
     Mark,
+
+    /// <summary>Adds a capture to a group. Register has where it began, and the next register has the group's last capture.</summary>
+    Capture,
+
+    /// <summary>Takes the last capture from the group with OtherRegister, and captures the text since then.</summary>
+    Balance,
+
+    /// <summary>Goes to Next if Test matches, or without one if the group has a capture. Otherwise goes to Other.</summary>
+    Condition,
     Reference,
     Anchor,
     Look,
@@ -44,7 +53,11 @@ internal sealed class PatternStep(PatternCode code, PatternNode? node, PatternSt
 
     public Func<int, bool>? Accepts { get; init; }
 
+    public PatternStep? Test { get; init; }
+
     public int Register { get; init; }
+
+    public int OtherRegister { get; init; }
 
     /// <summary>-1 in a look behind, which reads from right to left.</summary>
     public int Direction { get; init; } = 1;
@@ -89,14 +102,32 @@ internal sealed class PatternProgram
             .Aggregate((later, first) => new(PatternCode.Fork, node, first) { Other = later, Rows = NewRows(place) }),
         Repeat repeat => CompileRepeat(repeat, next, place),
         Capture capture when !_parser.HasReferences => Compile(capture.Body, next, place),
-        Capture capture => Mark(2 * capture.Group, Compile(capture.Body, Mark((2 * capture.Group) + 1, next), place)),
-        Reference reference => _parser.Groups.TryGetValue(reference.Group, out int group)
-            ? new(PatternCode.Reference, node, next) { Register = 2 * group, Direction = place.Direction }
-            : throw new ArgumentException("A reference names no group."),
+        Capture capture => CompileGroup(capture, new(PatternCode.Capture, node, next) { Register = 2 * capture.Group }, place),
+        Balance { Own: var own, Other: var other } =>
+            CompileGroup(own, new(PatternCode.Balance, node, next) { Register = 2 * own.Group, OtherRegister = RegisterOf(other) }, place),
+        Condition condition => CompileCondition(condition, next, place),
+        Reference reference =>
+            new(PatternCode.Reference, node, next) { Register = RegisterOf(reference.Group), Direction = place.Direction },
         Look look => new(PatternCode.Look, node, next) { Other = Compile(look.Body, Done, new(look.IsBehind ? -1 : 1, Counts: null)) },
         Atomic atomic => new(PatternCode.Atomic, node, next) { Other = Compile(atomic.Body, Done, place with { Counts = null }) },
         _ => new(PatternCode.Anchor, node, next),
     };
+
+    private int RegisterOf(string group) =>
+        _parser.Groups.TryGetValue(group, out int number) ? 2 * number : throw new ArgumentException("A reference names no group.");
+
+    private PatternStep CompileGroup(Capture group, PatternStep end, Place place) => Mark(end.Register, Compile(group.Body, end, place));
+
+    private PatternStep CompileCondition(Condition condition, PatternStep next, Place place)
+    {
+        string? group = condition.Name is { } name && (_parser.Groups.ContainsKey(name) || char.IsAsciiDigit(name[0])) ? name : null;
+        return new(PatternCode.Condition, condition, Compile(condition.Yes, next, place))
+        {
+            Other = Compile(condition.No, next, place),
+            Register = group is null ? 0 : RegisterOf(group),
+            Test = group is null ? Compile(condition.Test, Done, place with { Counts = null }) : null,
+        };
+    }
 
     private PatternStep CompileRepeat(Repeat repeat, PatternStep next, Place place)
     {

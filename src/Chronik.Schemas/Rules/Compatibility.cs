@@ -38,7 +38,7 @@ internal static class Compatibility
     /// <summary>A flaw that the latest version already has may stay, so that the subject can still change.</summary>
     private static string? NewFlaw(Candidate candidate)
     {
-        if (candidate.Config.Fields.FlagField("validateNewSchemas") == false) return null;
+        if (candidate.Config.Fields.FlagField("validateNewSchemas") != true) return null;
         string[] flaws = [.. candidate.Parsed.Flaws()];
         if (flaws.Length > 0 && candidate.Image.Latest(candidate.Subject) is { } latest)
             flaws = [.. flaws.Except(Parse(candidate, latest).Flaws())];

@@ -54,8 +54,10 @@ public sealed class LookUpTests
     }
 
     [Fact]
-    public void Only_a_stored_default_need_not_fit_its_type()
+    public void A_new_default_must_fit_its_type_only_if_the_config_asks_for_it()
     {
+        Assert.Equal(1, _log.Register("unchecked", Parcel("{'name':'c','type':'int','default':null}")).Version);
+        foreach (string subject in (string[])["new", "old"]) _log.Configure(subject, new { validateNewSchemas = true });
         Assert.Equal(42201, CodeOf(() => _log.Register("new", Parcel(BadDefault))));
         _log.Configure("new", new { validateNewSchemas = false });
         _log.Register("new", Parcel(""));
