@@ -4,6 +4,7 @@ using Chronik.Broker.Partitions;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
+using Chronik.Security;
 using Chronik.Replication;
 
 namespace Chronik.Broker;
@@ -19,6 +20,9 @@ public sealed record ChronikNodeOptions
     public string? DataCenter { get; init; }
 
     public BrokerSettings Settings { get; init; } = new();
+
+    /// <summary>Decides which records dead letters may copy; null unless ACLs are enforced.</summary>
+    internal Authorizer? Authorizer { get; init; }
 
     public PartitionLimits Limits { get; init; } = new();
 

@@ -67,6 +67,7 @@ internal sealed class NodeParts : IDisposable
             ObjectStore = options.ObjectStore is { } store ? new NodeObjectStore(store, storage.Meters, time, system) : null,
             Metadata = Published,
             Settings = Settings,
+            Authorizer = options.Authorizer,
         };
         peers.Clock?.IsAlone = () => Node.IsOnlyLiveBroker;
         if (Node.ObjectStore is { } shared)

@@ -9,7 +9,11 @@ internal sealed record ScheduleConfig(string Target, long DelayMs, long MaxDelay
 }
 
 /// <summary>The configs errors.deadletterqueue.* of a share group.</summary>
-internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords);
+internal sealed record DeadLetterConfig(string Topic, bool CopiesRecords)
+{
+    /// <summary>The user who has chosen these configs. Null if no ACL limits that user, or if the broker did not record one.</summary>
+    public string? Author { get; init; }
+}
 
 /// <summary>A topic to which the broker moves records.</summary>
 /// <param name="Config">Null if the topic takes no records.</param>

@@ -340,6 +340,7 @@ public sealed class ChronikHost : IAsyncDisposable
             Rack = _options.Gateway.Rack,
             DataCenter = _options.Gateway.DataCenter,
             Settings = _options.Broker,
+            Authorizer = _options.Gateway.Access is { Mode: AccessMode.On } acls ? new(acls.SuperUsers, acls.AllowsUnprotected) : null,
             Limits = _options.Partitions,
             GroupLimits = _options.Groups,
             ElectionTimeout = _options.ElectionTimeout,

@@ -5,6 +5,7 @@ using Chronik.Broker.Transport;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Security;
 using Chronik.Storage;
 
 namespace Chronik.Broker.Partitions;
@@ -59,6 +60,9 @@ internal sealed record NodeContext(
     public PublishedMetadata Metadata { get; init; } = new();
 
     public BrokerSettings Settings { get; init; } = new();
+
+    /// <inheritdoc cref="ChronikNodeOptions.Authorizer"/>
+    public Authorizer? Authorizer { get; init; }
 
     /// <summary>Brings a batch to the leader of another partition. Set before a replica starts.</summary>
     public Func<RecordMove, Task<MoveSent>>? SendMove { get; set; }

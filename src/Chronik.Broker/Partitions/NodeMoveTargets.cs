@@ -1,6 +1,7 @@
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Security;
 
 namespace Chronik.Broker.Partitions;
 
@@ -14,4 +15,7 @@ internal sealed class NodeMoveTargets(NodeContext node) : IMoveTargets
 
     /// <summary>A starting node publishes its image after its replicas are configured. An empty image would discard dead records.</summary>
     public DeadLetterConfig? LettersOf(string groupId) => DeadLetterConfigs.Parse(node.Metadata.Read.Image, groupId);
+
+    public bool MayCopy(DeadLetterConfig letters, string source) => letters.Author is not { } author || node.Authorizer is not { } rules
+        || LetterAuthor.MayRead(rules, node.Metadata.Read.Image.Security.Acls, author, source);
 }

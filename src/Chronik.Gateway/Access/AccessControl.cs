@@ -49,6 +49,9 @@ public class AccessControl(AccessSettings settings, IBrokerNode node, AuditLog a
     internal bool Grants(Client client, AclOperation operation, AclResourceType type, string name) =>
         !IsUsed || Decide(client, operation, type, name).IsAllowed;
 
+    /// <summary>False if no ACL can limit the client.</summary>
+    internal bool Limits(Client client) => IsUsed && !_authorizer.IsSuperUser(client.Principal);
+
     /// <summary>Decides by the ACLs.</summary>
     protected virtual AclDecision Decide(Client client, AclOperation operation, AclResourceType type, string name) =>
         _authorizer.Decide(node.Metadata.Security.Acls, client, operation, type, name);

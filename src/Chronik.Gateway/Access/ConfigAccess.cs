@@ -4,7 +4,10 @@ using Chronik.Protocol;
 
 namespace Chronik.Gateway.Access;
 
-/// <summary>A change of configs needs AlterConfigs, and Write on any topic to which it makes the broker write.</summary>
+/// <summary>
+/// A change of configs needs AlterConfigs, and Write on any topic to which it makes the broker write. Copies of a group's records also need
+/// Read on the group.
+/// </summary>
 internal static class ConfigAccess
 {
     /// <summary>Takes the resources out of a request whose configs the client may not change.</summary>
@@ -22,9 +25,12 @@ internal static class ConfigAccess
                 AclResourceType.Group => (DeadLetterConfigs.Topic, LetterTopicOf(access.Metadata, change)),
                 _ => ("", null),
             };
-            return string.IsNullOrEmpty(target) || access.Allows(AclOperation.Write, AclResource.Topic(target))
-                ? null
-                : LacksWrite(key, target);
+            if (string.IsNullOrEmpty(target)) return null;
+            if (!access.Allows(AclOperation.Write, AclResource.Topic(target))) return LacksWrite(key, target);
+            bool copies = resource.Type == AclResourceType.Group && CopiesAfter(access.Metadata, change);
+            return copies && !access.Allows(AclOperation.Read, resource)
+                ? new ItemResult(resource.Error, $"this also needs Read on the group, because of {DeadLetterConfigs.Copies}")
+                : null;
         }, add);
 
     /// <summary>The refusal is the same whether the target exists or not.</summary>
@@ -32,6 +38,14 @@ internal static class ConfigAccess
         new(KafkaError.TopicAuthorizationFailed, $"this also needs Write on the topic {target}, because {key} names it");
 
     private static TopicImage? TopicOf(MetadataImage image, AclResource topic) => image.Topics.GetValueOrDefault(topic.Name);
+
+    private static bool CopiesAfter(MetadataImage image, ConfigReplacement change)
+    {
+        string? value = image.ConfigsOf(change.Resource).GetValueOrDefault(DeadLetterConfigs.Copies);
+        foreach ((string key, string? wanted) in change.Configs)
+            if (key == DeadLetterConfigs.Copies) value = wanted;
+        return bool.TryParse(value, out bool isOn) && isOn;
+    }
 
     /// <summary>The topic that gets letters or copies through this change. Ending them needs no permission there.</summary>
     private static string? LetterTopicOf(MetadataImage image, ConfigReplacement change)

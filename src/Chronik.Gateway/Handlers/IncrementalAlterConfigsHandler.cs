@@ -18,7 +18,8 @@ internal sealed class IncrementalAlterConfigsHandler(GatewayServices services)
 
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest body, Request request)
     {
-        IncrementalAlterConfigs command = new([.. body.Resources.Select(Read)], body.ValidateOnly);
+        LetterSigning signing = new(Services.Access, Services.Node.Metadata, request.Connection.Client);
+        IncrementalAlterConfigs command = new([.. body.Resources.Select(Read).Select(signing.Sign)], body.ValidateOnly);
         IReadOnlyList<ItemResult> results = await Services.Node.SubmitAsync(command, Services.Limits.AdminTimeout).ConfigureAwait(false);
         IncrementalAlterConfigsResponse response = new();
         for (int i = 0; i < results.Count; i++) response.Responses.Add(Describe(body.Resources[i], results[i].Error, results[i].Message));

@@ -10,6 +10,12 @@ internal static class DeadLetterConfigs
     public const string Prefix = "errors.deadletterqueue.topic.name.prefix";
     public const string Copies = "errors.deadletterqueue.copy.record.enable";
 
+    /// <summary>The user who has last chosen the topic or the copies. Only brokers set it, and clients do not see it.</summary>
+    public const string Author = "chronik.letters.author";
+
+    public static readonly ConfigKey AuthorKey =
+        Key(Author, ConfigType.String, "", "The user whose permissions limit the copies.") with { Since = FeatureLevel.Verifiable };
+
     public static readonly ConfigKey TopicKey =
         Key(Consent, ConfigType.Boolean, "false", "Whether share groups may use this topic for their dead letters.");
 
@@ -30,7 +36,9 @@ internal static class DeadLetterConfigs
     public static DeadLetterConfig? Parse(MetadataImage image, string group)
     {
         IReadOnlyDictionary<string, string> own = image.ConfigsOf(ConfigResource.OfGroup(group));
-        return own.GetValueOrDefault(Topic) is { Length: > 0 } topic ? new(topic, own.GetValueOrDefault(Copies) == "true") : null;
+        return own.GetValueOrDefault(Topic) is { Length: > 0 } topic
+            ? new(topic, own.GetValueOrDefault(Copies) == "true") { Author = own.GetValueOrDefault(Author) }
+            : null;
     }
 
     public static string? RefuseTarget(Draft draft, string name, string value) =>

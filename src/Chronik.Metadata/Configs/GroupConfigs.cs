@@ -25,7 +25,7 @@ public static class GroupConfigs
     private const int HeartbeatsPerSession = 3; // The minimum. With fewer, one lost heartbeat could end the session.
 
     private static readonly Dictionary<string, ConfigKey> ByName =
-        GroupConfigTable.Keys.ToDictionary(key => key.Name, StringComparer.Ordinal);
+        GroupConfigTable.Keys.Append(DeadLetterConfigs.AuthorKey).ToDictionary(key => key.Name, StringComparer.Ordinal);
 
     public static IReadOnlyList<ConfigKey> Keys => GroupConfigTable.Keys;
 
@@ -110,6 +110,7 @@ public static class GroupConfigs
         if (Find(name) is not { } key)
             return $"Unknown group config name: {name}{Nearest.Question(name, Keys.Select(known => known.Name))}";
         if (ConfigValues.Refusal(key, value) is { } refusal) return refusal;
+        if (name == DeadLetterConfigs.Author) return null; // The table does not list it.
         (string? least, string? most) = GroupConfigTable.LimitsOf(name);
         if (least is not null && Limit(least) is var low && ConfigValues.Int(value) < low) return Outside("least", least, low);
         if (most is not null && Limit(most) is var high && ConfigValues.Int(value) > high) return Outside("most", most, high);

@@ -11,6 +11,9 @@ internal interface IMoveTargets
 
     /// <summary>Null for a share group without dead letters.</summary>
     DeadLetterConfig? LettersOf(string groupId);
+
+    /// <summary>False if the user who has asked for the copies may not read the topic.</summary>
+    bool MayCopy(DeadLetterConfig letters, string source);
 }
 
 /// <summary>For replicas without metadata.</summary>
@@ -21,4 +24,6 @@ internal sealed class NoMoveTargets : IMoveTargets
     public MoveTarget ForLetters(string topic) => ForSchedule(topic);
 
     public DeadLetterConfig? LettersOf(string groupId) => null;
+
+    public bool MayCopy(DeadLetterConfig letters, string source) => false;
 }

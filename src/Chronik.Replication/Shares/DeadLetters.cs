@@ -40,7 +40,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         if (target.Config is null) return (null, target.Problem);
         ShareRange[] dead = [.. shares.DeadOf(groupId).SelectMany(OneByOne).Take(MoveBatch.RecordsMax)];
         MoveBatch batch = newBatch(target);
-        Fill(batch, dead, config.CopiesRecords);
+        Fill(batch, dead, config);
         if (batch.Count == 0) return (null, $"not even the headers of a letter fit: {batch.Limit}");
         ShareRange[] finished = [.. dead[..batch.Count].Select(one => new ShareRange(one.First, one.Next, 0, IsFinished: true))];
         shares.FinishDead(groupId, finished);
@@ -52,8 +52,12 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         for (KafkaOffset at = range.First; at < range.Next; at += 1) yield return range with { First = at, Next = at + 1 };
     }
 
-    private void Fill(MoveBatch batch, ShareRange[] dead, bool copiesRecords)
+    private void Fill(MoveBatch batch, ShareRange[] dead, DeadLetterConfig config)
     {
+        bool copiesRecords = config.CopiesRecords && group.Node.Targets.MayCopy(config, group.Name.Topic);
+        string? whyNoCopy = copiesRecords ? "The record is no longer on the broker."
+            : config.CopiesRecords ? "The user who configured the group's letters may not read this topic."
+            : null;
         RecordCopier letters = new();
         Dictionary<long, ShareRange> toCopy = copiesRecords ? dead.ToDictionary(one => one.First.Value) : [];
         RecordPicker picker = new(machine.Log, toCopy.Keys, group.Node.ScanBytes, (in record) =>
@@ -65,7 +69,7 @@ internal sealed class DeadLetters(GroupContext group, StateMachine machine, Shar
         foreach (ShareRange record in dead)
         {
             if (!picker.TryPick(record.First.Value, out Range? copy)) return;
-            string? remark = copiesRecords ? "The record is no longer on the broker." : null;
+            string? remark = whyNoCopy;
             if (picker.WhyTooLarge(record.First.Value) is { } limit) remark = $"The record is too large to be copied: {limit}.";
             if (copy is { } whole)
             {

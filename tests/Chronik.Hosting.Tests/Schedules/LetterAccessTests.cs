@@ -8,6 +8,7 @@ public sealed class LetterAccessTests(SecuredFixture broker)
 {
     private const string Consent = "-c errors.deadletterqueue.group.enable=true";
     private const string Topic = "errors.deadletterqueue.topic.name";
+    private const string Copies = "errors.deadletterqueue.copy.record.enable";
 
     [Fact]
     public async Task Letters_need_Write_on_their_topic_and_the_refusal_hides_whether_it_exists()
@@ -27,6 +28,47 @@ public sealed class LetterAccessTests(SecuredFixture broker)
         Assert.Contains("dlq.foreign", (await broker.RunAsync("acl check fir --operation AlterConfigs --group fir.g")).Errors);
         await broker.OutputAsync("group config fir.g share.retry.backoff.ms=5", login: fir);
         await broker.OutputAsync($"group config fir.g {Topic}=dlq.fir", login: fir);
+    }
+
+    [Fact]
+    public async Task Copies_need_Read_on_the_group_in_whichever_order_they_are_set()
+    {
+        Login box = await broker.CreateTeamAsync("box");
+        await broker.OutputAsync("acl allow box --operation AlterConfigs --group tuned-1 --group tuned-2");
+        await broker.OutputAsync($"group config tuned-1 {Topic}=dlq.box", login: box);
+        await broker.FailsAsync($"group config tuned-1 {Copies}=true", 1, "Read on the group", login: box);
+        await broker.OutputAsync($"group config tuned-2 {Copies}=true", login: box);
+        await broker.FailsAsync($"group config tuned-2 {Topic}=dlq.box", 1, "Read on the group", login: box);
+    }
+
+    [Theory]
+    [InlineData("teak", false)]
+    [InlineData("palm", true)]
+    public async Task A_letter_has_a_copy_only_while_the_author_of_the_setting_may_read_the_record(string team, bool replacesAll)
+    {
+        Login author = await broker.CreateTeamAsync(team);
+        await broker.OutputAsync($"topic create dlq.{team} pay-{team} -p 1 {Consent}");
+        AlterConfigsRequest all = new() { Resources = [new() { ResourceType = 32, ResourceName = $"{team}.g" }] };
+        all.Resources[0].Configs.AddRange(new() { Name = Topic, Value = $"dlq.{team}" }, new() { Name = Copies, Value = "true" });
+        if (replacesAll) await broker.UseAsync(author, kafka => kafka.AskAnyAsync(all, 1));
+        else await broker.OutputAsync($"group config {team}.g {Topic}=dlq.{team} {Copies}=true", login: author);
+        IncrementalAlterConfigsRequest unsign = new() { Resources = [new() { ResourceType = 32, ResourceName = $"{team}.g" }] };
+        unsign.Resources[0].Configs.Add(new() { Name = "chronik.letters.author", ConfigOperation = 1 });
+        await broker.UseAsync(author, kafka => kafka.AskAnyAsync(unsign, 1));
+        await broker.OutputAsync($"group config {team}.g share.auto.offset.reset=earliest");
+
+        string letters = await RejectAsync("secret", count: 1);
+        Assert.Contains("may not read this topic", letters);
+        Assert.DoesNotContain("secret", letters);
+        await broker.OutputAsync($"acl allow {team} --operation Read --topic pay-{team}");
+        Assert.Contains("shared", await RejectAsync("shared", count: 2));
+
+        async Task<string> RejectAsync(string value, int count)
+        {
+            await broker.OutputAsync($"produce pay-{team}", value);
+            await broker.OutputAsync($"consume pay-{team} --share-group {team}.g -n 1 --reject");
+            return await broker.OutputAsync($"consume dlq.{team} -o 0 --follow -n {count} --json");
+        }
     }
 
     [Fact]

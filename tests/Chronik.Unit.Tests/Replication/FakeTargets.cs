@@ -19,4 +19,6 @@ internal sealed class FakeTargets : IMoveTargets
     public MoveTarget ForLetters(string topic) => ForSchedule(topic);
 
     public DeadLetterConfig? LettersOf(string groupId) => Letters;
+
+    public bool MayCopy(DeadLetterConfig letters, string source) => true;
 }
