@@ -74,8 +74,13 @@ internal sealed class HostPorts
         });
         // Kestrel registers sockets, and on Windows also named pipes. The node needs only sockets, with a limit of connections.
         builder.Services.RemoveAll<IConnectionListenerFactory>();
-        builder.Services.AddSingleton<IConnectionListenerFactory>(services => new BoundedListenerFactory(
-            ActivatorUtilities.CreateInstance<SocketTransportFactory>(services), () => files.ForPorts));
+        builder.Services.AddSingleton<IConnectionListenerFactory>(services =>
+        {
+            IPEndPoint[] all = [.. options.Kafka.Concat(options.HttpPorts).Select(listener => listener.Endpoint)];
+            SocketTransportFactory sockets = ActivatorUtilities.CreateInstance<SocketTransportFactory>(services);
+            LocalhostListenerFactory both = new(sockets, all, line => log.Say(LogLevel.Warning, line));
+            return new BoundedListenerFactory(both, () => files.ForPorts);
+        });
         App = builder.Build();
     }
 
