@@ -27,7 +27,7 @@ internal sealed class AzureStore : IVersionedStore
     {
         Name = location.Name;
         _prefix = location.Prefix;
-        SocketsHttpHandler sockets = new() { AllowAutoRedirect = false, UseCookies = false };
+        SocketsHttpHandler sockets = new() { AllowAutoRedirect = false, UseCookies = false, Proxy = OutboundProxy.Default };
         sockets.PooledConnectionLifetime = TimeSpan.FromMinutes(5); // After a failover, the account's name has another address.
         sockets.SslOptions.RemoteCertificateValidationCallback = StoreCertificate.Check;
         _http = new HttpClient(new BufferingHandler(sockets) { DownloadsHaveQueries = true }) { Timeout = Timeout.InfiniteTimeSpan };

@@ -44,7 +44,7 @@ internal sealed class BufferingHandler(HttpMessageHandler inner) : DelegatingHan
     {
         public override HttpClient CreateHttpClient(IClientConfig clientConfig)
         {
-            SocketsHttpHandler sockets = new() { AllowAutoRedirect = false };
+            SocketsHttpHandler sockets = new() { AllowAutoRedirect = false, Proxy = OutboundProxy.Default };
             sockets.SslOptions.RemoteCertificateValidationCallback = StoreCertificate.Check;
             return new HttpClient(new BufferingHandler(new EagerUploadHandler(sockets))) { Timeout = timeout };
         }

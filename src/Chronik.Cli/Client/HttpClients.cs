@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Chronik.ObjectStore;
 
 namespace Chronik.Cli;
 
@@ -21,7 +22,7 @@ internal static class HttpClients
         if (security?.Login is not null && uri.Scheme != Uri.UriSchemeHttps && !uri.IsLoopback)
             throw CommandException.Usage($"{url}: the password could be read on its way; use https://");
 
-        SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTimeout, AllowAutoRedirect = false };
+        SocketsHttpHandler handler = new() { ConnectTimeout = ConnectTimeout, AllowAutoRedirect = false, Proxy = OutboundProxy.Default };
         if (security?.HasTls == true) handler.SslOptions = security.TlsFor(uri.Host);
         HttpClient http = new(handler) { BaseAddress = uri, Timeout = Timeout.InfiniteTimeSpan };
         if (security?.Login is not { } login) return http;

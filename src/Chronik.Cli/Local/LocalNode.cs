@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Chronik.ObjectStore;
 using Chronik.Storage;
 
 namespace Chronik.Cli;
@@ -119,7 +120,7 @@ internal sealed class LocalNode(LocalCluster cluster, int id, string kafka, stri
 
     private async Task<bool> ServesAsync()
     {
-        using HttpClient client = new() { Timeout = TimeSpan.FromSeconds(2) };
+        using HttpClient client = new(new SocketsHttpHandler { Proxy = OutboundProxy.Default }) { Timeout = TimeSpan.FromSeconds(2) };
         try
         {
             using HttpResponseMessage answer = await client.GetAsync(new Uri($"http://{http}/health/ready")).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography.X509Certificates;
 using Chronik.Gateway.Diagnostics;
+using Chronik.ObjectStore;
 using Chronik.Protocol.Compression;
 using Microsoft.Extensions.Logging;
 
@@ -67,7 +68,8 @@ internal sealed class MetricsCollector
 
     private static SocketsHttpHandler HandlerOf(ClientMetricsSettings settings)
     {
-        SocketsHttpHandler handler = new() { MaxConnectionsPerServer = ConnectionsMax, AllowAutoRedirect = false };
+        SocketsHttpHandler handler =
+            new() { MaxConnectionsPerServer = ConnectionsMax, AllowAutoRedirect = false, Proxy = OutboundProxy.Default };
         handler.SslOptions.ClientCertificateContext = settings.Certificate;
         if (settings.Authorities is not { } authorities) return handler;
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Chronik.ObjectStore;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
 
@@ -21,6 +22,7 @@ internal sealed class BearerKeys(Uri location, TimeProvider time)
     private static readonly HttpClient Http = new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
+        Proxy = OutboundProxy.Default,
         PooledConnectionLifetime = TimeSpan.FromMinutes(1), // The issuer's address may change.
     })
     {

@@ -1,0 +1,20 @@
+using System.Net;
+
+namespace Chronik.ObjectStore;
+
+/// <summary>The system's proxy, except for loopback. A proxy would ask its own machine, and could read a password on the way.</summary>
+internal sealed class OutboundProxy(Func<IWebProxy> system) : IWebProxy
+{
+    /// <summary>Every HTTP client of ours uses it.</summary>
+    public static readonly OutboundProxy Default = new(() => HttpClient.DefaultProxy);
+
+    public ICredentials? Credentials
+    {
+        get => system().Credentials;
+        set => system().Credentials = value;
+    }
+
+    public Uri? GetProxy(Uri destination) => destination.IsLoopback ? null : system().GetProxy(destination);
+
+    public bool IsBypassed(Uri host) => host.IsLoopback || system().IsBypassed(host);
+}
