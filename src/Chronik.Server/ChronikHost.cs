@@ -141,6 +141,7 @@ public sealed class ChronikHost : IAsyncDisposable
     {
         if (SuperUsers.WhyNoneEver(options, parts) is { } lockedOut) throw new ChronikStartException(lockedOut);
         OpenFiles files = new(parts.OpenFiles ?? OpenFileLimit.OfProcess(), parts.Disk);
+        DataFolder.RequireReadable(options.Storage.DataDirectory);
         files.Require(options.Storage.DataDirectory);
         ChronikOptions fitting = MemoryLimits.Fit(options, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, out string? lowered);
         int moveBytes = Math.Min(options.Gateway.Limits.MaxRequestBytes, MoveRouter.BatchBytesMax);

@@ -79,8 +79,17 @@ internal static class CommandLine
         SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } =>
             ". Stop the program that listens there, or name another address with --kafka, --http, --registry or --akka.",
         StorageException { IsLocked: true } => ". Stop that process, or name another folder with --data.",
+        var cause when IsDenied(cause) =>
+            $". Start the broker as the owner of the files, or give them to this user"
+            + (OperatingSystem.IsWindows() ? "." : $": sudo chown -R {UserName} PATH"),
         _ => string.Empty,
     };
+
+    /// <summary>In a container, the user may have only a number.</summary>
+    private static string UserName => Environment.UserName is { Length: > 0 } name ? name : "$(id -u)";
+
+    private static bool IsDenied(Exception? cause) =>
+        cause is UnauthorizedAccessException || (cause is not null && IsDenied(cause.InnerException));
 
     private static string Summary(ChronikOptions options, IEnumerable<string> files)
     {

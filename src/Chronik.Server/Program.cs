@@ -15,6 +15,8 @@ if (Environment.GetEnvironmentVariable(InlineCompletions) is null) Environment.S
 
 try
 {
+    bool onlyAsks = args.Any(arg => arg is "--help" or "-h" or "--version");
+    if (!onlyAsks && OpenSsl.Problem is { } problem) throw new ChronikStartException(problem);
     if (args is [BrokerCommand.TakeOver, .. var options]) return TakeOverCommand.Run(options, Console.Out);
     using StartProfile? profile = StartProfile.Begin();
     AkkaWarmUp.Begin();
@@ -47,9 +49,11 @@ try
     await await Task.WhenAny(stop.Task, host.Ended);
     return 0;
 }
-catch (ChronikStartException e)
+catch (Exception failure) when (failure is ChronikStartException or IOException or UnauthorizedAccessException)
 {
-    Console.Error.WriteLine($"chronik: {e.Message}{CommandLine.CureOf(e)}");
+    ChronikStartException e = failure as ChronikStartException ?? new(failure.Message.ReplaceLineEndings(" "), failure);
+    string cure = CommandLine.CureOf(e);
+    Console.Error.WriteLine($"chronik: {(cure.Length > 0 ? e.Message.TrimEnd('.') : e.Message)}{cure}");
     return e.IsUnknownCommand ? ExitCodes.Usage : ExitCodes.Refused;
 }
 

@@ -28,6 +28,7 @@ internal sealed class ClientSecurity : IDisposable
         _folder = folder;
         Login = properties.Login;
         if (!properties.HasTls) return;
+        RequireOpenSsl();
         _keys = new ClientTlsKeys(properties);
         if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
             _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), SkipIn("truststore", warn));
@@ -41,7 +42,15 @@ internal sealed class ClientSecurity : IDisposable
     }
 
     /// <summary>The login; null when there is none.</summary>
-    public SaslCredentials? Login { get; private init; }
+    public SaslCredentials? Login
+    {
+        get;
+        private init
+        {
+            if (value?.Mechanism is SaslClient.Sha256 or SaslClient.Sha512) RequireOpenSsl();
+            field = value;
+        }
+    }
 
     /// <summary>Whether connections are encrypted.</summary>
     public bool HasTls => _properties.HasTls;
@@ -108,6 +117,11 @@ internal sealed class ClientSecurity : IDisposable
         {
             throw new FormatException($"--command-config {file}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
+    }
+
+    private static void RequireOpenSsl()
+    {
+        if (OpenSsl.Problem is { } problem) throw new CommandException(problem);
     }
 
     private static bool IsAboutFiles(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException

@@ -1,6 +1,6 @@
 namespace Chronik.Server.Configuration;
 
-/// <summary>Keeps a broker from starting in the wrong folder: in Kafka's, or in an empty one while its data is in another.</summary>
+/// <summary>Keeps a broker from starting in the wrong folder: in Kafka's, another user's, or an empty one beside its data.</summary>
 internal static class DataFolder
 {
     // Every data folder has this file from the beginning.
@@ -47,6 +47,26 @@ internal static class DataFolder
             $"chronik.data = {options.Data} is {folder}, which has no data, but an earlier version left data in {former}. Move it "
             + $"(mkdir -p {Quoted(folder)} && mv {Quoted(former)}/* {Quoted(folder)}), use it where it is (--data {Quoted(former)}), "
             + $"or begin without it (--data {Quoted(folder)})");
+    }
+
+    /// <summary>Actors open the partitions later, and could only log a stack trace for each one that belongs to another user.</summary>
+    /// <exception cref="ChronikStartException">A partition's folder cannot be read.</exception>
+    public static void RequireReadable(string folder)
+    {
+        DirectoryInfo logs = new(Path.Combine(folder, "logs"));
+        try
+        {
+            if (!logs.Exists) return;
+            foreach (DirectoryInfo partition in logs.EnumerateDirectories("*-*")) _ = partition.EnumerateFiles().Any();
+        }
+        catch (UnauthorizedAccessException e)
+        {
+            throw new ChronikStartException($"chronik.data = {folder}: {e.Message}", e);
+        }
+        catch (IOException)
+        {
+            // The storage reports other failures, and knows which of them it survives.
+        }
     }
 
     public static bool HasData(string folder) => File.Exists(Path.Combine(folder, Identity));

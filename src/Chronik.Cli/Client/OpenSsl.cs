@@ -1,0 +1,21 @@
+using System.Runtime.InteropServices;
+
+namespace Chronik.Cli;
+
+/// <summary>On Linux, .NET needs OpenSSL even for a hash. Without it, .NET aborts the process, so the program must look first.</summary>
+internal static class OpenSsl
+{
+    private const string Advice =
+        "this machine lacks OpenSSL's library (libssl.so.3). Install the package libssl3 on Debian, Ubuntu and Alpine, or openssl-libs on "
+        + "Fedora and RHEL";
+
+    /// <summary>The versions that .NET tries.</summary>
+    private static readonly string[] Versions = ["3", "1.1", "1.0.2", "1.0.0", "10"];
+
+    /// <summary>Null if nothing is missing.</summary>
+    public static string? Problem => OperatingSystem.IsLinux() ? Find(name => NativeLibrary.TryLoad(name, out _)) : null;
+
+    internal static string? Find(Func<string, bool> loads) =>
+        Versions.Prepend(Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE"))
+            .Any(version => version is not null && loads($"libssl.so.{version}")) ? null : Advice;
+}
