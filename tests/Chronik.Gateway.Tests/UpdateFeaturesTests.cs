@@ -83,9 +83,8 @@ public sealed class UpdateFeaturesTests
             return ((KafkaError)response.ErrorCode, response.ErrorMessage);
         }
 
-        Assert.Equal(0, response.ErrorCode);
         UpdateFeaturesResponse.UpdatableFeatureResult result = Assert.Single(response.Results);
-        Assert.Equal(feature, result.Feature);
+        Assert.Equal((feature, response.ErrorCode), (result.Feature, result.ErrorCode));
         return ((KafkaError)result.ErrorCode, result.ErrorMessage);
     }
 }

@@ -11,8 +11,8 @@ namespace Chronik.Gateway.Handlers;
 /// <summary>UpdateFeatures: raises the cluster's level, once all brokers support it (KIP-584, KIP-778).</summary>
 /// <remarks>
 /// The level is the only feature that can be changed. It can never be lowered, because older brokers cannot read data of a
-/// higher level. Either all updates are applied or none. From version 2 on, the first error is the error of the response; before
-/// that, each feature has it.
+/// higher level. Either all updates are applied or none. The first error is the error of the response. Before version 2, each
+/// feature has it too, or else the controller's note about the new level.
 /// </remarks>
 internal sealed class UpdateFeaturesHandler(GatewayServices services)
     : ApiHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(services, ApiKey.UpdateFeatures)
@@ -75,6 +75,8 @@ internal sealed class UpdateFeaturesHandler(GatewayServices services)
             };
         return new UpdateFeaturesResponse
         {
+            ErrorCode = (short)error,
+            ErrorMessage = error == KafkaError.None ? null : message,
             Results =
             [
                 .. body.FeatureUpdates.Select(update => new UpdateFeaturesResponse.UpdatableFeatureResult
