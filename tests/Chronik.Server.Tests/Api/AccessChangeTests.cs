@@ -89,6 +89,7 @@ public sealed class AccessChangeTests(ConsoleBroker shared) : IAsyncLifetime
             Assert.Matches(warning, (await olga.CallAsync(method, $"{path}dry-run=true", body)).Text("warnings"));
 
         Assert.Contains("ACLs are off", (await shared.Api.CallAsync("POST", "users?dry-run=true", new { name = "u" })).Text("warnings"));
+        Assert.Equal("Yes, u may.", (await shared.Api.GetAsync("rights/check?user=u&role=producer&topic=t")).Text("summary"));
         Assert.Contains("ACLs are off", await shared.Api.RefusedAsync(
             HttpStatusCode.Conflict, "POST", "rights?dry-run=true", new { user = "u", role = "producer", topic = "t" }));
     }

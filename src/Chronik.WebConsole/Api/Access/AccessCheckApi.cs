@@ -22,6 +22,13 @@ internal static class AccessCheckApi
         Client client = new(Principal.OfUser(user), needed[0].Host);
         AclCheck check = new(AccessFacts.AuthorizerOf(call), call.Metadata.Security.Acls, client);
         AclNeed[] needs = [.. needed.Select(AclNeed.Of)];
+        string command = call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role));
+        if (call.Api.Host.Access.Mode == AccessMode.Off)
+        {
+            DecisionRow[] open = [.. needs.Select(need => RowOf(need, default) with { IsAllowed = true, Reason = "ACLs are off." })];
+            return new AccessAnswer(true, $"Yes, {user} may.", [AccessFacts.UncheckedWarning(call)!], open, command);
+        }
+
         MoveLinks links = await MoveLinks.ReadAsync(call.Cluster, MoveCheck.SourcesOf(needs), MoveCheck.CreatedBy(needs));
         MoveCheck moves = new(check, links.Targets);
         needs = moves.Complete(needs);
@@ -44,8 +51,7 @@ internal static class AccessCheckApi
         ];
         return new AccessAnswer(
             refused.Length == 0, refused.Length == 0 ? $"Yes, {user} may." : $"No, {user} lacks {AclWords.Describe(refused)}.",
-            [.. warnings.OfType<string>()], rows,
-            call.CommandAbout(["acl", "check"], user, AclArguments.Of(needed, question.Role)));
+            [.. warnings.OfType<string>()], rows, command);
     }
 
     private static DecisionRow RowOf(AclNeed need, AclDecision decision)
