@@ -120,13 +120,13 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
             : FailAsync(context, StatusCodes.Status400BadRequest, $"{name} is true or false");
     }
 
-    /// <param name="granted">The message if the command succeeds; null for that of the controller.</param>
-    private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string? granted)
+    /// <param name="granted">The message if the command succeeds. A note of the controller follows it.</param>
+    private static async Task AnswerAsync(HttpContext context, Task<ItemResult> command, string granted)
     {
         ItemResult result = await command.ConfigureAwait(false);
         if (result.Error == KafkaError.None)
         {
-            OperationAnswer done = new(true, null, granted ?? result.Message!);
+            OperationAnswer done = new(true, null, $"{granted} {result.Message}".Trim());
             await WriteAsync(context, StatusCodes.Status200OK, done, ClusterJson.Default.OperationAnswer).ConfigureAwait(false);
             return;
         }
@@ -175,7 +175,7 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count))
             return FailAsync(context, StatusCodes.Status400BadRequest, $"count={text} is not a number of replicas; such as ?count=3");
         ChangeReplicationFactor change = new(context.Request.RouteValues["topic"] as string, count, isDry);
-        return AnswerAsync(context, Node.Operator.ChangeFactorAsync(change), granted: null);
+        return AnswerAsync(context, Node.Operator.ChangeFactorAsync(change), granted: "");
     }
 
     private Task DrainAsync(HttpContext context, NodeId id) =>
