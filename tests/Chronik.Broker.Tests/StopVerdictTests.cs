@@ -22,7 +22,7 @@ public sealed class StopVerdictTests
     public void No_if_another_replica_cannot_be_counted_on()
     {
         Assert.Equal("partition 0: node 3 is behind", Reason(Well with { Behind = [Partition] }));
-        Assert.Equal("partition 0: node 3 is behind", Reason(Well with { Unavailable = [Partition] }));
+        Assert.Equal("partition 0: node 3 is behind", Reason(Well with { Leaderless = [Partition] }));
         Assert.Equal("partition 0: node 3 has a full disk", Reason(Well with { Problem = "has a full disk" }));
         Assert.Equal("partition 0: node 3 does not reach node 2", Reason(Well with { Unreachable = [new(2)] }));
     }

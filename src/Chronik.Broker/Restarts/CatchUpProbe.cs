@@ -9,17 +9,17 @@ namespace Chronik.Broker.Restarts;
 internal sealed class CatchUpProbe(SyncCheck check, TimeProvider time)
 {
     /// <summary>
-    /// How long the node waits for replicas that cannot catch up. An election ends sooner, and a partition that has lost its majority
+    /// How long the node waits for partitions without a leader. An election ends sooner, and a partition that has lost its majority
     /// must not keep its nodes from serving the others.
     /// </summary>
-    public static readonly TimeSpan UnavailableTimeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan LeaderlessTimeout = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1); // Probes do not wait long.
 
     private readonly Lock _lock = new();
     private volatile string? _whyNot = "the replicas are being compared with their leaders";
     private Task _checking = Task.CompletedTask;
-    private long? _onlyUnavailableSince;
+    private long? _onlyLeaderlessSince;
 
     /// <summary>Null if the node has caught up. Callers share one check, because anybody may ask without a login.</summary>
     public async Task<string?> WhyNotAsync()
@@ -39,19 +39,19 @@ internal sealed class CatchUpProbe(SyncCheck check, TimeProvider time)
     private async Task CheckAsync()
     {
         SyncDescribed found = await check.RunAsync();
-        if (_whyNot is not null) _whyNot = Judge(found.Behind, found.Unavailable);
+        if (_whyNot is not null) _whyNot = Judge(found.Behind, found.Leaderless);
     }
 
-    private string? Judge(IReadOnlyList<PartitionId> behind, IReadOnlyList<PartitionId> unavailable)
+    private string? Judge(IReadOnlyList<PartitionId> behind, IReadOnlyList<PartitionId> leaderless)
     {
         if (behind.Count > 0)
         {
-            _onlyUnavailableSince = null;
-            return $"{behind.Count} replica(s) are catching up";
+            _onlyLeaderlessSince = null;
+            return $"{behind.Count} replica(s) have not caught up";
         }
 
-        _onlyUnavailableSince ??= time.GetTimestamp();
-        bool waits = unavailable.Count > 0 && time.GetElapsedTime(_onlyUnavailableSince.Value) < UnavailableTimeout;
-        return waits ? $"{unavailable.Count} replica(s) have no leader, or have failed" : null;
+        _onlyLeaderlessSince ??= time.GetTimestamp();
+        bool waits = leaderless.Count > 0 && time.GetElapsedTime(_onlyLeaderlessSince.Value) < LeaderlessTimeout;
+        return waits ? $"{leaderless.Count} replica(s) have no leader" : null;
     }
 }

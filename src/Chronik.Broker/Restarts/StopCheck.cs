@@ -45,6 +45,8 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
     {
         IEnumerable<PartitionId> all = setup.Node.Metadata.Image.Topics.Values
             .SelectMany(topic => topic.Partitions.Select((_, i) => new PartitionId(topic.Id, i)));
+        bool votes = setup.Partitions.Find(PartitionId.Metadata)?.Published.Replicas.Contains(node) != false;
+        if (votes) all = all.Append(PartitionId.Metadata);
         return new SyncDescribed([.. all.Where(id => setup.InSync(id)?.Contains(node) != true)], []);
     }
 }

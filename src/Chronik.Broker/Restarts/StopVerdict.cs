@@ -11,7 +11,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
     private readonly HashSet<(NodeId, PartitionId)> _late =
     [
         .. from answer in answers
-           from id in answer.Value.Behind.Concat(answer.Value.Unavailable)
+           from id in answer.Value.Behind.Concat(answer.Value.Leaderless)
            select (answer.Key, id),
     ];
 

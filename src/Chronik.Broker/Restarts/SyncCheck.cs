@@ -13,9 +13,9 @@ internal sealed class DescribeSync : IRpcMessage
     public static readonly DescribeSync Instance = new();
 }
 
-/// <param name="Behind">Replicas that lack records, or whose leader has not said how many there are.</param>
-/// <param name="Unavailable">Replicas that cannot catch up: they have failed, or their partition has no leader.</param>
-internal sealed record SyncDescribed(IReadOnlyList<PartitionId> Behind, IReadOnlyList<PartitionId> Unavailable) : IRpcMessage
+/// <param name="Behind">Replicas that lack records or have failed, or whose leader has not said how many there are.</param>
+/// <param name="Leaderless">Replicas that cannot catch up, because their partition has no leader.</param>
+internal sealed record SyncDescribed(IReadOnlyList<PartitionId> Behind, IReadOnlyList<PartitionId> Leaderless) : IRpcMessage
 {
     /// <summary>The brokers that the node is not in contact with.</summary>
     public IReadOnlyList<NodeId> Unreachable { get; init; } = [];
@@ -70,8 +70,8 @@ internal sealed class SyncCheck(RestartSetup setup)
         long began = setup.Node.Time.GetTimestamp();
         while (Voters().Any(id => ends.ContainsKey(id) && !HasCaughtUp(id, ends)) && setup.Node.Time.GetElapsedTime(began) < CatchUpTime)
             await Task.Delay(PollInterval, setup.Node.Time);
-        ILookup<bool, PartitionId> late = Voters().Where(id => !HasCaughtUp(id, ends)).ToLookup(CanCatchUp);
-        return new SyncDescribed(Behind: [.. late[true]], Unavailable: [.. late[false]])
+        ILookup<bool, PartitionId> late = Voters().Where(id => !HasCaughtUp(id, ends)).ToLookup(MayHaveLeader);
+        return new SyncDescribed(Behind: [.. late[true]], Leaderless: [.. late[false]])
         {
             Unreachable = [.. Metadata.Image.Brokers.Keys.Where(node => !setup.Nodes.IsAlive(node))],
             Problem = setup.Node.Storage.HasRoom ? null : "has a full disk",
@@ -82,7 +82,7 @@ internal sealed class SyncCheck(RestartSetup setup)
     public async Task<SyncDescribed> AnswerAsync()
     {
         SyncDescribed found = await RunAsync();
-        int late = found.Behind.Count + found.Unavailable.Count;
+        int late = found.Behind.Count + found.Leaderless.Count;
         return late <= ListedMax ? found : new SyncDescribed([], []) { Problem = $"has {late} replicas that are behind" };
     }
 
@@ -126,6 +126,11 @@ internal sealed class SyncCheck(RestartSetup setup)
         return !lacksVote && Metadata.Latest.End.Value >= end;
     }
 
-    private bool CanCatchUp(PartitionId id) =>
-        id == PartitionId.Metadata || (setup.InSync(id) is not null && !setup.Partitions.HasFailed(id));
+    /// <summary>A broker that only this node does not reach may be the leader.</summary>
+    private bool MayHaveLeader(PartitionId id)
+    {
+        MetadataImage image = Metadata.Image;
+        if (image.Find(id) is not { } partition || setup.InSync(id) is not null) return true;
+        return partition.Replicas.Any(node => image.Brokers.GetValueOrDefault(node) is { IsLive: true } && !setup.Nodes.IsAlive(node));
+    }
 }

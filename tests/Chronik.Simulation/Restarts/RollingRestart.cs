@@ -19,7 +19,7 @@ internal sealed class RollingRestart(Simulation sim, SimRandom random)
             Node node = sim.Nodes[id];
             AwaitPermission(node);
             Disturb([.. random.Shuffled(sim.Nodes.Count).Where(other => other != id).Select(other => sim.Nodes[other])]);
-            if (Ask(node) is { Ok: true }) Stop(node);
+            StopIfAllowed(node, asked: Anyone());
             long[] ends = [.. sim.Groups.Select(group => sim.Leader(group.Index)?.View.HighWatermark.Value ?? 0)];
             bool wasDown = !node.IsUp;
             sim.Heal();
@@ -27,12 +27,20 @@ internal sealed class RollingRestart(Simulation sim, SimRandom random)
         }
     }
 
+    /// <summary>Returns the cluster's answer.</summary>
+    public StopAnswer? StopIfAllowed(Node node, Node asked)
+    {
+        StopAnswer? answer = Ask(asked, node);
+        if (answer is { Ok: true }) Stop(node);
+        return answer;
+    }
+
     private void AwaitPermission(Node node)
     {
         StopAnswer? answer = null;
         for (long end = sim.Now + sim.Parameters.ProgressWithin; sim.Now < end; sim.RunFor(RetryMicros))
         {
-            answer = Ask(node);
+            answer = Ask(Anyone(), node);
             bool isSettled = answer is { Ok: true } || (answer is { Obstacles.Count: > 0 } && answer.Obstacles.All(IsAtRisk));
             if (isSettled) return;
         }
@@ -60,6 +68,7 @@ internal sealed class RollingRestart(Simulation sim, SimRandom random)
             case 3 when sim.Faults.MayDamage(others[0]):
                 others[0].Wipe("another disk was put in");
                 others[0].Start();
+                sim.Clients.Probe(0); // In production its registration wakes the metadata. Here it finds no controller before that.
                 break;
         }
     }
@@ -115,12 +124,10 @@ internal sealed class RollingRestart(Simulation sim, SimRandom random)
         }
     }
 
-    /// <summary>Asks any node that runs.</summary>
-    private StopAnswer? Ask(Node stopping)
-    {
-        Node asked = random.Pick([.. sim.Nodes.Where(node => node.IsUp)]);
-        return Call(asked, services => services.StopCheck.RunAsync(stopping.Self), withoutAnswer: null);
-    }
+    private Node Anyone() => random.Pick([.. sim.Nodes.Where(node => node.IsUp)]);
+
+    private StopAnswer? Ask(Node asked, Node stopping) =>
+        Call(asked, services => services.StopCheck.RunAsync(stopping.Self), withoutAnswer: null);
 
     private T Call<T>(Node node, Func<NodeServices, Task<T>> call, T withoutAnswer)
     {

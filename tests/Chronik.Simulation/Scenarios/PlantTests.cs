@@ -11,7 +11,7 @@ public sealed class PlantTests
     public static readonly string[] OwnPlants =
     [
         .. LeaseTests.OwnPlants, .. MoveTests.OwnPlants, .. DirectWriteTests.OwnPlants, .. ClockTests.OwnPlants,
-        .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants,
+        .. OldFolderTests.OwnPlants, .. CompactedLogTests.OwnPlants, .. GrowthTests.OwnPlants,
     ];
 
     /// <summary>Every other planted fault, with the seed that found it when measured, and the number of seeds allowed from there.</summary>
@@ -119,6 +119,7 @@ public sealed class PlantTests
         { "DeleteWaiting", 1, 200 },
         { "FinishDeadApart", 49, 200 },
         { "SkipPause", 1, 200 },
+        { "ClaimInSync", 1, 100 },
     };
 
     [Theory]

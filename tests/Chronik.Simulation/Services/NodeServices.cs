@@ -7,6 +7,7 @@ using Chronik.Broker.Restarts;
 using Chronik.Broker.Schedules;
 using Chronik.Broker.Schemas;
 using Chronik.Metadata;
+using Chronik.Model;
 using Chronik.Replication;
 using Chronik.Storage;
 
@@ -27,12 +28,14 @@ internal sealed class NodeServices : IDisposable
         Moves = new MoveRouter(Context, Partitions, leaders);
         Schedules = new ScheduleIds(new IdSearch(Partitions, leaders), Moves, time);
         SchemaLog = new SchemaLog(Context, Partitions, leaders) { PageBytes = 2_000 };
-        RestartSetup restarts = new(
-            Context, Partitions, node.Contacts, id => sim.Leader(sim.IndexOf(id))?.View.Isr,
-            (to, request) => sim.Calls.AskAsync(node, to, request));
+        RestartSetup restarts = new(Context, Partitions, node.Contacts, Announced, (to, request) => sim.Calls.AskAsync(node, to, request));
         Sync = new SyncCheck(restarts);
         CatchUp = new CatchUpProbe(Sync, time);
         StopCheck = new StopCheck(restarts, Sync);
+
+        // A node forgets the announcements of a leader that it has lost.
+        IReadOnlyList<NodeId>? Announced(PartitionId id) =>
+            sim.Leader(sim.IndexOf(id)) is { } leader && node.Contacts.IsAlive(leader.Node.Self) ? leader.View.Isr : null;
     }
 
     public ClusterClock Clock { get; }
