@@ -38,6 +38,7 @@ public static class InternalTopics
             ReplicationFactor = settings.Find(replicas) is null
             ? Math.Min(BrokerConfigs.IntValue(image, node, settings, replicas), MostReplicas(image, expected))
             : BrokerConfigs.IntValue(image, node, settings, replicas),
+            HasDefaultFactor = settings.Find(replicas) is null,
             Configs =
         [
             new(TopicConfigs.CleanupPolicy, "compact"),

@@ -66,6 +66,7 @@ public static class MetadataMachine
                 break;
             case DrainBroker drain:
                 results.Add(BrokerCommands.Drain(draft, drain));
+                validateOnly = results[0].Error != KafkaError.None;
                 break;
             case AlterReassignments alter:
                 results.AddRange(ReassignmentCommands.Alter(draft, alter));

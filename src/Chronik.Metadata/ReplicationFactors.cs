@@ -27,6 +27,14 @@ internal static class ReplicationFactors
         if (topic.WantedFactor != satisfied) draft.Add(new FactorWanted(id, satisfied));
     }
 
+    /// <summary>True if a topic gets more replicas by itself, so that a record of this factor would only hold it back.</summary>
+    public static bool GrowsBeyond(MetadataImage image, string topic, int factor) => factor < Safe && GrowsWithCluster(image, topic);
+
+    /// <summary>True if a topic has its replicas only because the cluster has grown. It gives them back when brokers leave.</summary>
+    public static bool HasFollowedGrowth(MetadataImage image, TopicImage topic) =>
+        topic is { WantedFactor: 0, ReplicationFactor: <= Safe } && GrowsWithCluster(image, topic.Name)
+        && BrokerConfigs.BeganSmall(image);
+
     /// <summary>The brokers that may get replicas, also those that are down.</summary>
     public static int UsableBrokers(MetadataImage image) => image.Brokers.Values.Count(broker => !broker.IsDraining);
 

@@ -54,7 +54,8 @@ internal static class BrokerCommands
             return new ItemResult(KafkaError.None, null);
         if (drain.IsDraining)
         {
-            string? reason = RefuseToDrain(image, drain.Id) ?? (leaves ? RefuseToRemove(image, broker) : null);
+            if (leaves || standsBy) FactorCommands.UndoGrowth(draft, drain.Id);
+            string? reason = RefuseToDrain(image, drain.Id) ?? (leaves ? RefuseToRemove(draft.Image, broker) : null);
             if (reason is not null) return new ItemResult(KafkaError.PolicyViolation, reason);
         }
 

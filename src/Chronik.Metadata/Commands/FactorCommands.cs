@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Chronik.Model;
 
 namespace Chronik.Metadata;
@@ -18,10 +19,30 @@ internal static class FactorCommands
         foreach (TopicImage topic in topics)
         {
             if (RemoveReplicas(draft, topic, change.Factor) is { } refused) return refused;
-            if (draft.Image.TopicsById[topic.Id].WantedFactor != change.Factor) draft.Add(new FactorWanted(topic.Id, change.Factor));
+            if (topic.WantedFactor != change.Factor) draft.Add(new FactorWanted(topic.Id, change.Factor));
         }
 
         return new ItemResult(KafkaError.None, Describe(topics, change));
+    }
+
+    /// <summary>
+    /// Takes the replicas off a broker that internal topics have got only because it joined. Otherwise the third broker of a small cluster
+    /// could neither leave nor become a standby. A partition that cannot move now keeps its replica.
+    /// </summary>
+    public static void UndoGrowth(Draft draft, NodeId leaving)
+    {
+        MetadataImage image = draft.Image;
+        int others = image.Brokers.Values.Count(broker => !broker.IsDraining && broker.Id != leaving);
+        IEnumerable<TopicImage> grown = image.Topics.Values.Where(topic => ReplicationFactors.HasFollowedGrowth(image, topic));
+        foreach (TopicImage topic in grown.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            for (int i = 0; i < topic.Partitions.Length; i++)
+            {
+                ImmutableArray<NodeId> replicas = topic.Partitions[i].Target;
+                if (replicas.Length <= others || !replicas.Contains(leaving)) continue;
+                ReassignmentCommands.Move(draft, topic, new Reassignment(topic.Name, i, replicas.Remove(leaving)), allowFactorChange: true);
+            }
+        }
     }
 
     private static Refusal? Refuse(Draft draft, ChangeReplicationFactor change)
@@ -55,7 +76,7 @@ internal static class FactorCommands
         {
             if (topic.Partitions[i].Target.Length <= factor) continue;
             Reassignment move = new(topic.Name, i, Placement.Keep(draft.Image, topic.Partitions[i], factor, draft.IsAway));
-            ItemResult result = ReassignmentCommands.AlterOne(draft, move, allowFactorChange: true);
+            ItemResult result = ReassignmentCommands.Move(draft, topic, move, allowFactorChange: true);
             if (result.Error != KafkaError.None) return new ItemResult(result.Error, $"{topic.Name}-{i}: {result.Message}");
         }
 

@@ -34,6 +34,10 @@ public sealed record NewTopic
     /// <summary>-1 for the broker's default, or with <see cref="Assignments"/>.</summary>
     public int ReplicationFactor { get; init; } = -1;
 
+    /// <summary>True if a broker has fitted <see cref="ReplicationFactor"/> to the cluster, so that it is no operator's choice.</summary>
+    [JsonInclude]
+    internal bool HasDefaultFactor { get; init; }
+
     /// <summary>The brokers of each partition, chosen by the client; empty to let the controller choose.</summary>
     public IReadOnlyList<PartitionAssignment> Assignments { get; init; } = [];
 

@@ -17,7 +17,7 @@ internal static class ReassignmentCommands
             if (refusal is not null) yield return refusal.ToResult();
             else if (twice.Contains((item.Topic, item.Partition)))
                 yield return new ItemResult(KafkaError.InvalidRequest, $"{item.Topic}-{item.Partition} appears more than once.");
-            else yield return AlterOne(draft, item, alter.AllowFactorChange);
+            else yield return AlterOne(draft, item, alter);
         }
     }
 
@@ -60,7 +60,7 @@ internal static class ReassignmentCommands
         return new ItemResult(KafkaError.None, null);
     }
 
-    public static ItemResult AlterOne(Draft draft, Reassignment item, bool allowFactorChange)
+    private static ItemResult AlterOne(Draft draft, Reassignment item, AlterReassignments alter)
     {
         if (item.Topic == TopicNames.ClusterMetadata)
         {
@@ -76,6 +76,18 @@ internal static class ReassignmentCommands
             return new ItemResult(KafkaError.UnknownTopicOrPartition, message);
         }
 
+        int factor = topic.Partitions[item.Partition].Target.Length;
+        int most = Math.Max(factor, ReplicationFactors.Wanted(draft.Image, topic, draft.Context.Settings));
+        if (alter.IsFromBalancer && item.Target?.Count > most)
+            return new ItemResult(KafkaError.InvalidReplicationFactor, $"The replication factor of {item.Topic} has just been lowered.");
+        ItemResult result = Move(draft, topic, item, alter.AllowFactorChange);
+        if (result.Error == KafkaError.None && item.Target?.Count < factor) ReplicationFactors.StopGrowth(draft, topic.Id);
+        return result;
+    }
+
+    /// <summary>Starts, replaces or cancels the move of a partition that exists.</summary>
+    public static ItemResult Move(Draft draft, TopicImage topic, Reassignment item, bool allowFactorChange)
+    {
         PartitionImage now = topic.Partitions[item.Partition];
         if (item.Target is null && !now.IsMoving)
             return new ItemResult(KafkaError.NoReassignmentInProgress, $"{item.Topic}-{item.Partition} is not being moved.");
@@ -100,7 +112,6 @@ internal static class ReassignmentCommands
         }
 
         if (!IsSame(now, next)) draft.Add(next.ToRecord(topic.Id, item.Partition));
-        if (item.Target?.Count < now.Target.Length) ReplicationFactors.StopGrowth(draft, topic.Id);
         return new ItemResult(KafkaError.None, null);
     }
 

@@ -33,8 +33,9 @@ internal static class RestoreCommands
             if (TopicCommands.CreateOne(draft, TopicChangeKind.Restore, topic, () => wanted.Id) is { Error: not KafkaError.None } refused)
                 return new ItemResult(refused.Error, $"The topic {topic.Name} cannot be restored: {refused.Message}");
             draft.Add(new TopicRestored(wanted.Id, restore.Epoch, topic.PartitionCount) { Source = wanted.Source });
-            if (topic.ReplicationFactor < wanted.Topic.ReplicationFactor && draft.Image.Level >= FeatureLevel.Recoverable)
-                draft.Add(new FactorWanted(wanted.Id, wanted.Topic.ReplicationFactor));
+            int factor = wanted.Topic.ReplicationFactor;
+            bool returns = topic.ReplicationFactor < factor && !ReplicationFactors.GrowsBeyond(draft.Image, topic.Name, factor);
+            if (returns && draft.Image.Level >= FeatureLevel.Recoverable) draft.Add(new FactorWanted(wanted.Id, factor));
         }
 
         // Only a backup from below level 6 has no settings.

@@ -95,7 +95,8 @@ internal static class TopicCommands
         AddIsr(draft, id, 0);
         TopicImage created = draft.Image.TopicsById[id];
         int possible = Math.Min(ReplicationFactors.Safe, ReplicationFactors.UsableBrokers(draft.Image));
-        if (kind == TopicChangeKind.Create && created.ReplicationFactor < possible) ReplicationFactors.StopGrowth(draft, id);
+        bool isChosen = topic is { HasDefaultFactor: false } and ({ ReplicationFactor: > 0 } or { Assignments.Count: > 0 });
+        if (kind == TopicChangeKind.Create && isChosen && created.ReplicationFactor < possible) ReplicationFactors.StopGrowth(draft, id);
         return new TopicResult(KafkaError.None, null, topic.Name, id)
         {
             PartitionCount = created.Partitions.Length,

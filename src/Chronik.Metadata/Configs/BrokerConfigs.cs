@@ -32,6 +32,10 @@ public static class BrokerConfigs
         ? []
         : [new ConfigChanged(ConfigResource.ClusterDefaults, DefaultReplicationFactor, $"{ReplicationFactors.Safe}")];
 
+    /// <summary>True if the cluster has no record from <see cref="AtFounding"/>.</summary>
+    internal static bool BeganSmall(MetadataImage image) =>
+        Changed(image, ConfigResource.ClusterDefaults, DefaultReplicationFactor) is null;
+
     /// <summary>
     /// The effective value on a broker: its dynamic config, the dynamic config of all brokers, its configuration file, or the default.
     /// </summary>

@@ -44,6 +44,69 @@ public sealed class ReplicationFactorTests
         Assert.Equal([1], Factors(world, Offsets));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_third_broker_of_a_small_cluster_can_leave_or_become_a_standby(bool leaves)
+    {
+        World world = World.Operable(2);
+        World.Granted(world.Create(Offsets, 4, 2));
+        world.Register(2);
+        Balance(world);
+
+        World.Granted(world.Do(new DrainBroker(new NodeId(2), true) { ThenRemove = leaves, AsStandby = !leaves }).Results.Single());
+        Balance(world);
+
+        Assert.Equal(0, world.Image.ReplicaCounts.GetValueOrDefault(new NodeId(2)));
+        Assert.Equal([2], Factors(world, Offsets));
+        world.Register(3);
+        Balance(world);
+        Assert.Equal([3], Factors(world, Offsets));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_refused_removal_takes_no_replicas(bool wasCreatedByThree)
+    {
+        World world = World.Operable(3);
+        World.Granted(world.Create(Offsets, 1, 3));
+        if (wasCreatedByThree) world.Apply(BrokerConfigs.AtFounding(3));
+        else World.Granted(world.Create("orders", 1, 3));
+
+        Decision decision = world.Do(new DrainBroker(new NodeId(2), true) { ThenRemove = true });
+
+        World.Refused(decision.Results.Single(), KafkaError.PolicyViolation, "chronik topic replicas");
+        Assert.Empty(decision.Records);
+    }
+
+    [Fact]
+    public void A_factor_from_before_a_take_over_or_a_join_does_not_hold_an_internal_topic_back()
+    {
+        World world = World.Operable(2);
+        World.Granted(world.Create(Offsets, 1, 2));
+        world.Apply(TakenOver.Records(world.Image, new NodeId(0), "heir"));
+        NewTopic early = InternalTopics.TransactionState(world.Image, new NodeId(0), world.Context.Settings, expected: 1);
+        for (int id = 1; id < 3; id++) world.Register(id);
+        World.Granted(world.Create(early));
+
+        Balance(world);
+
+        Assert.Equal([3], Factors(world, Offsets).Union(Factors(world, TopicNames.TransactionState)));
+    }
+
+    [Fact]
+    public void An_older_plan_of_the_balancer_does_not_undo_a_lower_factor()
+    {
+        World world = World.Operable(3);
+        world.Create("t", 1, 1);
+        Change(world, "t", 3);
+        BalancerMove planned = Balancer.Plan(world.Image, new BalancerInput()).Moves.Single();
+        Change(world, "t", 1);
+
+        Assert.Empty(world.Do(new AlterReassignments([new("t", 0, planned.To)]) { IsFromBalancer = true }).Records);
+    }
+
     [Fact]
     public void New_topics_get_three_replicas_by_default_once_there_are_three_brokers()
     {
