@@ -4,8 +4,8 @@ using Chronik.Broker.Partitions;
 using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Security;
 using Chronik.Replication;
+using Chronik.Security;
 
 namespace Chronik.Broker;
 
