@@ -59,7 +59,9 @@ public sealed class RestoredStateTests
             Partition partition = await FillAsync(old, records: 5);
             foreach ((string group, long start) in ((string, long)[])[("busy", 2), ("done", 5)])
                 partition.Share(new CoordinatorOrder(group, ShareOrderKind.Begin, new LeaderEpoch(1), new KafkaOffset(start), _ => { }));
-            await PlannedAsync(_store, partition, plan => plan.Positions?.ShareStarts?.Count == 2);
+
+            // A group that is newer than the restore point is in the plan, too, but at offset 0.
+            await PlannedAsync(_store, partition, plan => plan.Positions?.ShareStarts?.Values.Count(start => start > 0) == 2);
         }
 
         await using NodeFixture fresh = await RestoreFromAsync(_store);
