@@ -301,7 +301,7 @@ public sealed class CommandTests(BrokerFixture chronik) : IClassFixture<BrokerFi
         StringWriter errors = new();
         MemoryStream output = new();
         using (Terminal terminal = new(Stream.Null, output, errors)) await CommandTree.RunAsync(typed, terminal);
-        Assert.Equal(["delete", "describe"], System.Text.Encoding.UTF8.GetString(output.ToArray()).Split('\n')[..2]);
+        Assert.Equal(["delete", "delete-offsets", "describe"], System.Text.Encoding.UTF8.GetString(output.ToArray()).Split('\n')[..3]);
         foreach (string shell in (string[])["bash", "zsh", "powershell"])
             Assert.Contains("chronik completion --line", await chronik.OutputAsync($"completion {shell}"), StringComparison.Ordinal);
     }
