@@ -5,6 +5,7 @@ using Chronik.Groups;
 using Chronik.Metadata;
 using Chronik.Model;
 using Chronik.Replication;
+using Chronik.Security;
 
 namespace Chronik.Broker;
 
@@ -19,6 +20,9 @@ public sealed record ChronikNodeOptions
     public string? DataCenter { get; init; }
 
     public BrokerSettings Settings { get; init; } = new();
+
+    /// <summary>Decides which records dead letters may copy; null unless ACLs are enforced.</summary>
+    internal Authorizer? Authorizer { get; init; }
 
     public PartitionLimits Limits { get; init; } = new();
 
