@@ -1,6 +1,5 @@
 using Chronik.Metadata;
 using Chronik.Model;
-using Chronik.Replication;
 
 namespace Chronik.Broker.Restarts;
 
@@ -12,6 +11,7 @@ internal sealed class StopCheck(RestartSetup setup, SyncCheck own)
     /// <summary>Null if no broker has the id.</summary>
     public async Task<StopAnswer?> RunAsync(NodeId stopping)
     {
+        if (!setup.Node.Metadata.IsLoaded) return Refusal($"node {setup.Node.Self} cannot tell, because it is starting");
         MetadataImage before = setup.Node.Metadata.Image;
         if (!before.Brokers.ContainsKey(stopping)) return null;
         Task<SyncDescribed> here = own.RunAsync();

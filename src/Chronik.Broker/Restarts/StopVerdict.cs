@@ -62,7 +62,7 @@ internal sealed class StopVerdict(NodeId stopping, IReadOnlyDictionary<NodeId, S
 
         int needed = TopicRisks.Needed(voters.Count, minInSync);
         if (able.Count >= needed) return null;
-        return problems.Count > 0 ? string.Join(", ", problems) : $"it needs {needed} of its {voters.Count} replica(s)";
+        return problems.Count > 0 ? string.Join(", ", problems) : $"it has only {voters.Count} replica(s) with a vote";
     }
 
     /// <param name="able">The replicas that count so far. They must reach each other, because any of them may become leader.</param>

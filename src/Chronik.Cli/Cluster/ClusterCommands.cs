@@ -19,7 +19,7 @@ internal sealed class ClusterCommands(CommonOptions common, Terminal terminal)
 
     private readonly Option<bool> _leaves = new(LeavesAtOnce) { Description = "Return at once; the operation continues" };
 
-    private readonly Option<bool> _waits = new(Waits) { Description = "Follow the operation; only add and can-stop do not by themselves" };
+    private readonly Option<bool> _waits = new(Waits) { Description = "Wait until it is done; the default, except for add and can-stop" };
 
     private readonly Option<double> _timeout = new("--timeout")
     {

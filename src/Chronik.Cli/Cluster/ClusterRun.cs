@@ -67,7 +67,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
     public async Task<int> CanStopAsync()
     {
         long began = TimeProvider.System.GetTimestamp();
-        StopAnswer answer = await client.CanStopAsync(Node!.Value, stop);
+        StopAnswer answer = await AskToStopAsync();
         string? said = null;
         while (!answer.Ok && Waits && !(TimeProvider.System.GetElapsedTime(began) >= Timeout))
         {
@@ -75,7 +75,7 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
             if (text != said) await errors.WriteLineAsync(text);
             said = text;
             await Task.Delay(Following.Interval, stop);
-            answer = await client.CanStopAsync(Node.Value, stop);
+            answer = await AskToStopAsync();
         }
 
         await ShowAsync(answer, ClusterJson.Default.StopAnswer, RiskText.Of);
@@ -184,6 +184,19 @@ internal sealed class ClusterRun(ClusterClient client, TextWriter output, TextWr
         await Task.WhenAny(answer, Task.Delay(SilentWait, stop));
         if (!answer.IsCompleted) await errors.WriteLineAsync($"reading the store{more} ...");
         return await answer;
+    }
+
+    /// <summary>In a rolling restart, the node that is asked may be starting itself. A command that waits outlasts that.</summary>
+    private async Task<StopAnswer> AskToStopAsync()
+    {
+        try
+        {
+            return await client.CanStopAsync(Node!.Value, stop);
+        }
+        catch (NodeUnavailableException e) when (Waits)
+        {
+            return new StopAnswer(false, $"node {Node} must not stop without an answer: {e.Message}", []);
+        }
     }
 
     private async Task AskAsync(HttpMethod method, string path)

@@ -96,7 +96,8 @@ internal sealed class Following(ClusterRun run, ClusterClient client, Cancellati
                 return new(ExitCodes.Done, $"each partition of {topic ?? "all topics"} has {factor} replica(s)");
             if (status is { Balancer.State: "stopped", Moves.Count: 0 })
                 return new(ExitCodes.NotDone, $"no replicas are added: {status.Balancer.Reason}");
-            return new(null, $"{count.UnderReplicated} partitions lack replicas{Progress(status.Moves)}{Estimate(status)}{Reason(status)}");
+            int left = Math.Min(count.All, count.UnderReplicated + count.Moving);
+            return new(null, $"{left} partitions left{Progress(status.Moves)}{Estimate(status)}{Reason(status)}");
         }
     }
 

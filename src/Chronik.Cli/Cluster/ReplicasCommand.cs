@@ -14,7 +14,7 @@ internal static class ReplicasCommand
         Argument<string[]> words = new("TOPIC COUNT")
         {
             Description = "The topic, unless --all is given, and its new number of replicas",
-            Arity = new ArgumentArity(0, 2),
+            Arity = ArgumentArity.ZeroOrMore,
         };
         Option<bool> all = new("--all") { Description = "All topics, also the internal ones" };
         Command command = new("replicas", "Changes the replication factor of a topic, and waits until its replicas are in sync")

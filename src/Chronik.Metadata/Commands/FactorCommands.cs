@@ -51,9 +51,9 @@ internal static class FactorCommands
         if (change.Topic is { } name && !draft.Image.Topics.ContainsKey(name))
             return new(KafkaError.UnknownTopicOrPartition, $"Topic '{name}' does not exist.");
         int brokers = ReplicationFactors.UsableBrokers(draft.Image);
-        if (change.Factor >= 1 && change.Factor <= brokers) return null;
-        string message = $"The replication factor must be from 1 to {brokers}, the number of brokers that do not drain; " +
-                         $"it is {change.Factor}.";
+        if (change.Factor < 1) return new(KafkaError.InvalidReplicationFactor, $"A topic needs at least 1 replica, not {change.Factor}.");
+        if (change.Factor <= brokers) return null;
+        string message = $"{change.Factor} replicas need as many brokers, but the cluster has {brokers} that do not drain.";
         return new(KafkaError.InvalidReplicationFactor, message);
     }
 

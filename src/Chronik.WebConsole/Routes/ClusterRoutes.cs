@@ -169,8 +169,8 @@ internal sealed class ClusterRoutes(Func<ChronikNode?> node, HttpCommandLog comm
     /// <summary>The route without a topic changes all topics.</summary>
     private Task ChangeFactorAsync(HttpContext context, bool isDry)
     {
-        if (context.Request.Query.ContainsKey("topic"))
-            return FailAsync(context, StatusCodes.Status400BadRequest, "the topic belongs into the path: /cluster/topics/NAME/replicas");
+        if (context.Request.Query.Keys.FirstOrDefault(name => name is not ("count" or "dry-run")) is { } unknown)
+            return FailAsync(context, StatusCodes.Status400BadRequest, $"{unknown} is not a parameter here; there are count and dry-run");
         string text = context.Request.Query["count"].ToString();
         if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int count))
             return FailAsync(context, StatusCodes.Status400BadRequest, $"count={text} is not a number of replicas; such as ?count=3");

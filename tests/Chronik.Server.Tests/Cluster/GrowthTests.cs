@@ -10,6 +10,8 @@ public sealed class GrowthTests
 {
     private const string Cure = "chronik topic replicas orders 3";
 
+    private static readonly string[] Wait = ["--wait", "--timeout", $"{Eventually.Timeout.TotalSeconds}"];
+
     [Fact]
     public async Task A_grown_cluster_names_what_is_at_risk_and_says_when_a_node_may_stop()
     {
@@ -38,7 +40,7 @@ public sealed class GrowthTests
         Assert.EndsWith("each partition of orders has 3 replica(s)\n", output, StringComparison.Ordinal);
         Assert.All(first.Node!.Metadata.Topics["orders"].Partitions, partition => Assert.Equal(3, partition.Replicas.Length));
         await Eventually.TrueAsync(async () => await RisksAsync(http) == "");
-        (code, output, _) = await RunAsync(first, "cluster", "can-stop", "3", "--wait", "--timeout", $"{Eventually.Timeout.TotalSeconds}");
+        (code, output, _) = await RunAsync(first, ["cluster", "can-stop", "3", .. Wait]);
         Assert.Equal((0, "node 3 may stop: all partitions work without it\n"), (code, output));
 
         await cluster.StopAsync(3);
@@ -46,9 +48,9 @@ public sealed class GrowthTests
         Assert.Equal(HttpStatusCode.Conflict, refused.StatusCode);
 
         ChronikHost again = await cluster.BeginAsync(3, expect: 1);
+        Assert.Equal(0, (await RunAsync(again, ["cluster", "can-stop", "2", .. Wait])).Code); // That node is still starting.
         Uri probe = new(again.HttpAddress, "/health/ready?in-sync=true");
         await Eventually.TrueAsync(async () => (await http.GetAsync(probe)).IsSuccessStatusCode);
-        await Eventually.TrueAsync(async () => (await http.GetAsync("/cluster/nodes/2/can-stop")).IsSuccessStatusCode);
     }
 
     [Fact]
@@ -58,8 +60,8 @@ public sealed class GrowthTests
         await TestCluster.CreateTopicAsync(cluster[1].Node!, "orders", partitions: 1, replicas: 1);
         await RefusedAsync("cluster can-stop 7", 1, "No broker has the id 7");
         await RefusedAsync("topic replicas other 1", 1, "'other' does not exist");
-        await RefusedAsync("topic replicas --all 3", 1, "must be from 1 to 1");
-        foreach (string words in (string[])["3", "orders", "orders three", "--all orders 3"])
+        await RefusedAsync("topic replicas --all 3", 1, "3 replicas need as many brokers");
+        foreach (string words in (string[])["3", "orders", "orders three", "--all orders 3", "orders pay 3"])
             await RefusedAsync($"topic replicas {words}", 2, "TOPIC COUNT or --all COUNT");
         using HttpClient http = new() { BaseAddress = cluster[1].HttpAddress };
         Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync("/health/ready?in-sync=yes")).StatusCode);

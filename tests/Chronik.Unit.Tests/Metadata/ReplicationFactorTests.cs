@@ -158,8 +158,8 @@ public sealed class ReplicationFactorTests
         int records = world.Log.Count;
 
         World.Refused(Change(world, "c", 3), KafkaError.UnknownTopicOrPartition, "'c'");
-        World.Refused(Change(world, "a", 4), KafkaError.InvalidReplicationFactor, "from 1 to 3");
-        World.Refused(Change(world, "a", 0), KafkaError.InvalidReplicationFactor, "it is 0");
+        World.Refused(Change(world, "a", 4), KafkaError.InvalidReplicationFactor, "the cluster has 3");
+        World.Refused(Change(world, "a", 0), KafkaError.InvalidReplicationFactor, "not 0");
         World.Refused(Change(new World(3), null, 3), KafkaError.UnsupportedVersion, "chronik cluster level 6");
         Assert.Equal(records, world.Log.Count);
 
