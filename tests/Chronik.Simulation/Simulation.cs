@@ -234,6 +234,7 @@ internal sealed class Simulation
         Recovery.RestartOnFullDisks(); // Checks the state on the disks alone.
         Recovery.RequireProgress("after a crash of all nodes");
         Recovery.Finish();
+        Growth?.RestartInTurn();
         Store?.Check.Finish();
     }
 

@@ -24,17 +24,24 @@ internal sealed class Growth(Simulation sim, SimRandom random)
         Control();
     }
 
-    /// <summary>Internal topics must grow by themselves, and the others by one command. Then all nodes restart in turn.</summary>
+    /// <summary>Internal topics must grow by themselves, and the others by one command.</summary>
     public void Finish()
     {
         while (_added < sim.Nodes.Count) AddNode();
         Await("the internal topics do not grow", image => image.Topics.Values.Where(IsInternal).All(IsSafe), _ => null);
-        Await("topics without replicas are not deleted", image => image.Topics.Keys.All(HasReplicas), DeleteTopicsWithoutReplicas);
         Await(
             "the topics do not get their replicas", image => image.Topics.Values.All(IsSafe) && HasAllMembers(image),
             _ => new ChangeReplicationFactor(Topic: null, ReplicationFactors.Safe));
         _isFinished = true;
+    }
+
+    /// <summary>Comes after the workloads' checks, because it deletes their topics that exist only in the metadata.</summary>
+    public void RestartInTurn()
+    {
+        Await("topics without replicas are not deleted", image => image.Topics.Keys.All(HasReplicas), DeleteTopicsWithoutReplicas);
         new RollingRestart(sim, random).Run();
+        sim.Recovery.RequireProgress("after a rolling restart");
+        sim.Recovery.CompareReplicas();
         sim.Used.Add(Feature.Growth);
     }
 
