@@ -30,7 +30,8 @@ internal sealed class Growth(Simulation sim, SimRandom random)
         while (_added < sim.Nodes.Count) AddNode();
         Await("the internal topics do not grow", image => image.Topics.Values.Where(IsInternal).All(IsSafe), _ => null);
         Await(
-            "the topics do not get their replicas", image => image.Topics.Values.All(IsSafe) && HasAllMembers(image),
+            "the topics do not get their replicas",
+            image => image.Topics.Values.Where(topic => HasReplicas(topic.Name)).All(IsSafe) && HasAllMembers(image),
             _ => new ChangeReplicationFactor(Topic: null, ReplicationFactors.Safe));
         _isFinished = true;
     }
