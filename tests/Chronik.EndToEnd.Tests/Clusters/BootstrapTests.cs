@@ -15,18 +15,18 @@ public sealed class BootstrapTests
         first.Start();
         second.Start();
         await Eventually.TrueAsync(
-            () => Task.FromResult(second.Lines.Any(line => line.Contains("met 1 at", StringComparison.Ordinal))), "the first two have met");
-        first.Kill();
+            () => Task.FromResult(first.Lines.Any(line => line.Contains("met 2 at", StringComparison.Ordinal))), "the first two have met");
+        second.Kill(); // No cluster is created without the first seed node.
         third.Start();
         fourth.Start();
-        foreach (NodeProcess node in (NodeProcess[])[second, third, fourth]) await node.ReadyAsync();
+        foreach (NodeProcess node in (NodeProcess[])[first, third, fourth]) await node.ReadyAsync();
         await Eventually.TrueAsync(
-            async () => (await cluster.Client.MetadataAsync()).Brokers.Select(broker => broker.NodeId).Order().SequenceEqual([2, 3, 4]),
+            async () => (await cluster.Client.MetadataAsync()).Brokers.Select(broker => broker.NodeId).Order().SequenceEqual([1, 3, 4]),
             "the three are a cluster");
 
-        first.Start();
-        await first.ReadyAsync();
+        second.Start();
+        await second.ReadyAsync();
         await Eventually.TrueAsync(
-            async () => (await cluster.Client.MetadataAsync()).Brokers.Exists(broker => broker.NodeId == 1), "the first has joined it");
+            async () => (await cluster.Client.MetadataAsync()).Brokers.Exists(broker => broker.NodeId == 2), "the second has joined it");
     }
 }
