@@ -197,7 +197,7 @@ public sealed class BrowserTests(ConsoleBroker broker)
             timeout.Token.ThrowIfCancellationRequested();
             await tab.Page.ReloadAsync();
         }
-        while (await tab.Page.EvaluateAsync<bool>("Object.keys(JSON.parse(document.getElementById('answers').textContent)).length < 4"));
+        while (await tab.Page.EvaluateAsync<bool>("Object.keys(JSON.parse(document.getElementById('answers').textContent)).length < 5"));
         await tab.ShowsAsync("first-view", Group, "Elections in 5 s");
     }
 
