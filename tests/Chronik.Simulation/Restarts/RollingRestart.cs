@@ -67,6 +67,7 @@ internal sealed class RollingRestart(Simulation sim, SimRandom random)
                 break;
             case 3 when sim.Faults.MayDamage(others[0]):
                 others[0].Wipe("another disk was put in");
+                others[0].Contacts.SendEnds(); // No process restarts without the end of its connections.
                 others[0].Start();
                 sim.Clients.Probe(0); // In production its registration wakes the metadata. Here it finds no controller before that.
                 break;
