@@ -13,7 +13,7 @@ internal static class VersionedRecords
         if (record.IsKeyNull) return "a topic with key.index=versions needs a key";
         int home = Partitioner.PartitionOf(record.Key, group.Config.VersionedPartitions);
         if (home != group.Name.Partition) return $"its key belongs in partition {home}. With librdkafka, set partitioner=murmur2_random";
-        bool isEvent = version != VersionHeader.Missing && !record.IsValueNull; // Nobody means that as a mark.
+        bool isEvent = version != VersionHeader.Missing && !record.IsValueNull; // A record with a version and a value is no mark.
         if (!isEvent && DeletionMark.IsMeant(record) && group.Node.Level() >= FeatureLevel.Recoverable)
             return FlawOfMark(group.Config, record, acks);
         return FlawOfVersion(group.Config, record, version, acks) ?? MissingHeader(record, group.Config.RequiredHeaders);
