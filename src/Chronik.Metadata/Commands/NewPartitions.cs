@@ -65,7 +65,7 @@ internal static class NewPartitions
     {
         partitions = [];
         int registered = draft.Image.Brokers.Count;
-        int open = draft.Image.Brokers.Values.Count(broker => !broker.IsDraining);
+        int open = ReplicationFactors.UsableBrokers(draft.Image);
         int live = draft.Image.Brokers.Values.Count(broker => broker.IsOpen);
         int needed = (factor / 2) + 1;
         string? reason = null;
@@ -147,7 +147,7 @@ internal static class NewPartitions
     private static Refusal? RefuseCount(Draft draft, int count, int factor)
     {
         long limit = draft.Context.Settings.MaxPartitionsPerBroker;
-        int open = draft.Image.Brokers.Values.Count(broker => !broker.IsDraining);
+        int open = ReplicationFactors.UsableBrokers(draft.Image);
         if ((long)count * factor <= limit * open) return null;
         string message = $"{count} partition(s) with {factor} replica(s) each are more than {open} broker(s) may hold: " +
                          $"the limit is {limit} for each ({BrokerSettings.MaxPartitionsPerBrokerKey}).";

@@ -26,7 +26,7 @@ internal static class RestoreCommands
             .. (restore.Settings?.TopicDefaults ?? MetadataImage.NoConfigs)
                 .Where(old => TopicConfigs.Find(old.Key) is not null && old.Value != ConfigCommands.DefaultOf(draft, old.Key)),
         ];
-        int brokers = Math.Max(1, draft.Image.Brokers.Values.Count(broker => !broker.IsDraining));
+        int brokers = Math.Max(1, ReplicationFactors.UsableBrokers(draft.Image));
         foreach (TopicToRestore wanted in restore.Topics)
         {
             NewTopic topic = Fit(draft, wanted, brokers, otherDefaults, notes);
