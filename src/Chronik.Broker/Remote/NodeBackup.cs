@@ -99,7 +99,7 @@ internal sealed class NodeBackup
     /// <summary>Completes when the new topic exists; its records follow.</summary>
     public async Task<RestoreAnswer> RestoreAsync(TopicRestoreRequest request, CancellationToken cancellation)
     {
-        RestoreNotes notes = new();
+        OperatorNotes notes = new();
         (RestoreTopics command, RestoredTopic topic) = await OnOwnThread(() => Plan()).ConfigureAwait(false);
         string[] lines = await _restore.SubmitAsync(command, notes).ConfigureAwait(false);
         return new RestoreAnswer(_node.Metadata.Image.ClusterId, [Describe(topic)]) { Notes = lines };

@@ -33,7 +33,7 @@ internal static class ClusterCommands
         ];
         if (lacking.Count > 0) return Invalid($"Not every registered broker speaks it: {string.Join(", ", lacking)}.");
         if (change.Level > current) draft.Add(new LevelChanged(change.Level));
-        RestoreNotes notes = new();
+        OperatorNotes notes = new();
         if (current < FeatureLevel.Recoverable) OldSchedules.KeepIds(draft, draft.Image.Topics.Values, notes);
         return new ItemResult(KafkaError.None, notes.Text);
 

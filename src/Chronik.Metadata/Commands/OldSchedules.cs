@@ -10,7 +10,7 @@ internal static class OldSchedules
         + $"{ScheduleConfigs.IdScope}=topic' at level 6 or higher";
 
     /// <summary>The caller adds the topic or the new level to the same draft, so that no write meets the other scope in between.</summary>
-    public static void KeepIds(Draft draft, IEnumerable<TopicImage> topics, RestoreNotes notes)
+    public static void KeepIds(Draft draft, IEnumerable<TopicImage> topics, OperatorNotes notes)
     {
         if (draft.Image.Level < FeatureLevel.Recoverable) return;
         foreach (TopicImage topic in topics.Where(LacksScope).OrderBy(topic => topic.Name, StringComparer.Ordinal))

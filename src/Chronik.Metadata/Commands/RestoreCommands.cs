@@ -18,7 +18,7 @@ internal static class RestoreCommands
         if (!isUndo && RefuseTopics(draft.Image) is { } message) return new ItemResult(KafkaError.InvalidRequest, message);
 
         if (draft.Image.NextProducerId < restore.NextProducerId) draft.Add(new ProducerIdsAllocated(restore.NextProducerId));
-        RestoreNotes notes = new();
+        OperatorNotes notes = new();
         if (RestoreSettings(draft, restore.Settings?.Records ?? [], notes) is { } damage)
             return new ItemResult(KafkaError.InvalidRequest, $"The settings cannot be restored: {damage}.");
         List<KeyValuePair<string, string>> otherDefaults =
@@ -61,7 +61,7 @@ internal static class RestoreCommands
 
     /// <summary>The new cluster's own values win. Otherwise an old password could lock out the operator who restores.</summary>
     /// <returns>Why a record cannot be used; null if all can.</returns>
-    private static string? RestoreSettings(Draft draft, IReadOnlyList<byte[]> records, RestoreNotes notes)
+    private static string? RestoreSettings(Draft draft, IReadOnlyList<byte[]> records, OperatorNotes notes)
     {
         MetadataImage own = draft.Image;
         HashSet<string> users = [.. own.Security.Credentials.Keys.Select(user => user.Name)];
@@ -92,7 +92,7 @@ internal static class RestoreCommands
 
     /// <summary>Makes a topic behave as before, as far as the new cluster can. Another default retention would delete records.</summary>
     private static NewTopic Fit(
-        Draft draft, TopicToRestore wanted, int brokers, List<KeyValuePair<string, string>> otherDefaults, RestoreNotes notes)
+        Draft draft, TopicToRestore wanted, int brokers, List<KeyValuePair<string, string>> otherDefaults, OperatorNotes notes)
     {
         NewTopic topic = wanted.Topic;
         List<KeyValuePair<string, string?>> configs = [];

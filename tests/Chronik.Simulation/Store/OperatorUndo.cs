@@ -88,7 +88,7 @@ internal sealed class OperatorUndo(Simulation sim, SimRandom random)
             {
                 int owner = NodeBackup.RequireOwner(options.Store, sim.ClusterId, stopped);
                 TopicRestore restore = new(node.Services.Backups, _planner, options, owner, stopped);
-                (RestoreTopics command, _plan) = restore.Plan(request, new RestoreNotes());
+                (RestoreTopics command, _plan) = restore.Plan(request, new OperatorNotes());
                 _command = command with { Topics = [Repeatable(command.Topics[0])] };
             }
             catch (ObjectStoreException refusal)

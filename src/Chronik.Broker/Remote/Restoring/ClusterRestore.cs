@@ -104,7 +104,7 @@ public sealed class ClusterRestore
 
     /// <summary>Returns the lines that say how the topics differ from the old ones.</summary>
     /// <exception cref="ObjectStoreException">The controller has refused.</exception>
-    internal async Task<string[]> SubmitAsync(RestoreTopics command, RestoreNotes notes)
+    internal async Task<string[]> SubmitAsync(RestoreTopics command, OperatorNotes notes)
     {
         Task<CommandDone> done = _submit(command, CommandTimeout);
         done.Abandon(); // A stop does not wait for the controller.
@@ -209,7 +209,7 @@ public sealed class ClusterRestore
             {
                 Settings = plan.Settings is { } stored ? new SettingsToRestore(stored.Records, stored.TopicDefaults) : null,
             };
-        RestoreNotes notes = new();
+        OperatorNotes notes = new();
         foreach (RestoredTopic topic in plan.Topics.Where(topic => HasUnknownRetention(plan, topic)))
             notes.Add($"{TopicConfigs.RetentionMs}=-1 is set, because the old cluster's default is unknown", topic.Topic.Name);
         foreach (RestoredTopic topic in plan.Topics)

@@ -9,7 +9,7 @@ internal static class PlanNotes
     public const string CutAdvice = "'chronik topic restore' with --until and the time of the loss gets the later records.";
 
     /// <param name="knowsDeletions">False below level 6, where a missing first object may have expired.</param>
-    public static void AddGaps(this RestoreNotes notes, RestoredTopic topic, bool knowsDeletions)
+    public static void AddGaps(this OperatorNotes notes, RestoredTopic topic, bool knowsDeletions)
     {
         string lack = knowsDeletions
             ? "Objects are missing, or records were deleted before their copy, so these offsets are lost"
@@ -24,7 +24,7 @@ internal static class PlanNotes
     }
 
     /// <param name="endsEarly">By partition: true if the operator's limit leaves out records.</param>
-    public static void AddCuts(this RestoreNotes notes, RestoredTopic topic, Func<int, bool> endsEarly)
+    public static void AddCuts(this OperatorNotes notes, RestoredTopic topic, Func<int, bool> endsEarly)
     {
         List<int> cut = [.. Enumerable.Range(0, topic.Partitions.Count).Where(endsEarly)];
         foreach (int i in cut) notes.Add("Records are left out", $"{topic.Topic.Name}-{i} from offset {topic.Partitions[i].End} on");
@@ -32,14 +32,14 @@ internal static class PlanNotes
         if (isWhole) notes.Add("No record comes after that point, so none is left out", topic.Topic.Name);
     }
 
-    public static void AddEarlierCuts(this RestoreNotes notes, RestoredTopic topic)
+    public static void AddEarlierCuts(this OperatorNotes notes, RestoredTopic topic)
     {
         const string Note = "Records that a restore has cut are left out; --until with the time of that loss gets them";
         foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
             if (partition.OmitsCutRanges) notes.Add(Note, $"{topic.Topic.Name}-{number}");
     }
 
-    public static void AddPointCuts(this RestoreNotes notes, RestoredTopic topic)
+    public static void AddPointCuts(this OperatorNotes notes, RestoredTopic topic)
     {
         foreach ((int number, RestoredPartition partition) in topic.Partitions.Index())
         {
@@ -50,7 +50,7 @@ internal static class PlanNotes
         }
     }
 
-    public static void AddWaitingSchedule(this RestoreNotes notes, RestoredTopic topic)
+    public static void AddWaitingSchedule(this OperatorNotes notes, RestoredTopic topic)
     {
         bool lacksCursor = topic.Partitions.Any(partition => partition is { Ranges.Count: > 0, Positions: null or { Schedule: null } });
         if (lacksCursor && topic.Topic.Configs.ContainsKey(ScheduleConfigs.Target))

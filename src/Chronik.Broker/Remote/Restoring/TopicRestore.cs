@@ -48,7 +48,7 @@ internal sealed class TopicRestore(
 
     /// <summary>Returns the command that creates the topic, and its plan.</summary>
     /// <exception cref="ObjectStoreException">The request is refused, or the store does not answer.</exception>
-    public (RestoreTopics Command, RestoredTopic Topic) Plan(TopicRestoreRequest request, RestoreNotes notes)
+    public (RestoreTopics Command, RestoredTopic Topic) Plan(TopicRestoreRequest request, OperatorNotes notes)
     {
         if (TopicNames.IsInternal(request.NewName)) throw new ObjectStoreException($"{request.NewName} is a name of the brokers' own");
         if (!AwaitUpload(request.Name)) notes.Add("The last records are missing, because they could not be copied in time", request.Name);

@@ -1,7 +1,7 @@
 namespace Chronik.Metadata;
 
 /// <summary>Tells the operator how a restored or upgraded cluster differs from the old one. Many topics may share one line.</summary>
-internal sealed class RestoreNotes
+internal sealed class OperatorNotes
 {
     private const int NamesShown = 5;
 
