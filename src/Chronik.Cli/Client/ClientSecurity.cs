@@ -28,7 +28,7 @@ internal sealed class ClientSecurity : IDisposable
         _folder = folder;
         Login = properties.Login;
         if (!properties.HasTls) return;
-        RequireOpenSsl();
+        OpenSsl.Require();
         _keys = new ClientTlsKeys(properties);
         if (PemOf("ssl.truststore.certificates", "ssl.truststore.location") is { } trusted)
             _trusted = CertificateFile.ReadTrusted(trusted, properties.Find("ssl.truststore.password"), SkipIn("truststore", warn));
@@ -47,7 +47,7 @@ internal sealed class ClientSecurity : IDisposable
         get;
         private init
         {
-            if (value?.Mechanism is SaslClient.Sha256 or SaslClient.Sha512) RequireOpenSsl();
+            if (value?.Mechanism is SaslClient.Sha256 or SaslClient.Sha512) OpenSsl.Require();
             field = value;
         }
     }
@@ -117,11 +117,6 @@ internal sealed class ClientSecurity : IDisposable
         {
             throw new FormatException($"--command-config {file}: {e.Message.ReplaceLineEndings(" ")}", e);
         }
-    }
-
-    private static void RequireOpenSsl()
-    {
-        if (OpenSsl.Problem is { } problem) throw new CommandException(problem);
     }
 
     private static bool IsAboutFiles(Exception failure) => failure is IOException or UnauthorizedAccessException or FormatException

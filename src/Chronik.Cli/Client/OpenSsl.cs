@@ -15,6 +15,12 @@ internal static class OpenSsl
     /// <summary>Null if nothing is missing.</summary>
     public static string? Problem => OperatingSystem.IsLinux() ? Find(name => NativeLibrary.TryLoad(name, out _)) : null;
 
+    /// <summary>For commands that use TLS or compute a hash. The others work without the library.</summary>
+    public static void Require()
+    {
+        if (Problem is { } problem) throw new CommandException(problem);
+    }
+
     internal static string? Find(Func<string, bool> loads) =>
         Versions.Prepend(Environment.GetEnvironmentVariable("DOTNET_OPENSSL_VERSION_OVERRIDE"))
             .Any(version => version is not null && loads($"libssl.so.{version}")) ? null : Advice;

@@ -56,6 +56,7 @@ internal sealed class DeadLetterCommands(Runner run)
 
     private async IAsyncEnumerable<DeadLetter> ReadAsync(Session session, bool includesHandled)
     {
+        OpenSsl.Require();
         LetterChoice choice = new(await RangeAsync(session), session.Get(_group), includesHandled);
         LetterMarks marks = await LetterMarks.ReadAsync(session.Cluster, choice.Topic);
         if (marks.Doubt is { } doubt) session.Note(doubt);
@@ -116,6 +117,7 @@ internal sealed class DeadLetterCommands(Runner run)
     private async Task HandleAsync(
         Session session, (string Ask, string Dry, string Done) verb, Func<LetterChoice, bool, Task<LetterOutcome>> handle)
     {
+        OpenSsl.Require();
         bool isMany = session.Get(_all) || session.Get(_from) is not null;
         LetterRange range = (_place.PlaceOf(session), isMany) switch
         {
